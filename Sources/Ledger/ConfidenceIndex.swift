@@ -287,8 +287,8 @@ package final class ConfidenceIndex: Sendable {
 extension LedgerReader {
     /// The number that the next result gets, and how many results there were that are not there any more.
     fileprivate func resultFigures() throws(LedgerError) -> (next: Int64, gone: Int64) {
-        try read { handle, names in
-            let query = try SQLStatement(handle, "SELECT value FROM meta WHERE name = 'next_result'")
+        try read { snapshot, names in
+            let query = try snapshot.prepare("SELECT value FROM meta WHERE name = 'next_result'")
             guard try query.step() else { throw LedgerError.corrupt("the table meta lacks next_result") }
             let next = query.integer(0)
             return (next, next - 1 - Int64(names.books.reduce(0) { $0 + $1.counts.done }))
@@ -297,8 +297,8 @@ extension LedgerReader {
 
     /// Those of some results that are there.
     fileprivate func presentResults(of ids: [Int64]) throws(LedgerError) -> Set<Int64> {
-        try read { handle, _ in
-            let query = try SQLStatement(handle, "SELECT 1 FROM results WHERE id = ?")
+        try read { snapshot, _ in
+            let query = try snapshot.prepare("SELECT 1 FROM results WHERE id = ?")
             var present: Set<Int64> = []
             for id in ids {
                 query.bind(1, id)

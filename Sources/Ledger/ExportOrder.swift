@@ -27,11 +27,10 @@ extension LedgerReader {
         _ batch: BatchID, _ shards: ShardSet?, _ after: ExportPosition?, _ order: SourceOrder, afterSequence: Int64,
         limit: Int
     ) throws(LedgerError) -> (places: [ExportPlace], lastSequence: Int64)? {
-        try read { handle, names in
+        try read { snapshot, names in
             guard let index = names.index[batch] else { throw LedgerError.invalid("batch \(batch) is not known") }
             // A whole file sorts as pages 0 to 0, as it does in `PageRange`.
-            let query = try SQLStatement(
-                handle,
+            let query = try snapshot.prepare(
                 """
                 SELECT source, coalesce(first_page, 0), coalesce(last_page, 0), key, sequence FROM records
                 WHERE sequence > ? AND sequence <= ? AND +batch = ? ORDER BY sequence LIMIT ?

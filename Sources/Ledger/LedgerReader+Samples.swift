@@ -29,10 +29,9 @@ extension LedgerReader {
     private func doneKeys(
         _ batch: BatchID, afterSequence: Int64
     ) throws(LedgerError) -> (keys: [JobKey], lastSequence: Int64)? {
-        try read { handle, names in
+        try read { snapshot, names in
             guard let index = names.index[batch] else { return nil }
-            let query = try SQLStatement(
-                handle,
+            let query = try snapshot.prepare(
                 """
                 SELECT sequence, outcome, key FROM records
                 WHERE sequence > ? AND sequence <= ? AND +batch = ? ORDER BY sequence LIMIT ?

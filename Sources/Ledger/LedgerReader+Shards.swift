@@ -6,9 +6,9 @@ extension LedgerReader {
     /// Counters of all batches, of records in some shards only; `owed` counts all outbox entries of this node.
     /// Takes time with the number of batches and shards, not of records.
     package func totals(shards: ShardSet) throws(LedgerError) -> LedgerTotals {
-        let (totals, counts) = try read { handle, names in
+        let (totals, counts) = try read { snapshot, names in
             var counts = Array(repeating: OutcomeCounts(), count: names.books.count)
-            let query = try SQLStatement(handle, "SELECT batch, shard, pending, failed, cancelled, done FROM counts")
+            let query = try snapshot.prepare("SELECT batch, shard, pending, failed, cancelled, done FROM counts")
             while try query.step() {
                 let batch = Int(query.integer(0)) - 1
                 let shard = Int(query.integer(1))
@@ -20,7 +20,7 @@ extension LedgerReader {
                     counts[batch][outcome] += Int(query.integer(column))
                 }
             }
-            return (try Self.totals(handle, names), zip(names.books.map(\.batch.id), counts).map { ($0, $1) })
+            return (try Self.totals(snapshot, names), zip(names.books.map(\.batch.id), counts).map { ($0, $1) })
         }
         let countsByBatch = Dictionary(counts, uniquingKeysWith: { first, _ in first })
         return LedgerTotals(
@@ -32,8 +32,8 @@ extension LedgerReader {
 
     /// By batch, the jobs in some shards that are done although something of their pages is damaged. Takes time with their number.
     package func damaged(shards: ShardSet) throws(LedgerError) -> [BatchID: Int] {
-        try read { handle, names in
-            let query = try SQLStatement(handle, "SELECT batch, key FROM records WHERE \(Schema.isDamaged)")
+        try read { snapshot, names in
+            let query = try snapshot.prepare("SELECT batch, key FROM records WHERE \(Schema.isDamaged)")
             var counts: [BatchID: Int] = [:]
             while try query.step() {
                 guard let batch = names.batchID(query.integer(0)), let key = query.bits(1) else {
@@ -49,8 +49,8 @@ extension LedgerReader {
     ///
     /// Takes time with the number of those entries; none is read where all targets are named.
     package func owed(beside present: Set<NodeID>) throws(LedgerError) -> [BatchID: Int] {
-        try read { handle, names in
-            let targets = try SQLStatement(handle, "SELECT DISTINCT target FROM outbox")
+        try read { snapshot, names in
+            let targets = try snapshot.prepare("SELECT DISTINCT target FROM outbox")
             var absent: [Int64] = []
             while try targets.step() {
                 let row = targets.integer(0)
@@ -59,8 +59,7 @@ extension LedgerReader {
             }
             var owed: [BatchID: Int] = [:]
             for target in absent {
-                let query = try SQLStatement(
-                    handle,
+                let query = try snapshot.prepare(
                     """
                     SELECT r.batch, count(*) FROM outbox o INDEXED BY outbox_target
                     CROSS JOIN records r ON r.sequence = o.record WHERE o.target = ? GROUP BY r.batch
@@ -82,14 +81,13 @@ extension LedgerReader {
     package func pendingWithOrigin(
         _ node: NodeID, afterSequence: Int64, limit: Int
     ) throws(LedgerError) -> [(sequence: Int64, record: Record)] {
-        try read { handle, names in
+        try read { snapshot, names in
             let books = names.books.filter { !$0.batch.isRemoved && $0.counts.pending > 0 }
             guard limit > 0, let row = names.row(of: node), let first = books.map(\.firstSequence).min(),
                 let last = books.map(\.lastSequence).max()
             else { return [] }
             // `+outcome` keeps the planner from sorting the queue: this walks the table in order of arrival.
-            let query = try SQLStatement(
-                handle,
+            let query = try snapshot.prepare(
                 """
                 SELECT \(RecordRow.columns) FROM records
                 WHERE sequence > ? AND sequence <= ? AND +outcome = 0 AND origin = ? ORDER BY sequence
@@ -110,8 +108,8 @@ extension LedgerReader {
 
     /// Whether a key was noted by `noteOrigin` or `drop`, of a batch that is not removed.
     package func isOrigin(of key: JobKey) throws(LedgerError) -> Bool {
-        try read { handle, names in
-            let query = try SQLStatement(handle, "SELECT batch FROM origins WHERE key = ?")
+        try read { snapshot, names in
+            let query = try snapshot.prepare("SELECT batch FROM origins WHERE key = ?")
             query.bind(1, key.bits)
             guard try query.step() else { return false }
             guard names.books.indices.contains(Int(query.integer(0)) - 1) else {
@@ -124,8 +122,8 @@ extension LedgerReader {
     /// Keys noted by `noteOrigin` or `drop`, in order, after the given one (nil: from the first); none of removed
     /// batches.
     package func origins(after key: JobKey?, limit: Int) throws(LedgerError) -> [(key: JobKey, batch: BatchID)] {
-        try read { handle, names in
-            let query = try SQLStatement(handle, "SELECT key, batch FROM origins WHERE key > ? ORDER BY key")
+        try read { snapshot, names in
+            let query = try snapshot.prepare("SELECT key, batch FROM origins WHERE key > ? ORDER BY key")
             query.bind(1, key?.bits.bytes ?? [])
             var found: [(key: JobKey, batch: BatchID)] = []
             while found.count < limit, try query.step() {

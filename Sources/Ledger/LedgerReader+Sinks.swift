@@ -14,8 +14,8 @@ extension LedgerReader {
     /// Batches of which records in some shards are unsunk, by id; none of removed ones. Takes time with the number of
     /// unsunk records: a few ms for 100,000.
     package func unsunk(shards: ShardSet) throws(LedgerError) -> [UnsunkBatch] {
-        try read { handle, names in
-            let query = try SQLStatement(handle, "SELECT batch, shard, count(*) FROM unsunk GROUP BY batch, shard")
+        try read { snapshot, names in
+            let query = try snapshot.prepare("SELECT batch, shard, count(*) FROM unsunk GROUP BY batch, shard")
             var counts: [Int: Int] = [:]
             while try query.step() {
                 let (batch, shard) = (Int(query.integer(0)) - 1, Int(query.integer(1)))
@@ -24,7 +24,7 @@ extension LedgerReader {
                 }
                 if shards.contains(ShardIndex(shard)) { counts[batch, default: 0] += Int(query.integer(2)) }
             }
-            let pending = try SQLStatement(handle, "SELECT shard, pending FROM counts WHERE batch = ? AND pending > 0")
+            let pending = try snapshot.prepare("SELECT shard, pending FROM counts WHERE batch = ? AND pending > 0")
             var found: [UnsunkBatch] = []
             for (index, count) in counts where !names.books[index].batch.isRemoved {
                 pending.bind(1, index + 1)
@@ -44,10 +44,10 @@ extension LedgerReader {
     package func unsunk(
         _ batch: BatchID, shards: ShardSet, afterSequence: Int64, limit: Int, byteLimit: Int
     ) throws(LedgerError) -> [ReadRecord] {
-        let sequences = try read { handle, names -> [Int64] in
+        let sequences = try read { snapshot, names -> [Int64] in
             guard let index = names.index[batch] else { return [] }
-            let query = try SQLStatement(
-                handle, "SELECT record, shard FROM unsunk WHERE record > ? AND batch = ? ORDER BY record")
+            let query = try snapshot.prepare(
+                "SELECT record, shard FROM unsunk WHERE record > ? AND batch = ? ORDER BY record")
             query.bind(1, afterSequence)
             query.bind(2, index + 1)
             var sequences: [Int64] = []

@@ -70,7 +70,7 @@ package final class LedgerReader: Sendable {
     /// A row of the past may name a file that the writer has removed meanwhile. So what seems damaged is read once more, as
     /// it is then: damage stays.
     func read<Value: Sendable>(
-        _ body: @Sendable (OpaquePointer, ReadNames) throws -> Value
+        _ body: @Sendable (ReadSnapshot, ReadNames) throws -> Value
     ) throws(LedgerError) -> Value {
         do throws(LedgerError) {
             return try readOnce(body)
@@ -81,12 +81,12 @@ package final class LedgerReader: Sendable {
     }
 
     private func readOnce<Value: Sendable>(
-        _ body: @Sendable (OpaquePointer, ReadNames) throws -> Value
+        _ body: @Sendable (ReadSnapshot, ReadNames) throws -> Value
     ) throws(LedgerError) -> Value {
         do {
             return try pool.read { database in
-                guard let handle = database.sqliteConnection else { throw LedgerError(.other, "the ledger is closed") }
-                return try body(handle, ReadNames(handle))
+                let snapshot = ReadSnapshot(database: database)
+                return try body(snapshot, ReadNames(snapshot))
             }
         } catch {
             throw LedgerError(reading: error)
@@ -95,11 +95,11 @@ package final class LedgerReader: Sendable {
 
     /// Counters of all batches.
     package func totals() throws(LedgerError) -> LedgerTotals {
-        try read { handle, names in try Self.totals(handle, names) }
+        try read { snapshot, names in try Self.totals(snapshot, names) }
     }
 
-    static func totals(_ handle: OpaquePointer, _ names: ReadNames) throws(LedgerError) -> LedgerTotals {
-        let query = try SQLStatement(handle, "SELECT value FROM meta WHERE name = 'divergent'")
+    static func totals(_ snapshot: ReadSnapshot, _ names: ReadNames) throws(LedgerError) -> LedgerTotals {
+        let query = try snapshot.prepare("SELECT value FROM meta WHERE name = 'divergent'")
         return LedgerTotals(
             batches: names.books.map { BatchTotals(batch: $0.batch, counts: $0.counts, owed: $0.owed) }
                 .sorted { $0.batch.id < $1.batch.id },
@@ -113,9 +113,8 @@ package final class LedgerReader: Sendable {
 
     /// Counters of every shard that holds records, all batches together, by shard.
     package func shardCounts() throws(LedgerError) -> [(shard: ShardIndex, counts: OutcomeCounts)] {
-        try read { handle, _ in
-            let query = try SQLStatement(
-                handle,
+        try read { snapshot, _ in
+            let query = try snapshot.prepare(
                 """
                 SELECT shard, sum(pending), sum(failed), sum(cancelled), sum(done) FROM counts GROUP BY shard
                 HAVING sum(pending) + sum(failed) + sum(cancelled) + sum(done) > 0 ORDER BY shard
@@ -134,8 +133,8 @@ package final class LedgerReader: Sendable {
 
     /// A job with its result, nil if it is not here.
     package func record(_ key: JobKey) throws(LedgerError) -> ReadRecord? {
-        try read { handle, names in
-            let query = try SQLStatement(handle, Self.selection + " WHERE r.key = ?")
+        try read { snapshot, names in
+            let query = try snapshot.prepare(Self.selection + " WHERE r.key = ?")
             query.bind(1, key.bits)
             return try query.step() ? try ReadRecord(columnsOf: query, names: names, bodies: bodies) : nil
         }
@@ -143,8 +142,8 @@ package final class LedgerReader: Sendable {
 
     /// Jobs with their results, in the order of their keys here; those that are not here are left out.
     package func records(_ keys: [JobKey]) throws(LedgerError) -> [ReadRecord] {
-        try read { handle, names in
-            let query = try SQLStatement(handle, Self.selection + " WHERE r.key = ?")
+        try read { snapshot, names in
+            let query = try snapshot.prepare(Self.selection + " WHERE r.key = ?")
             var found: [ReadRecord] = []
             for key in keys {
                 query.bind(1, key.bits)
@@ -161,10 +160,10 @@ package final class LedgerReader: Sendable {
     package func records(
         batch: BatchID, outcome: Outcome?, afterSequence: Int64, limit: Int, shards: ShardSet? = nil
     ) throws(LedgerError) -> [(sequence: Int64, record: Record)] {
-        try read { handle, names in
+        try read { snapshot, names in
             guard limit > 0, let index = names.index[batch] else { return [] }
             let listing = RecordListing(outcome)
-            let statement = try SQLStatement(handle, listing.walk.text)
+            let statement = try snapshot.prepare(listing.walk.text)
             guard
                 listing.bind(
                     statement, batchRow: Int64(index + 1), book: names.books[index], afterSequence: afterSequence,
@@ -186,8 +185,8 @@ package final class LedgerReader: Sendable {
     package func resultsAfter(
         id: Int64, limit: Int, byteLimit: Int = .max
     ) throws(LedgerError) -> [ReadResult] {
-        try read { handle, names in
-            let query = try SQLStatement(handle, Self.resultSelection + " WHERE s.id > ? ORDER BY s.id LIMIT ?")
+        try read { snapshot, names in
+            let query = try snapshot.prepare(Self.resultSelection + " WHERE s.id > ? ORDER BY s.id LIMIT ?")
             query.bind(1, id)
             query.bind(2, limit)
             var found: [ReadResult] = []
@@ -203,8 +202,8 @@ package final class LedgerReader: Sendable {
 
     /// The results with these ids, in the given order; those that were superseded or are gone are left out.
     func results(ids: [Int64]) throws(LedgerError) -> [ReadResult] {
-        try read { handle, names in
-            let query = try SQLStatement(handle, Self.resultSelection + " AND r.result = s.id WHERE s.id = ?")
+        try read { snapshot, names in
+            let query = try snapshot.prepare(Self.resultSelection + " AND r.result = s.id WHERE s.id = ?")
             var found: [ReadResult] = []
             for id in ids {
                 query.bind(1, id)
@@ -217,8 +216,8 @@ package final class LedgerReader: Sendable {
 
     /// The id of the result that was stored last, of those that are there; 0 when there is none.
     func lastResultID() throws(LedgerError) -> Int64 {
-        try read { handle, _ in
-            let query = try SQLStatement(handle, "SELECT max(id) FROM results")
+        try read { snapshot, _ in
+            let query = try snapshot.prepare("SELECT max(id) FROM results")
             return try query.step() ? query.integer(0) : 0
         }
     }
@@ -235,8 +234,8 @@ package final class LedgerReader: Sendable {
 
     /// Jobs by their places, in the given order; those that are gone are left out.
     package func records(at sequences: [Int64]) throws(LedgerError) -> [ReadRecord] {
-        try read { handle, names in
-            let query = try SQLStatement(handle, Self.selection + " WHERE r.sequence = ?")
+        try read { snapshot, names in
+            let query = try snapshot.prepare(Self.selection + " WHERE r.sequence = ?")
             var found: [ReadRecord] = []
             for sequence in sequences {
                 query.bind(1, sequence)
@@ -283,6 +282,22 @@ extension ReadRecord {
     }
 }
 
+/// One read transaction.
+struct ReadSnapshot {
+    fileprivate let database: Database
+
+    /// A statement that is compiled once for each connection: `sql` must be one of a fixed number of texts, and in use only
+    /// once at a time.
+    func prepare(_ sql: String) throws(LedgerError) -> SQLStatement {
+        do {
+            let statement = try database.cachedStatement(sql: sql)
+            return SQLStatement(borrowing: statement.sqliteStatement, from: statement)
+        } catch {
+            throw LedgerError(reading: error)
+        }
+    }
+}
+
 /// The small tables as one read transaction sees them.
 struct ReadNames: RowNames, Sendable {
     let books: [BatchBook]
@@ -290,15 +305,15 @@ struct ReadNames: RowNames, Sendable {
     private let languages: [String]
     private let nodes: [NodeID]
 
-    init(_ handle: OpaquePointer) throws(LedgerError) {
+    init(_ snapshot: ReadSnapshot) throws(LedgerError) {
         var books: [BatchBook] = []
-        let batches = try SQLStatement(handle, "SELECT \(BatchBook.columns) FROM batches ORDER BY id")
+        let batches = try snapshot.prepare("SELECT \(BatchBook.columns) FROM batches ORDER BY id")
         while try batches.step() { books.append(try BatchBook(columnsOf: batches)) }
         var languages: [String] = []
-        let specifications = try SQLStatement(handle, "SELECT specification FROM languages ORDER BY id")
+        let specifications = try snapshot.prepare("SELECT specification FROM languages ORDER BY id")
         while try specifications.step() { languages.append(specifications.text(0)) }
         var nodes: [NodeID] = []
-        let nodeRows = try SQLStatement(handle, "SELECT node FROM nodes ORDER BY id")
+        let nodeRows = try snapshot.prepare("SELECT node FROM nodes ORDER BY id")
         while try nodeRows.step() {
             guard let bits = nodeRows.bits(0) else { throw .corrupt("a row of nodes is damaged") }
             nodes.append(NodeID(bits))

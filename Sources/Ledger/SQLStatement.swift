@@ -8,6 +8,8 @@ import GRDBSQLite
 final class SQLStatement {
     private let database: OpaquePointer
     private let statement: OpaquePointer
+    /// Whose a borrowed statement is.
+    private let owner: AnyObject?
     /// The first failure of a `bind` since the last `reset`; `step` throws it.
     private var bindFailure = SQLITE_OK
 
@@ -18,9 +20,24 @@ final class SQLStatement {
         guard code == SQLITE_OK, let prepared else { throw .sqlite(code, database, while: "prepare “\(sql)”") }
         self.database = database
         statement = prepared
+        owner = nil
     }
 
-    deinit { sqlite3_finalize(statement) }
+    /// Uses a statement that `owner` has compiled and will finalise; leaves it reset.
+    init(borrowing statement: OpaquePointer, from owner: AnyObject) {
+        database = sqlite3_db_handle(statement)
+        self.statement = statement
+        self.owner = owner
+    }
+
+    deinit {
+        if owner == nil {
+            sqlite3_finalize(statement)
+        } else {
+            sqlite3_reset(statement)
+            sqlite3_clear_bindings(statement)
+        }
+    }
 
     // MARK: Parameters, counted from 1
 
