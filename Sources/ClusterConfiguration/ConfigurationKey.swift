@@ -208,14 +208,14 @@ extension ConfigurationKey {
                 "ocr", "language", .text(\.ocr.language, .language), "language of jobs that are submitted without one"),
             ConfigurationKey(
                 "ocr", "psm",
-                .oneOf(\.ocr.pageSegmentationMode, Profile.pageSegmentationModes, expected: "1 or 3...13"),
+                .oneOf(\.ocr.profile.pageSegmentationMode, Profile.pageSegmentationModes, expected: "1 or 3...13"),
                 "page segmentation mode of submissions that name none"),
             ConfigurationKey(
                 "ocr", "dpi", .oneOf(\.ocr.dpi, Set(Profile.resolutions).union([0]), expected: "0 or 70...2400"),
                 "resolution that submissions assume when they name none; 0 is that of the image"),
             ConfigurationKey(
-                "ocr", "rotate_pages", .flag(\.ocr.rotatesPages), "whether pages are turned upright first"),
-            ConfigurationKey("ocr", "deskew", .flag(\.ocr.deskews), "whether pages that are askew are straightened"),
+                "ocr", "rotate_pages", .flag(\.ocr.profile.rotatesPages), "whether pages are turned upright first"),
+            ConfigurationKey("ocr", "deskew", .flag(\.ocr.profile.deskews), "whether pages that are askew are straightened"),
 
             ConfigurationKey("log", "level", .level(\.log.level), "least severe message that is logged"),
             ConfigurationKey(

@@ -130,13 +130,12 @@ package struct NodeConfiguration: Hashable, Sendable {
         package var engine = Engine.auto
         /// "eng", "deu+eng", "auto".
         package var language = "eng"
-        /// 1, 3...13.
-        package var pageSegmentationMode = 3
-        /// 70...2,400, or 0 for that of the image.
-        package var dpi = 0
-        /// Whether pages are turned upright, and straightened.
-        package var rotatesPages = false
-        package var deskews = false
+        package var profile = Profile.standard
+        /// That of the profile as the file has it: 0 for that of the image.
+        package var dpi: Int {
+            get { profile.dpi ?? 0 }
+            set { profile.dpi = newValue == 0 ? nil : newValue }
+        }
     }
 
     package struct Log: Hashable, Sendable {
@@ -176,11 +175,7 @@ package struct NodeConfiguration: Hashable, Sendable {
 
 extension NodeConfiguration {
     /// The profile of a submission that sets no option.
-    package var profile: Profile {
-        Profile(
-            pageSegmentationMode: ocr.pageSegmentationMode, dpi: ocr.dpi == 0 ? nil : ocr.dpi,
-            rotatesPages: ocr.rotatesPages, deskews: ocr.deskews)
-    }
+    package var profile: Profile { ocr.profile }
 
     /// How the key space is cut.
     package var shardLayout: ShardLayout {

@@ -46,13 +46,9 @@ package struct Batch: Hashable, Sendable {
         precondition(left.id == right.id, "merge of two different batches")
         if left.isRemoved != right.isRemoved { return left.isRemoved ? left : right }
         let isLater =
-            (left.version, left.writer, left.laterOptionCount) >= (right.version, right.writer, right.laterOptionCount)
+            (left.version, left.writer, left.profile.laterOptionCount)
+            >= (right.version, right.writer, right.profile.laterOptionCount)
         return isLater ? left : right
-    }
-
-    /// A copy that came by an earlier program has lost the options that this one does not know.
-    private var laterOptionCount: Int {
-        (profile.quality == .plain ? 0 : 1) + (profile.shrinks ? 1 : 0) + (profile.reader == nil ? 0 : 1)
     }
 }
 

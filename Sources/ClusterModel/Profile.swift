@@ -51,6 +51,12 @@ package struct Profile: Hashable, Sendable {
         case words
         /// The image with the text invisibly behind it.
         case pdf
+
+        /// In the order of their names; nil when one is unknown.
+        package static func all(named names: [String]) -> [Output]? {
+            let outputs = names.compactMap(Output.init)
+            return outputs.count == names.count ? outputs : nil
+        }
     }
 
     package static let standard = Profile()
@@ -90,57 +96,51 @@ package struct Profile: Hashable, Sendable {
     }
 }
 
-/// "deu+eng": the models of a job, in the order in which Tesseract gets them. "auto": the one that a page is in, among all
-/// that are installed; "auto+deu+eng": among these.
-package enum LanguageSpecification {
-    /// First name of a specification that leaves the choice to whoever sees the page.
-    package static let automatic = "auto"
+extension Profile {
+    /// One property of a profile as text, for whoever passes on or shows all of them.
+    package struct Option: Sendable {
+        /// As in `node batches --json`.
+        package let name: String
+        /// Its value in a profile; empty for none.
+        package let text: @Sendable (Profile) -> String
+        /// Sets what `text` gave. Returns false, and changes nothing, for what is no value of its type.
+        package let set: @Sendable (inout Profile, String) -> Bool
 
-    /// Whether the language is found out page by page.
-    package static func isAutomatic(_ specification: String) -> Bool {
-        specification == automatic || specification.hasPrefix(automatic + "+")
-    }
-
-    /// The names in a specification, or nil when it is malformed: 1...16 names of letters, digits, `_`, `-` and `/`
-    /// (`script/Fraktur`), joined by `+`, no name twice, none that could leave the model directory, `auto` only as the first.
-    package static func names(in specification: String) -> [String]? {
-        guard specification.utf8.count <= Limits.languageByteCount else { return nil }
-        let names = specification.split(separator: "+", omittingEmptySubsequences: false).map(String.init)
-        guard (1...Limits.languageCount).contains(names.count), Set(names).count == names.count,
-            !names.dropFirst().contains(automatic)
-        else { return nil }
-        for name in names {
-            let isPlain = name.utf8.allSatisfy { byte in
-                (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte)
-                    || (UInt8(ascii: "A")...UInt8(ascii: "Z")).contains(byte)
-                    || (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte)
-                    || byte == UInt8(ascii: "_") || byte == UInt8(ascii: "-") || byte == UInt8(ascii: "/")
+        fileprivate init<Value>(
+            _ name: String, _ path: any WritableKeyPath<Profile, Value> & Sendable,
+            text: @escaping @Sendable (Value) -> String, value: @escaping @Sendable (String) -> Value?
+        ) {
+            self.name = name
+            self.text = { text($0[keyPath: path]) }
+            set = { profile, text in
+                guard let value = value(text) else { return false }
+                profile[keyPath: path] = value
+                return true
             }
-            guard isPlain, !name.isEmpty, name.first != "/", name.last != "/", name.first != "-" else { return nil }
         }
-        return names
+
+        fileprivate init(_ name: String, flag path: any WritableKeyPath<Profile, Bool> & Sendable) {
+            self.init(name, path, text: { String($0) }, value: { Bool($0) })
+        }
     }
 
-    /// What people write, in the form of a specification: "deu, eng" is "deu+eng". Words for languages ("de", "français") stay:
-    /// only who has the models knows whether one is called so. Nil for what can be no language.
-    package static func written(_ text: String) -> String? {
-        if names(in: text) != nil { return text }
-        guard text.utf8.count <= Limits.languageByteCount else { return nil }
-        let words = text.split(omittingEmptySubsequences: false) { "+,;".contains($0) }.map { word in
-            let start = word.drop(while: \.isWhitespace)
-            return start.lastIndex { !$0.isWhitespace }.map { String(start[...$0]) } ?? ""
-        }
-        guard words.count <= Limits.languageCount, Set(words).count == words.count,
-            !words.dropFirst().contains(automatic)
-        else { return nil }
-        let isForm = words.allSatisfy { word in
-            // Letters of other alphabets are letters, too.
-            let plain = word.unicodeScalars.map { scalar -> Unicode.Scalar in
-                let isLetter = scalar.properties.isAlphabetic || scalar.properties.generalCategory == .nonspacingMark
-                return !scalar.isASCII && isLetter ? "x" : scalar
-            }
-            return names(in: String(String.UnicodeScalarView(plain))) != nil
-        }
-        return isForm ? words.joined(separator: "+") : nil
-    }
+    /// All properties of a profile.
+    package static let options = [
+        Option("psm", \.pageSegmentationMode, text: { String($0) }, value: { Int($0) }),
+        Option(
+            "dpi", \.dpi, text: { $0.map { String($0) } ?? "" },
+            value: { $0.isEmpty ? .some(nil) : Int($0).map { .some($0) } }),
+        Option(
+            "outputs", \.outputs, text: { $0.map(\.rawValue).joined(separator: ",") },
+            value: { Output.all(named: $0.split(separator: ",").map(String.init)) }),
+        Option("models", \.models, text: { $0.rawValue }, value: { ModelSet(rawValue: $0) }),
+        Option("rotate_pages", flag: \.rotatesPages),
+        Option("deskew", flag: \.deskews),
+        Option("quality", \.quality, text: { $0.rawValue }, value: { Quality(rawValue: $0) }),
+        Option("shrink", flag: \.shrinks),
+        Option("reader", \.reader, text: { $0 ?? "" }, value: { .some($0.isEmpty ? nil : $0) }),
+    ]
+
+    /// How many options are set that the first release does not know: a copy that came by it has lost them.
+    var laterOptionCount: Int { (quality == .plain ? 0 : 1) + (shrinks ? 1 : 0) + (reader == nil ? 0 : 1) }
 }

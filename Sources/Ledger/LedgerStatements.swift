@@ -19,14 +19,14 @@ struct LedgerStatements {
 
     init(_ connection: SQLConnection) throws(LedgerError) {
         func prepare(_ sql: String) throws(LedgerError) -> SQLStatement { try connection.prepare(sql) }
+        func marks(_ count: Int32) -> String { repeatElement("?", count: Int(count)).joined(separator: ", ") }
         let columns = RecordRow.columns
         begin = try prepare("BEGIN IMMEDIATE")
         commit = try prepare("COMMIT")
 
         recordByKey = try prepare("SELECT \(columns) FROM records WHERE key = ?")
         recordBySequence = try prepare("SELECT \(columns) FROM records WHERE sequence = ?")
-        let marks = repeatElement("?", count: Int(RecordRow.columnCount)).joined(separator: ", ")
-        insertRecord = try prepare("INSERT INTO records(\(columns)) VALUES (\(marks))")
+        insertRecord = try prepare("INSERT INTO records(\(columns)) VALUES (\(marks(RecordRow.columnCount)))")
         // Names none of the columns that an index or its condition uses, so that no index is touched: the common claim.
         updateCounters = try prepare(
             """
@@ -66,13 +66,7 @@ struct LedgerStatements {
         listEnded = try prepare(RecordListing.Walk.ended.text)
 
         insertBatch = try prepare(
-            """
-            INSERT OR REPLACE INTO batches(name, generation, page_segmentation, dpi, outputs, language, version, writer,
-                created, removed, pending, failed, cancelled, done, owed, first_sequence, last_sequence, origins,
-                models, rotates, deskews, sink, improves_name, improves_generation, quality, shrinks,
-                reader, checksum, id)
-            VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
-            """)
+            "INSERT OR REPLACE INTO batches(\(BatchBook.columns), id) VALUES (\(marks(BatchBook.columnCount + 1)))")
         insertLanguage = try prepare("INSERT INTO languages(id, specification) VALUES (?, ?)")
         insertNode = try prepare("INSERT INTO nodes(id, node) VALUES (?, ?)")
         addCounts = try prepare(

@@ -52,20 +52,12 @@ extension CoordinationCodec {
         var message = Ocr_V1_BatchMessage()
         message.name = batch.id.name
         message.generation = batch.id.generation
-        message.pageSegmentationMode = UInt32(clamping: batch.profile.pageSegmentationMode)
-        if let dpi = batch.profile.dpi { message.dpi = UInt32(clamping: dpi) }
-        message.outputs = batch.profile.outputs.map(\.rawValue)
+        message.set(batch.profile)
         message.language = batch.language
         message.version = min(batch.version, versionLimit)
         message.writer = Data(batch.writer.bits.bytes)
         message.createdSeconds = batch.createdSeconds
         message.isRemoved = batch.isRemoved
-        if batch.profile.models != .fast { message.models = batch.profile.models.rawValue }
-        message.rotatesPages = batch.profile.rotatesPages
-        message.deskews = batch.profile.deskews
-        if batch.profile.quality != .plain { message.quality = batch.profile.quality.rawValue }
-        message.shrinks = batch.profile.shrinks
-        if let reader = batch.profile.reader { message.reader = reader }
         if let sink = batch.sink { message.sink = sink }
         if let improves = batch.improves {
             message.improves = improves.name
@@ -182,33 +174,13 @@ extension CoordinationCodec {
     }
 
     static func decode(_ message: Ocr_V1_BatchMessage) throws(PacketError) -> Batch {
-        let mode = Int(message.pageSegmentationMode)
-        guard Profile.pageSegmentationModes.contains(mode) else { throw .malformed("page segmentation mode") }
-        let dpi = message.hasDpi ? Int(message.dpi) : nil
-        guard dpi.map(Profile.resolutions.contains) ?? true else { throw .malformed("dpi") }
-        guard message.outputs.count <= outputCount else { throw .malformed("number of outputs") }
-        var outputs: [Profile.Output] = []
-        for name in message.outputs {
-            guard let output = Profile.Output(rawValue: name) else { throw .malformed("output") }
-            outputs.append(output)
-        }
-        guard let models = message.hasModels ? Profile.ModelSet(rawValue: message.models) : .fast else {
-            throw .malformed("set of models")
-        }
-        guard let quality = message.hasQuality ? Profile.Quality(rawValue: message.quality) : .plain else {
-            throw .malformed("quality")
-        }
-        guard !message.hasReader || ReaderName.isValid(message.reader) else { throw .malformed("name of a reader") }
+        let profile = try message.profile()
         guard message.sink.utf8.count <= Limits.sourceByteCount, message.hasSink != message.sink.isEmpty else {
             throw .malformed("sink")
         }
         guard message.hasImproves == message.hasImprovesGeneration else { throw .malformed("batch to be bettered") }
         return Batch(
-            id: try batch(name: message.name, generation: message.generation),
-            profile: Profile(
-                pageSegmentationMode: mode, dpi: dpi, outputs: outputs, models: models,
-                rotatesPages: message.rotatesPages, deskews: message.deskews, quality: quality,
-                shrinks: message.shrinks, reader: message.hasReader ? message.reader : nil),
+            id: try batch(name: message.name, generation: message.generation), profile: profile,
             language: try language(message.language),
             version: try figure(message.version, versionLimit, "version of a batch"),
             writer: try node(message.writer), createdSeconds: message.createdSeconds, isRemoved: message.isRemoved,

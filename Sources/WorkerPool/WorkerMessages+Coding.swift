@@ -96,20 +96,21 @@ extension WorkerReady {
     }
 }
 
+extension Profile {
+    fileprivate init?(from reader: inout ByteReader) {
+        self.init()
+        for option in Self.options {
+            guard let text = reader.string(), option.set(&self, text) else { return nil }
+        }
+    }
+}
+
 extension WorkerRequest {
     func write(to writer: inout ByteWriter) {
         writer.integer(key.bits.high)
         writer.integer(key.bits.low)
         writer.string(language)
-        writer.integer(Int32(clamping: profile.pageSegmentationMode))
-        writer.integer(Int32(clamping: profile.dpi ?? 0))
-        writer.string(profile.outputs.map(\.rawValue).joined(separator: ","))
-        writer.string(profile.models.rawValue)
-        writer.flag(profile.rotatesPages)
-        writer.flag(profile.deskews)
-        writer.string(profile.quality.rawValue)
-        writer.flag(profile.shrinks)
-        writer.string(profile.reader ?? "")
+        for option in Profile.options { writer.string(option.text(profile)) }
         switch pages {
         case .all:
             writer.integer(UInt32(0))
@@ -131,11 +132,7 @@ extension WorkerRequest {
 
     init?(from reader: inout ByteReader) {
         guard let high = reader.integer(UInt64.self), let low = reader.integer(UInt64.self),
-            let language = reader.string(), let mode = reader.integer(Int32.self), let dpi = reader.integer(Int32.self),
-            let outputNames = reader.string(), let models = reader.string().flatMap(Profile.ModelSet.init),
-            let rotatesPages = reader.flag(), let deskews = reader.flag(),
-            let quality = reader.string().flatMap(Profile.Quality.init), let shrinks = reader.flag(),
-            let secondReader = reader.string(),
+            let language = reader.string(), let profile = Profile(from: &reader),
             let first = reader.integer(UInt32.self), let last = reader.integer(UInt32.self),
             let limits = ImageLimits(from: &reader),
             let engine = reader.integer(UInt8.self).flatMap(EngineUse.init(rawValue:)),
@@ -149,17 +146,8 @@ extension WorkerRequest {
             else { return nil }
             lostPages.append(LostPage(number: Int(number), failure: Failure(code, detail)))
         }
-        var outputs: [Profile.Output] = []
-        for name in outputNames.split(separator: ",") {
-            guard let output = Profile.Output(rawValue: String(name)) else { return nil }
-            outputs.append(output)
-        }
         self.init(
-            key: JobKey(Bits128(high: high, low: low)), language: language,
-            profile: Profile(
-                pageSegmentationMode: Int(mode), dpi: dpi > 0 ? Int(dpi) : nil, outputs: outputs, models: models,
-                rotatesPages: rotatesPages, deskews: deskews, quality: quality, shrinks: shrinks,
-                reader: secondReader.isEmpty ? nil : secondReader),
+            key: JobKey(Bits128(high: high, low: low)), language: language, profile: profile,
             pages: first == 0 ? .all : .pages(first: Int(first), last: Int(last)), limits: limits,
             engine: engine, isRepeated: isRepeated, lostPages: lostPages)
     }

@@ -26,7 +26,7 @@ package struct ImageLimits: Hashable, Sendable {
 /// The node's first message: everything that stays the same for the life of the worker.
 package struct WorkerHello: Hashable, Sendable {
     /// Of node and worker; both come from one binary, so that a difference means that it was replaced in between.
-    package static let protocolVersion: UInt16 = 7
+    package static let protocolVersion: UInt16 = 8
 
     package var protocolVersion: UInt16 = WorkerHello.protocolVersion
     package var slot: Int

@@ -60,7 +60,7 @@ private func parsed(_ text: String) throws -> NodeConfiguration {
         expected.worker.sandbox = .off
         expected.worker.memoryByteCount = 2 << 30
         expected.ocr.language = "deu+eng"
-        expected.ocr.pageSegmentationMode = 6
+        expected.ocr.profile.pageSegmentationMode = 6
         expected.ocr.dpi = 300
         expected.log.level = .debug
         expected.listen.address = "[::1]:7400"

@@ -52,57 +52,6 @@ extension AdminService {
         guard sink == batch.sink, header.language.isEmpty || [language, meant].contains(batch.language) else {
             return false
         }
-        return try profile(header, over: batch.profile) == batch.profile
-    }
-
-    /// The options of a submission, over those that it leaves out.
-    func profile(_ header: Ocr_V1_SubmitHeader, over defaults: Profile) throws -> Profile {
-        var profile = defaults
-        if header.profile.hasPageSegmentationMode {
-            profile.pageSegmentationMode = Int(header.profile.pageSegmentationMode)
-        }
-        if header.profile.hasDpi { profile.dpi = Int(header.profile.dpi) }
-        if !header.profile.outputs.isEmpty {
-            let names = Set(header.profile.outputs)
-            if let unknown = names.subtracting(Profile.Output.allCases.map(\.rawValue)).min() {
-                throw AdminError.refused(
-                    "output-unknown", "this version does not produce '\(unknown)'",
-                    hint: "outputs: \(Profile.Output.allCases.map(\.rawValue).joined(separator: ", "))")
-            }
-            // One order, each once and the text always: the same wishes are the same profile.
-            profile.outputs = Profile.Output.allCases.filter { $0 == .text || names.contains($0.rawValue) }
-        }
-        if header.profile.hasModels {
-            guard let models = Profile.ModelSet(rawValue: header.profile.models) else {
-                throw AdminError.refused(
-                    "models-unknown", "there is no set of models '\(header.profile.models)'",
-                    hint: "sets: \(Profile.ModelSet.allCases.map(\.rawValue).joined(separator: ", "))")
-            }
-            profile.models = models
-        }
-        if header.profile.hasRotatePages { profile.rotatesPages = header.profile.rotatePages }
-        if header.profile.hasDeskew { profile.deskews = header.profile.deskew }
-        if header.profile.hasQuality { profile.quality = try Self.quality(header.profile.quality) }
-        if header.profile.hasShrink { profile.shrinks = header.profile.shrink }
-        if header.profile.hasReader { profile.reader = header.profile.reader.isEmpty ? nil : header.profile.reader }
-        guard Profile.pageSegmentationModes.contains(profile.pageSegmentationMode) else {
-            throw AdminError.refused(
-                "psm", "page segmentation mode \(profile.pageSegmentationMode) does not recognise text",
-                hint: "use 1 or 3...13")
-        }
-        if let dpi = profile.dpi, !Profile.resolutions.contains(dpi) {
-            throw AdminError.refused("dpi", "\(dpi) dpi is out of range", hint: "use 70...2400")
-        }
-        return profile
-    }
-
-    /// Throws for a quality that there is not.
-    static func quality(_ name: String) throws -> Profile.Quality {
-        guard let quality = Profile.Quality(rawValue: name) else {
-            throw AdminError.refused(
-                "quality-unknown", "there is no quality '\(name)'",
-                hint: "qualities: \(Profile.Quality.allCases.map(\.rawValue).joined(separator: ", "))")
-        }
-        return quality
+        return try header.profile.applied(to: batch.profile) == batch.profile
     }
 }

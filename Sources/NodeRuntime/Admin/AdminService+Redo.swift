@@ -30,18 +30,17 @@ struct RedoWish: Hashable, Sendable {
         belowConfidence = request.belowConfidence
         rotatesPages = request.rotatePages
         language = request.hasLanguage ? request.language : nil
-        quality = request.hasQuality ? try AdminService.quality(request.quality) : nil
+        quality = request.hasQuality ? try Profile.Quality(asked: request.quality) : nil
         reader = request.hasReader ? request.reader : nil
         guard request.hasModels else {
             // The same again would give the same.
             models = language == nil && quality == nil && reader == nil && !rotatesPages ? .best : nil
             return
         }
-        models = Profile.ModelSet(rawValue: request.models)
-        if models == nil {
-            throw AdminError.badUsage(
-                "there is no set of models '\(request.models)'",
-                hint: "sets: \(Profile.ModelSet.allCases.map(\.rawValue).joined(separator: ", "))")
+        do {
+            models = try Profile.ModelSet(asked: request.models)
+        } catch {
+            throw AdminError.badUsage(error.message, hint: error.hint)
         }
     }
 

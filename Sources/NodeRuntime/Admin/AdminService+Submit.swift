@@ -85,7 +85,7 @@ extension AdminService {
     func open(_ header: Ocr_V1_SubmitHeader) async throws -> Batch {
         let naming = try await naming(header)
         let existing = naming.existing
-        let profile = try profile(header, over: existing?.profile ?? facts.defaultProfile)
+        let profile = try header.profile.applied(to: existing?.profile ?? facts.defaultProfile)
         if let complaint = own.languages.complaint(about: profile) {
             throw AdminError.refused("model-not-installed", complaint.message, hint: complaint.hint)
         }

@@ -28,15 +28,12 @@ struct EngineCases: Sendable {
             at: folder, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
         let name = folder.appendingPathComponent(assignment.key.description)
         let (specification, profile) = (assignment.specification, assignment.profile)
-        let lines = [
+        var lines = [
             "source: \(specification.source.text)", "language: \(specification.language)",
-            "pages: \(specification.pages)", "page segmentation: \(profile.pageSegmentationMode)",
-            "dpi: \(profile.dpi.map(String.init) ?? "the image's")", "models: \(profile.models.rawValue)",
-            "outputs: \(profile.outputs.map(\.rawValue).joined(separator: ","))",
-            "rotate pages: \(profile.rotatesPages), deskew: \(profile.deskews)",
-            "quality: \(profile.quality.rawValue), shrink: \(profile.shrinks)", "engine: \(engine)",
-            "differs: \(detail)",
+            "pages: \(specification.pages)",
         ]
+        lines += Profile.options.map { "\($0.name): \($0.text(profile))" }
+        lines += ["engine: \(engine)", "differs: \(detail)"]
         try Data((lines.joined(separator: "\n") + "\n").utf8)
             .write(to: name.appendingPathExtension("txt"), options: .atomic)
         // By its path, which opens the file anew, whatever it is called and whether it still has a name.

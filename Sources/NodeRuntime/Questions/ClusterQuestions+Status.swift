@@ -258,15 +258,7 @@ extension ClusterQuestions {
             var detail = Ocr_V1_BatchDetail()
             detail.counts = Self.status(of: batch, survey)
             detail.language = batch.language
-            detail.pageSegmentationMode = UInt32(batch.profile.pageSegmentationMode)
-            if let dpi = batch.profile.dpi { detail.dpi = UInt32(dpi) }
-            detail.outputs = batch.profile.outputs.map(\.rawValue)
-            detail.models = batch.profile.models.rawValue
-            detail.rotatePages = batch.profile.rotatesPages
-            detail.deskew = batch.profile.deskews
-            detail.quality = batch.profile.quality.rawValue
-            detail.shrink = batch.profile.shrinks
-            if let reader = batch.profile.reader { detail.reader = reader }
+            detail.set(batch.profile)
             if let sink = batch.sink { detail.sink = sink }
             if let improves = batch.improves { detail.improves = improves.name }
             detail.createdSeconds = batch.createdSeconds

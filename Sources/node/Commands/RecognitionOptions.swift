@@ -30,7 +30,7 @@ package struct RecognitionOptions: ParsableArguments {
 
     package func validate() throws {
         try LanguageOption.check(language)
-        try ModelOption.check(model)
+        try Profile.ModelSet.check(model, flag: "--model")
         if let reader, !reader.isEmpty { try ReaderOption.check(reader) }
     }
 
@@ -39,12 +39,7 @@ package struct RecognitionOptions: ParsableArguments {
         header.language = language ?? ""
         header.ruleLanguages = rules.languages
         if let model { header.profile.models = model }
-        if let psm = page.psm { header.profile.pageSegmentationMode = psm }
-        if let dpi = page.dpi { header.profile.dpi = dpi }
-        if let rotatePages = page.rotatePages { header.profile.rotatePages = rotatePages }
-        if let deskew = page.deskew { header.profile.deskew = deskew }
-        if let quality = page.quality { header.profile.quality = quality }
-        if let shrink = page.shrink { header.profile.shrink = shrink }
+        page.apply(to: &header.profile)
         if let reader { header.profile.reader = reader }
     }
 }
@@ -99,7 +94,29 @@ package struct PageOptions: ParsableArguments {
 
     package init() {}
 
-    package func validate() throws { try QualityOption.check(quality) }
+    package func validate() throws { try Profile.Quality.check(quality, flag: "--quality") }
+
+    /// Writes down what was asked for, and leaves the rest.
+    func apply(to profile: inout Ocr_V1_ProfileMessage) {
+        if let psm { profile.pageSegmentationMode = psm }
+        if let dpi { profile.dpi = dpi }
+        if let rotatePages { profile.rotatePages = rotatePages }
+        if let deskew { profile.deskew = deskew }
+        if let quality { profile.quality = quality }
+        if let shrink { profile.shrink = shrink }
+    }
+}
+
+extension ProfileChoice {
+    /// Throws `ValidationError` for an unknown name.
+    static func check(_ name: String?, flag: String) throws {
+        guard let name else { return }
+        do {
+            _ = try Self(asked: name)
+        } catch {
+            throw ValidationError("\(flag): \(error).")
+        }
+    }
 }
 
 enum LanguageOption {

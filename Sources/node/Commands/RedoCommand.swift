@@ -59,8 +59,8 @@ package struct RedoCommand: AsyncParsableCommand {
         if let language, LanguageSpecification.written(language) == nil {
             throw ValidationError("'\(language)' is not a language; examples: eng, deu+eng")
         }
-        try ModelOption.check(model)
-        try QualityOption.check(quality)
+        try Profile.ModelSet.check(model, flag: "--model")
+        try Profile.Quality.check(quality, flag: "--quality")
         if let reader { try ReaderOption.check(reader) }
     }
 
@@ -148,26 +148,6 @@ package struct RedoCommand: AsyncParsableCommand {
             ("unanswered", .unsigned(pass.unanswered)), ("copies", .unsigned(UInt64(pass.copies))),
             ("wanted_copies", .unsigned(UInt64(pass.wantedCopies))),
         ])
-    }
-}
-
-/// `--model`.
-enum ModelOption {
-    /// Throws `ValidationError` for a set of models that there is not.
-    static func check(_ name: String?) throws {
-        guard let name, Profile.ModelSet(rawValue: name) == nil else { return }
-        let sets = Profile.ModelSet.allCases.map(\.rawValue).joined(separator: ", ")
-        throw ValidationError("--model '\(name)' is no set of models; there are \(sets).")
-    }
-}
-
-/// `--quality`.
-enum QualityOption {
-    /// Throws `ValidationError` for a quality that there is not.
-    static func check(_ name: String?) throws {
-        guard let name, Profile.Quality(rawValue: name) == nil else { return }
-        let names = Profile.Quality.allCases.map(\.rawValue).joined(separator: ", ")
-        throw ValidationError("--quality '\(name)' is none; there are \(names).")
     }
 }
 

@@ -8,6 +8,7 @@ internal import OCR
 internal import Readers
 internal import Results
 internal import Submission
+internal import Wire
 
 /// `node plan`.
 package struct PlanCommand: AsyncParsableCommand {
@@ -176,13 +177,9 @@ package struct PlanCommand: AsyncParsableCommand {
         let images = found.elements
         let slots = workers ?? settings.workerCount(cores: MachineShare.current().workerCount)
         let price = costPerHour ?? (settings.costPerHour > 0 ? settings.costPerHour : nil)
-        var profile = settings.profile
-        if let psm = page.psm { profile.pageSegmentationMode = Int(psm) }
-        if let dpi = page.dpi { profile.dpi = Int(dpi) }
-        if let rotatePages = page.rotatePages { profile.rotatesPages = rotatePages }
-        if let deskew = page.deskew { profile.deskews = deskew }
-        if let quality = page.quality.flatMap(Profile.Quality.init) { profile.quality = quality }
-        if let shrink = page.shrink { profile.shrinks = shrink }
+        var asked = Ocr_V1_ProfileMessage()
+        page.apply(to: &asked)
+        var profile = try asked.applied(to: settings.profile)
         var report = PlanReport(
             imageCount: found.count, byteCount: byteCount, skippedCount: skipped, sampleCount: images.count,
             slots: slots, machines: machines, costPerHour: price, forecasts: [])
