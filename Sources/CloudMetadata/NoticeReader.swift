@@ -169,7 +169,7 @@ package struct NoticeReader: Sendable {
     ) throws(MetadataError) {
         let action: SpotAction = try Self.decode(answer, .spotAction)
         guard let time = WallTime(action.time) else {
-            throw MetadataError("a spot interruption at \"\(MetadataLimits.shown(action.time))\", which is no time")
+            throw MetadataError("a spot interruption at \"\(MetadataLimits.shown(action.time))\", which is not a time")
         }
         let what: String
         switch action.action {

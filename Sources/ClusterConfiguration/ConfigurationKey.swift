@@ -137,7 +137,7 @@ extension ConfigurationKey {
                 "images recognised at the same time; 0 is one per core that may be used"),
             ConfigurationKey(
                 "work", "max_attempts", .integer(\.work.maxAttempts, 1...100),
-                "attempts of a job that may fail for a passing reason before it is failed"),
+                "attempts of a job that may fail for a transient reason before it is failed"),
             ConfigurationKey(
                 "work", "retry_backoff", .duration(\.work.retryBackoff, .milliseconds(10) ... .seconds(3_600)),
                 "wait before the second attempt, doubled for each further one"),

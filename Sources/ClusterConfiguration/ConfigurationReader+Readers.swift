@@ -7,7 +7,7 @@ extension ConfigurationReader {
     /// Takes all readers of a document, each checked as a whole.
     mutating func applyReaders(_ value: any TOMLValueConvertible) throws(ConfigurationError) {
         guard let readers = value.table else {
-            throw refusal(["readers"], "readers", "is no table", "a table for each reader: [readers.NAME]")
+            throw refusal(["readers"], "readers", "is not a table", "a table for each reader: [readers.NAME]")
         }
         guard readers.count <= NodeConfiguration.readerCount else {
             throw refusal(
@@ -17,11 +17,11 @@ extension ConfigurationReader {
             let key = "[readers.\(Suggestion.cut(name))]"
             guard ReaderName.isValid(name) else {
                 throw refusal(
-                    ["readers", name], key, "is no name for a reader",
+                    ["readers", name], key, "is not a valid name for a reader",
                     "1 to \(ReaderName.byteCount) small letters, digits, '_' and '-'")
             }
             guard let table = readers[name]?.table else {
-                throw refusal(["readers", name], key, "is no table", "keys below [readers.\(name)]")
+                throw refusal(["readers", name], key, "is not a table", "keys below [readers.\(name)]")
             }
             configuration.draftReader = NodeConfiguration.Reader()
             let keys = ConfigurationKey.readerKeys(name)
@@ -55,10 +55,10 @@ extension ConfigurationReader {
             throw wrong("model", "is missing", "the model that reads there")
         }
         if reader.url.isEmpty, !reader.keyFile.isEmpty {
-            throw wrong("key_file", "stands in a table without url", "a key for an endpoint only")
+            throw wrong("key_file", "is in a table without url", "a key for an endpoint only")
         }
         if reader.spendingLimit > 0, reader.pagePrice + reader.inputPrice + reader.outputPrice == 0 {
-            throw wrong("spending_limit", "stands in a table without a price", "price_per_page, or those of tokens")
+            throw wrong("spending_limit", "is in a table without a price", "price_per_page, or those of tokens")
         }
     }
 }

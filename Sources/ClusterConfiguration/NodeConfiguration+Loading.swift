@@ -71,10 +71,10 @@ extension NodeConfiguration {
         }
         let lines = LineIndex(text)
         if let line = lines.firstMissingKeyLine {
-            throw ConfigurationError(path: path, line: line, problem: "no key where one must stand", hint: syntaxHint)
+            throw ConfigurationError(path: path, line: line, problem: "a key is expected here", hint: syntaxHint)
         }
         if let line = lines.firstMisfitLine {
-            throw ConfigurationError(path: path, line: line, problem: "a bracket that does not fit", hint: syntaxHint)
+            throw ConfigurationError(path: path, line: line, problem: "an unmatched bracket", hint: syntaxHint)
         }
         do {
             return (try TOMLTable(string: text), lines)

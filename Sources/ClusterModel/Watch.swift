@@ -110,7 +110,7 @@ package struct Watch: Hashable, Sendable {
             return "the URL of a queue has at most \(Limits.sourceByteCount) printable ASCII characters"
         }
         guard (1...Limits.languageByteCount).contains(language.utf8.count), !language.utf8.contains(0x20) else {
-            return "the language of a watch is no language"
+            return "the language of a watch is not valid"
         }
         return nil
     }

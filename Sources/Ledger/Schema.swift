@@ -188,7 +188,7 @@ package struct Schema: Sendable {
         }
         for step in found..<version {
             guard let migration = migrations[step] else {
-                throw .corrupt("\(path) has schema version \(found), from which no way leads to \(version)")
+                throw .corrupt("\(path) has schema version \(found), which cannot be migrated to \(version)")
             }
             try connection.transaction { () throws(LedgerError) in
                 try connection.execute(migration.sql)

@@ -144,7 +144,7 @@ extension ImageDecoder {
     /// A null Pix does not say whether memory or the image is at fault: see to memory first.
     static func reserve(_ byteCount: Int) throws(Failure) {
         guard ocr_can_allocate(byteCount) else {
-            throw Failure(.outOfMemory, "\(byteCount >> 20) MiB for the pixels of the page cannot be had")
+            throw Failure(.outOfMemory, "\(byteCount >> 20) MiB for the pixels of the page cannot be allocated")
         }
     }
 

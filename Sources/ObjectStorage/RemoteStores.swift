@@ -28,7 +28,7 @@ package struct RemoteStores: Sendable {
             }
             return s3.object(location, expected: expected)
         case .http, .https: return try client.file(source, expected: expected)
-        case nil: throw StoreError(.unusable, "\(source.text) is no URL of a store or a web server")
+        case nil: throw StoreError(.unusable, "\(source.text) is not the URL of a store or a web server")
         }
     }
 

@@ -47,7 +47,7 @@ enum ReaderProtocol {
             answer = try JSONDecoder().decode(Answer.self, from: Data(line))
         } catch {
             let start = String(decoding: line.prefix(80), as: UTF8.self)
-            throw ReaderFailure(.badAnswer, "the reader's line is no answer: \(start)")
+            throw ReaderFailure(.badAnswer, "the reader's line is not an answer: \(start)")
         }
         guard answer.id == number else { throw ReaderFailure(.badAnswer, "the reader answered to another page") }
         guard answer.ok else {

@@ -81,7 +81,7 @@ package final class SecondReader: Sendable {
             source =
                 EndpointReader(definition, endpoint, conditions).map { .endpoint($0) }
                 ?? .unusable(
-                    ReaderFailure(.unusable, "\(endpoint.url) is no http:// or https:// URL", isOfReader: true))
+                    ReaderFailure(.unusable, "\(endpoint.url) is not an http:// or https:// URL", isOfReader: true))
         }
         self.init(definition, source, directory: directory, now: conditions.retry.now)
     }

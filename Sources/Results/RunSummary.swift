@@ -122,14 +122,14 @@ extension Failure.Code {
         case .objectMissing: "upload it again"
         case .objectChanged, .sourceChanged: "repeat the command: the file was changed meanwhile"
         case .sourceMissing: "mount it or move it back"
-        case .sourceUnreadable: "see to its permissions and the disk"
+        case .sourceUnreadable: "check its permissions and the disk"
         case .sourceUnreachable: "see whether the store, server or machine that has it is there"
         case .timeout: "raise [limits] page_timeout; a page of noise may never end"
         case .cpuLimit: "raise [worker] cpu_seconds_per_page"
         case .outOfMemory: "raise [worker] memory, or use fewer --workers"
         case .workerKilled: "use fewer --workers: the machine may lack memory"
         case .workerCrashed, .workerProtocol: "a defect: please report it with the file"
-        case .engineError: "see to --psm, --dpi and the language models"
+        case .engineError: "check --psm, --dpi and the language models"
         case .interrupted: "repeat the command, and see what kills the node"
         }
     }

@@ -30,11 +30,11 @@ extension ByteSource {
                 case GZIP_MORE: isInside = true
                 case GZIP_ENDED: isInside = false
                 case GZIP_NO_MEMORY: throw SubmissionError("no memory to read \(name)")
-                default: throw SubmissionError("\(name) is no gzip file, or is damaged")
+                default: throw SubmissionError("\(name) is not a gzip file, or is damaged")
                 }
                 if !step.output.isEmpty { return step.output }
                 guard step.taken > 0 || step.status == GZIP_ENDED else {
-                    throw SubmissionError("\(name) is no gzip file, or is damaged")
+                    throw SubmissionError("\(name) is not a gzip file, or is damaged")
                 }
             }
         }

@@ -75,7 +75,7 @@ extension SourceFeed {
         }
         guard goesOn else { return false }
         for (prefix, found) in zip(prefixes, hasObjects) where !found {
-            guard body(.skipped(source: prefix, reason: "no object's key begins so")) else { return false }
+            guard body(.skipped(source: prefix, reason: "no object has this prefix")) else { return false }
         }
         return true
     }
@@ -96,7 +96,7 @@ extension SourceFeed {
                         return body(.skipped(source: source, reason: LeftOut.noImageName))
                     }
                     guard source.bytes.count <= Limits.sourceByteCount, !source.bytes.contains(0) else {
-                        return body(.skipped(source: source, reason: "no name of an object"))
+                        return body(.skipped(source: source, reason: "not the name of an object"))
                     }
                     return body(.entry(entry(source.bytes, fingerprint, language: nil, priority: nil)))
                 }

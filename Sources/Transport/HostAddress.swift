@@ -18,11 +18,11 @@ package struct HostAddress: Hashable, Sendable, CustomStringConvertible {
     package init(_ text: String, defaultPort: UInt16 = TransportLimits.defaultPort) throws(TransportFailure) {
         let hint = "write HOST, HOST:PORT, IPv4:PORT or [IPv6]:PORT, as in 10.0.0.5:7400"
         func wrong(_ what: String) -> TransportFailure {
-            TransportFailure(.invalidAddress, "\"\(text)\" is no address of a node: \(what)", hint: hint)
+            TransportFailure(.invalidAddress, "\"\(text)\" is not the address of a node: \(what)", hint: hint)
         }
         func parsePort(_ digits: Substring) throws(TransportFailure) -> UInt16 {
             guard digits.allSatisfy({ $0.isASCII && $0.isNumber }), let port = UInt16(digits), port > 0 else {
-                throw wrong("\"\(digits)\" is no port (1 to 65535)")
+                throw wrong("\"\(digits)\" is not a port (1 to 65535)")
             }
             return port
         }
@@ -30,7 +30,7 @@ package struct HostAddress: Hashable, Sendable, CustomStringConvertible {
             guard let end = text.firstIndex(of: "]") else { throw wrong("the closing bracket is missing") }
             let inner = String(text[text.index(after: text.startIndex)..<end])
             guard let address = Self.numeric(inner), inner.contains(":") else {
-                throw wrong("\"\(inner)\" in the brackets is no IPv6 address")
+                throw wrong("\"\(inner)\" in the brackets is not an IPv6 address")
             }
             let rest = text[text.index(after: end)...]
             guard rest.isEmpty || rest.hasPrefix(":") else { throw wrong("\"\(rest)\" follows the bracket") }
@@ -40,7 +40,7 @@ package struct HostAddress: Hashable, Sendable, CustomStringConvertible {
         }
         if text.filter({ $0 == ":" }).count > 1 {
             guard let address = Self.numeric(text) else {
-                throw wrong("it has several colons and is no IPv6 address")
+                throw wrong("it has several colons and is not an IPv6 address")
             }
             host = address.host
             port = defaultPort
@@ -57,7 +57,7 @@ package struct HostAddress: Hashable, Sendable, CustomStringConvertible {
         let looksNumeric = name.utf8.allSatisfy {
             UInt8(ascii: "0")...UInt8(ascii: "9") ~= $0 || $0 == UInt8(ascii: ".")
         }
-        if looksNumeric && Self.numeric(String(name)) == nil { throw wrong("\"\(name)\" is no IPv4 address") }
+        if looksNumeric && Self.numeric(String(name)) == nil { throw wrong("\"\(name)\" is not an IPv4 address") }
         host = String(name)
         port = parts.count == 1 ? defaultPort : try parsePort(parts[1])
     }

@@ -48,7 +48,7 @@ package enum ResultCodec {
         if let whole = result.wholeDigest { message.wholeDigest = .init(whole.bytes) }
         message.candidates = result.candidates ?? ""
         guard OutputCodec.isOrdered(result.outputs.map(\.kind)) else {
-            throw ResultCodecError("outputs that are doubled or out of order")
+            throw ResultCodecError("outputs that are duplicated or out of order")
         }
         guard result.outputs.reduce(0, { $0 + $1.bytes.count }) <= Limits.outputByteCount else {
             throw tooLarge(result.outputs.map { ($0.kind, $0.bytes.count) }, limit: Limits.outputByteCount)
@@ -115,7 +115,7 @@ package enum ResultCodec {
                 kinds.append(try OutputCodec.kind(of: output))
             }
             guard kinds.count == message.outputs.count, OutputCodec.isOrdered(kinds) else {
-                throw ResultCodecError("outputs that are doubled or out of order")
+                throw ResultCodecError("outputs that are duplicated or out of order")
             }
             var room = Limits.outputByteCount
             for output in message.outputs {

@@ -111,7 +111,7 @@ extension Slot {
             case .frame(.pageCount(let count)):
                 guard assignment.specification.pages == .all, page == 0, pageCount == nil,
                     PageSplit.isSplit(pageCount: Int(count)), count <= configuration.limits.pages
-                else { return .died(nonsense(worker, "\(count) pages where that is no answer"), page: 0) }
+                else { return .died(nonsense(worker, "\(count) pages where none were expected"), page: 0) }
                 pageCount = Int(count)
                 callbacks.onPageCount(index, assignment, Int(count))
             case .frame(.languages(let names)): shared.withLock { $0.statistics.languages = names }

@@ -145,7 +145,7 @@ extension Slot {
                 )
             case .frame, .broken:
                 _ = bury(worker)
-                return .failure(Failure(.workerProtocol, "the worker began with something else than its readiness"))
+                return .failure(Failure(.workerProtocol, "the worker began with something other than its readiness"))
             }
         }
     }

@@ -59,11 +59,11 @@ enum ClusterChecks {
             let needsKey =
                 address.isEmpty ? !configuration.cluster.seeds.isEmpty : !ListenAddress.isLoopback(address)
             return needsKey
-                ? Finding("key", .fail, "\(path) is not there, and other nodes are to be spoken to", cure: keygen)
+                ? Finding("key", .fail, "\(path) is not there, and it is needed to reach other nodes", cure: keygen)
                 : Finding("key", .ok, "none is needed: the node listens on this machine only")
         }
         guard status.isFile else {
-            return Finding("key", .fail, "\(path) is no file", cure: keygen)
+            return Finding("key", .fail, "\(path) is not a file", cure: keygen)
         }
         do {
             let key = try KeyFile.read(path)

@@ -228,7 +228,7 @@ struct DoctorCommand: AsyncParsableCommand {
         func counted(_ count: Int, _ what: String) -> String { "\(count) \(what)\(count == 1 ? "" : "s")" }
         let text = "\(counted(slots, "worker")) on \(counted(share.coreCount, "core"))\(limits)"
         return slots > share.coreCount
-            ? Finding("cores", .warn, text, cure: "more workers than cores give no speed: lower `workers`")
+            ? Finding("cores", .warn, text, cure: "more workers than cores are no faster: lower `workers`")
             : Finding("cores", .ok, text)
     }
 

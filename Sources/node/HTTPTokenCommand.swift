@@ -25,7 +25,7 @@ struct HTTPTokenCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard let http, WebAccess.address(http) == nil else { return }
-        throw ValidationError("'\(http)' is no address: write PORT or ADDRESS:PORT, as for `node start --http`.")
+        throw ValidationError("'\(http)' is not an address: write PORT or ADDRESS:PORT, as for `node start --http`.")
     }
 
     func run() async throws {

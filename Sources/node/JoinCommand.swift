@@ -57,7 +57,7 @@ package struct JoinCommand: AsyncParsableCommand {
             if let process = await AdminProbe.processID(dataDirectory: directory) {
                 if !startFlags.isEmpty {
                     Output.message(
-                        "note: the node runs already (pid \(process)); \(startFlags.joined(separator: ", ")) "
+                        "note: the node is already running (pid \(process)); \(startFlags.joined(separator: ", ")) "
                             + "would need a new start")
                 }
                 report(try await tell(directory))

@@ -146,7 +146,7 @@ package struct RunOptions: ParsableArguments {
             guard let known = NodeConfiguration.CloudService.Provider(rawValue: named) else {
                 let names = NodeConfiguration.CloudService.Provider.allCases.map(\.rawValue).joined(separator: ", ")
                 throw CommandFailure(
-                    "NODE_CLOUD_PROVIDER '\(named)' is no cloud", hint: "one of \(names)",
+                    "NODE_CLOUD_PROVIDER '\(named)' is not a known cloud", hint: "expected one of \(names)",
                     exitCode: ConfigurationError.exitCode)
             }
             provider = known

@@ -80,7 +80,7 @@ enum StoreAccess {
         if let (text, place) = first(configuration.s3.endpoint, "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL") {
             guard let url = StoreURL(text) else {
                 throw CommandFailure(
-                    "\(place) '\(text)' is no address of a store", hint: "http(s)://HOST[:PORT] is expected",
+                    "\(place) '\(text)' is not the address of a store", hint: "http(s)://HOST[:PORT] is expected",
                     exitCode: ConfigurationError.exitCode)
             }
             addressing.endpoint = url
@@ -99,7 +99,7 @@ enum StoreAccess {
                 ]
                 if names.contains(where: { context.environment[$0]?.isEmpty == false }) {
                     throw CommandFailure(
-                        error.text, hint: "mend it, or set region in [s3]", exitCode: ConfigurationError.exitCode)
+                        error.text, hint: "fix it, or set region in [s3]", exitCode: ConfigurationError.exitCode)
                 }
             }
         }
@@ -171,7 +171,7 @@ struct StoreListing: RemoteListing {
         for prefix in prefixes {
             guard let location = S3Location(prefix) else {
                 throw SubmissionError(
-                    "\(prefix.text) is no s3://bucket/prefix",
+                    "\(prefix.text) is not an s3://bucket/prefix",
                     hint: "a bucket has 3 to 255 letters, digits, '.', '-', '_'")
             }
             locations.append(location)

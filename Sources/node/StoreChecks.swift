@@ -75,11 +75,11 @@ enum StoreChecks {
             switch source.remoteScheme {
             case .s3:
                 guard let location = S3Location(source) else {
-                    return Finding("source", .fail, "\(text) is no s3://bucket/prefix")
+                    return Finding("source", .fail, "\(text) is not an s3://bucket/prefix")
                 }
                 let page = try await stores.s3.page(location, limit: 1)
                 guard let first = page.objects.first else {
-                    return Finding("source", .warn, "\(text) can be listed; no object's key begins so")
+                    return Finding("source", .warn, "\(text) can be listed; no object has this prefix")
                 }
                 _ = try await stores.s3.object(
                     S3Location(bucket: location.bucket, key: first.key), expected: first.fingerprint
@@ -88,7 +88,7 @@ enum StoreChecks {
             case .http, .https:
                 _ = try await stores.client.file(source, expected: nil).open()
                 return Finding("source", .ok, "\(text) can be read")
-            case nil: return Finding("source", .fail, "\(text) is no s3://, http:// or https:// URL")
+            case nil: return Finding("source", .fail, "\(text) is not an s3://, http:// or https:// URL")
             }
         } catch {
             return Finding("source", .fail, error.text, cure: "docs/sources.md explains what each error means")

@@ -30,7 +30,7 @@ struct ClusterCommand: ParsableCommand {
         var plan = ClusterPlan(seed: seed)
         let sizes = nodes.split(separator: "-").compactMap { Int($0) }
         guard let low = sizes.first, let high = sizes.last, low >= 1, low <= high, high <= 100 else {
-            throw ValidationError("\"\(nodes)\" are no sizes of clusters")
+            throw ValidationError("\"\(nodes)\" is not a list of sizes of clusters")
         }
         plan.nodes = low...high
         plan.ordersSecondPasses = redo

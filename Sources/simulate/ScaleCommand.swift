@@ -74,7 +74,7 @@ struct ScaleCommand: ParsableCommand {
         ])
         for text in flatNodes.split(separator: ",") {
             guard let size = Int(text), (1...5_000).contains(size) else {
-                throw ValidationError("\"\(text)\" is no number of nodes between 1 and 5,000")
+                throw ValidationError("\"\(text)\" is not a number of nodes between 1 and 5,000")
             }
             let plan = ScalePlan.even(nodes: size, slots: slots, jobs: size * slots * flatJobs, seed: seed)
             let (figures, wall) = try measure(plan)

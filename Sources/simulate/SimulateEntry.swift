@@ -34,7 +34,7 @@ struct Common: ParsableArguments {
         guard let nodes else { return standard }
         return try nodes.split(separator: ",").map { text in
             guard let count = Int(text), (1...5_000).contains(count) else {
-                throw ValidationError("\"\(text)\" is no number of nodes between 1 and 5,000")
+                throw ValidationError("\"\(text)\" is not a number of nodes between 1 and 5,000")
             }
             return count
         }
@@ -46,7 +46,7 @@ struct Common: ParsableArguments {
             let parts = setting.split(separator: "=", maxSplits: 1).map(String.init)
             guard parts.count == 2, let value = Double(parts[1]),
                 measurement.configuration.set(parts[0], to: value)
-            else { throw ValidationError("\"\(setting)\" is no parameter with a number") }
+            else { throw ValidationError("\"\(setting)\" is not a parameter with a number") }
         }
         return measurement
     }

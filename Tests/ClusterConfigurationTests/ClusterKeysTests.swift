@@ -143,7 +143,7 @@ import Testing
 
     @Test(arguments: ["x = [}", "x = [[1}]", "cluster.seeds = [\"a\",\n}]", "x = { a = [}] }", "x = {]", "x = ]"])
     func `a bracket that does not fit is an error, not a crash`(text: String) {
-        #expect(refusal(text)?.problem == "a bracket that does not fit")
+        #expect(refusal(text)?.problem == "an unmatched bracket")
     }
 
     @Test func `arrays damaged at random never trap`() {

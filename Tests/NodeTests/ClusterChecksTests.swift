@@ -75,7 +75,7 @@ private struct ScriptedSeeds: SeedProbe {
             try "no key".write(toFile: path, atomically: false, encoding: .utf8)
             #expect(check().verdict == .fail)
             configuration.cluster.keyFile = directory
-            #expect(check().message == "\(directory) is no file")
+            #expect(check().message == "\(directory) is not a file")
             configuration.cluster.keyFile = directory + "/other.key"
             #expect(check().message == "\(directory)/other.key is not there")
         }

@@ -136,7 +136,7 @@ struct ExportClusterTests {
             killed.waitUntilExit()
             #expect(access(cluster.directory + "/cut", F_OK) != 0)
             _ = try finished(2, "cut", options)
-            #expect(cluster.log("cut").contains("note: the export goes on behind"), "\(cluster.log("cut"))")
+            #expect(cluster.log("cut").contains("note: the export resumes after"), "\(cluster.log("cut"))")
             _ = try cluster.run("/usr/bin/cmp", [cluster.directory + "/a", cluster.directory + "/cut"])
         }
         let lines = try cluster.run("/bin/sh", ["-c", "zstd -qdc < '\(cluster.directory)/cut' | wc -l"])

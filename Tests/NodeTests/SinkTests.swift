@@ -81,7 +81,7 @@ struct SinkTests {
         #expect(!text.isEmpty && alone.output.contains(String(text.prefix(10)).split(separator: "\n")[0]))
         let hocr = try String(contentsOfFile: node.directory + "/hocr/eng_simple.gif.hocr", encoding: .utf8)
         #expect(hocr.contains("ocr_page"))
-        for place in [images, node.directory] { #expect(export(place).errors.contains("is no sink")) }
+        for place in [images, node.directory] { #expect(export(place).errors.contains("is not a sink")) }
         #expect(export(sink, "--batch", "x").errors.contains("has no results of batch x"))
     }
 

@@ -156,7 +156,7 @@ import Testing
         ("exit 7", "failed (exit 7)"), ("echo hello", "not the JSON"), ("true", "not the JSON"),
         (#"echo '{"Version":2,"AccessKeyId":"a","SecretAccessKey":"hush"}'"#, "\"Version\": 1"),
         (#"echo '{"Version":1,"AccessKeyId":"a"}'"#, "no SecretAccessKey"),
-        (#"echo '{"Version":1,"AccessKeyId":"a","SecretAccessKey":"hush","Expiration":"soon"}'"#, "is no time"),
+        (#"echo '{"Version":1,"AccessKeyId":"a","SecretAccessKey":"hush","Expiration":"soon"}'"#, "is not a time"),
         ("yes", "prints more than"), ("/no/such/program", "failed (exit 127)"),
     ])
     func `a program that fails is an error that says how, and nothing of what it printed`(

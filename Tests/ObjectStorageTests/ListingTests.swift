@@ -115,7 +115,7 @@ struct ListingTests {
     func circle() async throws {
         let server = try ScriptedServer { _, _ in .init(body: Self.page(["a"], next: "same")) }
         let listing = S3Listing(Store.stores(server).s3, S3Location(bucket: "bucket", key: []))
-        await #expect(throws: StoreError(.unusable, "the listing of s3://bucket/ turns in a circle")) {
+        await #expect(throws: StoreError(.unusable, "the listing of s3://bucket/ repeats itself")) {
             for try await _ in listing {}
         }
         #expect(server.requests.count == 2)

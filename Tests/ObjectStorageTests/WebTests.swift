@@ -96,10 +96,10 @@ struct WebTests {
         }
         #expect(
             try await failure(server.address + "/ftp")?.detail
-                == "\(server.address)/ftp: a redirect to ftp://h/a, which is no URL of a web server")
+                == "\(server.address)/ftp: a redirect to ftp://h/a, which is not the URL of a web server")
         #expect(
             try await failure(server.address + "/file")?.detail
-                == "\(server.address)/file: a redirect to file:///etc/passwd, which is no URL of a web server")
+                == "\(server.address)/file: a redirect to file:///etc/passwd, which is not the URL of a web server")
         #expect(
             try await failure(server.address + "/none")?.detail
                 == "\(server.address)/none: a redirect (302) that leads nowhere")

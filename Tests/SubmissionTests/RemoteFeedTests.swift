@@ -74,7 +74,7 @@ private final class FakeListing: RemoteListing {
                     SourceFingerprint(byteCount: 1, modifiedNanoseconds: 1, tag: [7]), nil,
                 ])
         #expect(
-            skipped == ["s3://b/in/c.txt: not named like an image", "s3://b/none: no object's key begins so"])
+            skipped == ["s3://b/in/c.txt: not named like an image", "s3://b/none: no object has this prefix"])
         // Neighbours are listed together, so that several can be at once.
         #expect(listing.listed.withLock { $0 } == [["s3://b/in/", "s3://b/scan", "s3://b/none"]])
     }
@@ -188,12 +188,12 @@ private final class FakeListing: RemoteListing {
                 "the S3 Inventory s3://m lacks one of sourceBucket, destinationBucket, fileFormat, fileSchema, files"
             ),
             (Self.manifest(files: ["none.csv"]), [], "there is no s3://dst/none.csv"),
-            (Self.manifest(files: ["x.gz"]), Array("no gzip".utf8), "s3://dst/x.gz is no gzip file, or is damaged"),
+            (Self.manifest(files: ["x.gz"]), Array("no gzip".utf8), "s3://dst/x.gz is not a gzip file, or is damaged"),
             (Self.manifest(files: ["x.gz"]), Array(whole.dropLast(5)), "s3://dst/x.gz breaks off inside of its gzip"),
             (Self.manifest(files: ["x.gz"]), [], "s3://dst/x.gz breaks off inside of its gzip"),
             (
                 Self.manifest(files: ["x.gz"]), Array(whole.dropLast(8)) + [0, 0, 0, 0] + whole.suffix(4),
-                "s3://dst/x.gz is no gzip file, or is damaged"
+                "s3://dst/x.gz is not a gzip file, or is damaged"
             ),
         ]
         for (manifest, data, message) in cases {

@@ -24,7 +24,7 @@ import Testing
     ]) func `what is no address is refused with a hint`(text: String) {
         let failure = #expect(throws: TransportFailure.self) { try HostAddress(text) }
         #expect(failure?.kind == .invalidAddress)
-        #expect(failure?.message.contains("is no address of a node") == true)
+        #expect(failure?.message.contains("is not the address of a node") == true)
         #expect(failure?.hint.contains("10.0.0.5:7400") == true)
     }
 

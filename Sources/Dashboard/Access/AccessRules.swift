@@ -47,11 +47,11 @@ package struct AccessRules: Sendable {
     func judge(_ visit: Visit) -> Verdict {
         guard let host = visit.host, isOwn(Self.name(of: host)) else {
             return .refused(
-                "this node is not called \(visit.host.map { "'\($0)'" } ?? "nothing")",
+                "this node is not known as \(visit.host.map { "'\($0)'" } ?? "nothing")",
                 hint: "open it by its address, or name it in [http] names")
         }
         guard !visit.isFromElsewhere else {
-            return .refused("a page of another site asks", hint: "open the address itself")
+            return .refused("the request comes from another site", hint: "open the address itself")
         }
         var role = Role.operating
         if let tokens {

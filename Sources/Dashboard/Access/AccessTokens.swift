@@ -32,7 +32,7 @@ package struct AccessTokens: Hashable, Sendable {
             else {
                 throw AnswerFailure(
                     .badQuestion,
-                    "the token '\(parts[0])' has not \(Self.leastLength)...\(Self.mostLength) letters, digits, '-' or '_'"
+                    "the token '\(parts[0])' does not have \(Self.leastLength)...\(Self.mostLength) letters, digits, '-' or '_'"
                 )
             }
         }

@@ -99,7 +99,7 @@ package enum Change: Hashable, Sendable {
             self = .drain(node: try named(form.node, "node"), isTrial: form.isTrial ?? true)
         default:
             throw AnswerFailure(
-                .badQuestion, "there is no change '\(form.kind)'", hint: "kinds: retry, redo, pause, resume, drain")
+                .badQuestion, "unknown change '\(form.kind)'", hint: "expected one of retry, redo, pause, resume, drain")
         }
     }
 }

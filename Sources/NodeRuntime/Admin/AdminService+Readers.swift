@@ -7,7 +7,7 @@ internal import Wire
 extension AdminService {
     /// Throws when no node has a reader, or none that has it reads the language.
     func require(reader name: String, language: String) async throws {
-        guard ReaderName.isValid(name) else { throw AdminError.badUsage("'\(name)' is no name for a reader") }
+        guard ReaderName.isValid(name) else { throw AdminError.badUsage("'\(name)' is not a valid name for a reader") }
         let all = try await questions.survey().nodes.values.flatMap(\.node.readers)
         let named = all.filter { $0.name == name }
         guard !named.isEmpty else {

@@ -25,7 +25,7 @@ struct RedoWish: Hashable, Sendable {
     /// Throws bad usage, and for what is not there.
     init(_ request: Ocr_V1_RedoRequest) throws {
         guard !request.jobs.isEmpty || (request.belowConfidence > 0 && request.belowConfidence <= 100) else {
-            throw AdminError.badUsage("a confidence is more than 0 and at most 100")
+            throw AdminError.badUsage("a confidence must be more than 0 and at most 100")
         }
         belowConfidence = request.belowConfidence
         rotatesPages = request.rotatePages
@@ -150,7 +150,7 @@ struct SecondPass {
         do throws(PacketError) {
             specification = try CoordinationCodec.decode(row.specification)
         } catch {
-            throw AdminError(code: "internal", message: "a node named a job that is none: \(error)")
+            throw AdminError(code: "internal", message: "a node named an invalid job: \(error)")
         }
         return try await take(specification, filePageCount: row.hasFilePages ? Int(row.filePages) : nil)
     }
@@ -224,7 +224,7 @@ struct SecondPass {
         case .batch(.profileDiffers), .batch(.passDiffers):
             throw AdminError.refused(
                 "batch-exists",
-                "there is another batch \(draft.name), which is no such second pass of \(first.id.name)",
+                "there is another batch \(draft.name), which is not a matching second pass of \(first.id.name)",
                 hint: "remove it: node batch rm \(draft.name)")
         default: throw AdminError(code: "internal", message: "the node gave no answer to the batch")
         }

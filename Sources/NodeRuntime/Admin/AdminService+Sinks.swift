@@ -11,7 +11,7 @@ extension AdminService {
         guard !header.sink.isEmpty else { return existing?.sink }
         guard let sink = Sink.normalised(header.sink) else {
             throw AdminError.refused(
-                "sink", "'\(header.sink)' is no sink", hint: "name a folder or s3://bucket/prefix")
+                "sink", "'\(header.sink)' is not a sink", hint: "name a folder or s3://bucket/prefix")
         }
         if let existing, existing.sink != sink { throw sinkDiffers(existing) }
         return sink
@@ -46,7 +46,7 @@ extension AdminService {
         } catch let error as SinkError {
             throw AdminError.refused(
                 "sink", "results cannot go to \(sink): \(error.message)",
-                hint: error.hint.isEmpty ? "nothing was submitted; mend it and submit again" : error.hint)
+                hint: error.hint.isEmpty ? "nothing was submitted; fix it and submit again" : error.hint)
         }
     }
 }

@@ -76,7 +76,7 @@ extension NodeAnswers {
     static func position(_ after: Ocr_V1_ExportAfter) throws -> ExportPosition {
         let key = after.job.isEmpty ? JobKey(Bits128(high: 0, low: 0)) : Bits128(hex: after.job).map(JobKey.init)
         guard let key, after.source.count <= Limits.sourceByteCount, (after.firstPage == 0) == (after.lastPage == 0)
-        else { throw AdminError.badUsage("the place behind which the export goes on is none") }
+        else { throw AdminError.badUsage("the position from which to resume the export is invalid") }
         let pages: PageRange =
             after.firstPage == 0 ? .all : .pages(first: Int(after.firstPage), last: Int(after.lastPage))
         return ExportPosition(source: SourceReference(bytes: Array(after.source)), pages: pages, key: key)

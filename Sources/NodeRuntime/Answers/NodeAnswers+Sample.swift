@@ -18,7 +18,7 @@ extension NodeAnswers {
         var after: SamplePlace?
         if request.hasAfter {
             guard let bits = Bits128(bytes: request.after) else {
-                throw AdminError.badUsage("the place behind which the sample goes on is none")
+                throw AdminError.badUsage("the position from which to resume the sample is invalid")
             }
             after = SamplePlace(JobKey(bits))
         }

@@ -67,7 +67,7 @@ extension NodeAnswers {
     static func outcome(named name: String) throws -> Outcome {
         guard let outcome = Outcome(name: name) else {
             throw AdminError.badUsage(
-                "there is no outcome '\(name)'", hint: "outcomes: pending, running, failed, cancelled, done")
+                "unknown outcome '\(name)'", hint: "expected one of pending, running, failed, cancelled, done")
         }
         return outcome
     }

@@ -147,7 +147,7 @@ package enum ClusterFiles {
         let path = file ?? defaultKeyPath(in: directory)
         let attributes = try? FileManager.default.attributesOfItem(atPath: path)
         guard let mode = attributes?[.posixPermissions] as? NSNumber, mode.intValue & 0o044 != 0 else { return nil }
-        return "others than its owner can read the key file \(path), and whoever has the key is a member: chmod 600 it"
+        return "other users can read the key file \(path), and whoever has the key is a member: chmod 600 it"
     }
 
     // MARK: Seeds

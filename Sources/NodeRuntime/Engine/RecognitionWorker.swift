@@ -117,7 +117,7 @@ package struct InstalledLanguages: LanguageCatalogue {
         about specification: String, models: Profile.ModelSet
     ) -> (message: String, hint: String)? {
         guard let names = LanguageSpecification.names(in: specification) else {
-            return ("'\(specification)' is no language", "write names joined by '+', for example deu+eng")
+            return ("'\(specification)' is not valid", "write names joined by '+', for example deu+eng")
         }
         let isAutomatic = LanguageSpecification.isAutomatic(specification)
         if isAutomatic, !ModelDirectory.hasOrientationModel(in: directory) {

@@ -56,7 +56,7 @@ final class JoinState: Sendable {
             }
             guard case .mismatch(let mismatch) = refusal, !hasJoined else { return }
             let failure = NodeFailure(
-                "the node at \(endpoint) is of another cluster: \(mismatch)",
+                "the node at \(endpoint) belongs to another cluster: \(mismatch)",
                 hint: "set [cluster] name and shards as they are there, or name another seed", exitCode: 3)
             failWaiters(failure)
             if isJoining { onFatal(failure) }

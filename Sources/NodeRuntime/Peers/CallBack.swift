@@ -44,7 +44,7 @@ enum CallBack {
         into response: inout Ocr_V1_ProbeResponse
     ) async {
         guard let endpoint = try? GossipCodec.decode(message) else {
-            response.tcpTrouble = "it is no address"
+            response.tcpTrouble = "it is not an address"
             response.udpTrouble = response.tcpTrouble
             return
         }

@@ -75,7 +75,7 @@ struct PeerCalls: Sendable {
             do throws(PacketError) {
                 return .answered(try GossipCodec.decode(response))
             } catch {
-                return .failed("its answer makes no sense: \(error)")
+                return .failed("its answer is malformed: \(error)")
             }
         }
     }

@@ -142,7 +142,7 @@ final class PeerReception: Sendable {
             let keys = request.keys.prefix(Limits.lookUpCount + 1).compactMap { Bits128(bytes: $0).map(JobKey.init) }
             guard keys.count == request.keys.count else {
                 service.malformed.add(1)
-                throw AdminError.badUsage("these are no keys of jobs, or too many")
+                throw AdminError.badUsage("these are not keys of jobs, or too many")
             }
             var response = Ocr_V1_PeerLookUpResponse()
             response.jobs = try await service.own.lookUpHere(keys, withResult: request.withResult)
@@ -162,7 +162,7 @@ final class PeerReception: Sendable {
                 question = try SampleCodec.decode(request)
             } catch {
                 service.malformed.add(1)
-                throw AdminError.badUsage("the job to be recognised makes no sense: \(error)")
+                throw AdminError.badUsage("the job to be recognised is malformed: \(error)")
             }
             try await service.own.recogniseHere(question) {
                 try await send(SampleCodec.encode($0, known: question.knownDigest))

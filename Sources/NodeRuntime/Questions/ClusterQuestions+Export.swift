@@ -90,7 +90,7 @@ extension ClusterQuestions {
                         }
                         guard summary.value == 1 else {
                             throw AdminError(
-                                code: "export-broken", message: "node \(stream.name) broke its export off",
+                                code: "export-broken", message: "node \(stream.name) broke off its export",
                                 hint: "run it again")
                         }
                         stream.rows.finish(.success(()))

@@ -47,7 +47,7 @@ struct ExportMerge {
             throw AdminError(
                 code: "export-order", message: "the export of node \(head.stream.name) is out of order",
                 hint: order == .natural
-                    ? "it may be of an older version, which knows no --order natural: update it"
+                    ? "it may run an older version without --order natural: update it"
                     : "run it again; `node status` tells whether shards are being moved")
         }
         last = head.place

@@ -20,7 +20,7 @@ enum ContentCodec {
         let wanted = message.wanted.compactMap { Bits128(bytes: $0).map(ContentKey.init) }
         let notes = message.notes.compactMap(decode)
         guard wanted.count == message.wanted.count, notes.count == message.notes.count else {
-            throw AdminError.badUsage("these are no keys of contents and jobs")
+            throw AdminError.badUsage("these are not keys of contents and jobs")
         }
         return ContentLetter(wanted: wanted, notes: notes)
     }

@@ -143,7 +143,7 @@ struct SourcePeerAnswers: Sendable {
         do throws(PacketError) {
             return try body()
         } catch {
-            throw AdminError.badUsage("the request makes no sense: \(error)")
+            throw AdminError.badUsage("the request is malformed: \(error)")
         }
     }
 

@@ -152,7 +152,7 @@ final class SourcePeerCalls: SourcePeers, SpoolPeers {
         switch result {
         case .success(let receipt):
             guard let digest = SourceDigest(bytes: Array(receipt.sha256)) else {
-                return .unreachable("its receipt makes no sense")
+                return .unreachable("its receipt is malformed")
             }
             return .stored(digest)
         case .failure(let failure):

@@ -153,7 +153,7 @@ final class PrefixRunner: WatchRunner {
         repeat {
             let page = try await lister.page(token: token, startAfter: nil)
             if let next = page.continuationToken, next == token {
-                throw StoreError(.unusable, "the listing of \(watch.source.text) turns in a circle")
+                throw StoreError(.unusable, "the listing of \(watch.source.text) repeats itself")
             }
             token = page.continuationToken
             look.pages += 1

@@ -161,7 +161,7 @@ final class WatchSupervisor: Sendable {
 
     private func makePrefixRunner(_ watch: Watch, _ service: AdminService) throws(SubmissionError) -> PrefixRunner {
         guard let prefix = S3Location(watch.source) else {
-            throw SubmissionError("\(watch.source.text) is no s3://bucket/prefix")
+            throw SubmissionError("\(watch.source.text) is not an s3://bucket/prefix")
         }
         let queue: QueueClient?
         do throws(StoreError) {

@@ -57,7 +57,7 @@ package struct CredentialContext: Sendable {
             bytes += buffer[..<count]
             if bytes.count > byteCount { throw CredentialError("\(path) is larger than \(byteCount) bytes") }
         }
-        guard let text = String(validating: bytes, as: UTF8.self) else { throw CredentialError("\(path) is no text") }
+        guard let text = String(validating: bytes, as: UTF8.self) else { throw CredentialError("\(path) is not text") }
         return text
     }
 }
@@ -107,7 +107,7 @@ struct CredentialDocument: Decodable {
         var expiry: Int64?
         if let text = document.expiration {
             guard let time = WallTime(text) else {
-                throw CredentialError("\(place): Expiration \"\(MetadataLimits.shown(text))\" is no time")
+                throw CredentialError("\(place): Expiration \"\(MetadataLimits.shown(text))\" is not a time")
             }
             expiry = time.seconds
         }

@@ -22,7 +22,7 @@ enum CredentialProcess {
         let bytes = try outcome.get()
         let credentials = try CredentialDocument.credentials(bytes, from: place)
         if (try? JSONDecoder().decode(CredentialDocument.self, from: Data(bytes)))?.version != 1 {
-            throw CredentialError("\(place): the answer has not \"Version\": 1")
+            throw CredentialError("\(place): the answer lacks \"Version\": 1")
         }
         return credentials
     }

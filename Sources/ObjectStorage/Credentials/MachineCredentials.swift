@@ -64,7 +64,7 @@ package struct ContainerCredentials: CredentialSource {
         }
         // A line break would end the header.
         guard token.utf8.count <= Self.tokenByteCount, token.utf8.allSatisfy({ (0x20...0x7E).contains($0) }) else {
-            throw CredentialError("the container's authorization token is no header's text")
+            throw CredentialError("the container's authorization token is not valid in an HTTP header")
         }
         return token
     }

@@ -60,7 +60,7 @@ package enum RegionSearch {
                 || (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte) || byte == UInt8(ascii: "-")
         }
         guard isName, (1...40).contains(region.utf8.count) else {
-            throw CredentialError("\(source): \"\(MetadataLimits.shown(region))\" is no region")
+            throw CredentialError("\(source): \"\(MetadataLimits.shown(region))\" is not a region")
         }
         return FoundRegion(name: region, source: source)
     }

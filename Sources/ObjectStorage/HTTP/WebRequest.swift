@@ -11,7 +11,7 @@ extension StoreClient {
         _ source: SourceReference, expected: SourceFingerprint?
     ) throws(StoreError) -> ObjectTransfer {
         guard let url = WebURL(source) else {
-            throw StoreError(.unusable, "\(source.text) is no URL of a web server (http://host/path)")
+            throw StoreError(.unusable, "\(source.text) is not the URL of a web server (http://host/path)")
         }
         return ObjectTransfer(
             self, WebRequest(url, name: source.text, maximumRedirects: options.maximumRedirects), gates: webGates,
@@ -78,7 +78,7 @@ final class WebRequest: RequestOrigin {
                 return "more than \(maximumRedirects) redirects (max_redirects), the last to \(shown)"
             }
             guard let next = state.url.resolving(location) else {
-                return "a redirect to \(shown), which is no URL of a web server"
+                return "a redirect to \(shown), which is not the URL of a web server"
             }
             if state.url.base.scheme == .https, next.base.scheme == .http {
                 return "a redirect from https to \(shown), which is not encrypted, is not followed"

@@ -270,7 +270,7 @@ package struct S3Listing: AsyncSequence, Sendable {
             let page = try await listing.s3.page(
                 listing.prefix, token: token, startAfter: listing.startAfter, limit: listing.pageLimit)
             if let next = page.continuationToken, next == token {
-                throw StoreError(.unusable, "the listing of \(listing.prefix.source.text) turns in a circle")
+                throw StoreError(.unusable, "the listing of \(listing.prefix.source.text) repeats itself")
             }
             isFirst = false
             token = page.continuationToken

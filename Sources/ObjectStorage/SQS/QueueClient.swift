@@ -47,7 +47,7 @@ package struct QueueClient: Sendable {
     ) throws(StoreError) {
         guard let url = StoreURL(text), url.path.count > 1 else {
             throw StoreError(
-                .unusable, "'\(text)' is no URL of a queue (https://sqs.REGION.amazonaws.com/ACCOUNT/NAME)")
+                .unusable, "'\(text)' is not the URL of a queue (https://sqs.REGION.amazonaws.com/ACCOUNT/NAME)")
         }
         self.client = client
         self.url = url
@@ -69,7 +69,7 @@ package struct QueueClient: Sendable {
         do throws(XMLReader.Malformed) {
             messages = try Self.messages(xml: body)
         } catch {
-            throw StoreError(.unusable, "the queue \(text): the answer makes no sense: \(error.text)")
+            throw StoreError(.unusable, "the queue \(text): the answer is malformed: \(error.text)")
         }
         // Who asks comes again at once: one of the two has to wait.
         if messages.isEmpty, waitSeconds == 0 {

@@ -23,7 +23,7 @@ package struct BatchesCommand: AsyncParsableCommand {
             if json {
                 Output.resultLine(JSONValue.object([("batches", .array(batches.map(document)))]).line)
             } else if batches.isEmpty {
-                Output.message("there are no batches yet; begin one with `node submit`")
+                Output.message("there are no batches yet; start one with `node submit`")
             } else {
                 for line in StatusReport.table(of: batches.map(\.counts)) { Output.resultLine(line) }
                 for line in StatusReport.sinkLines(of: batches.map(\.counts)) { Output.resultLine(line) }

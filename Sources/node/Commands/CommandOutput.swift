@@ -45,7 +45,7 @@ package struct CommandFailure: Error, Sendable, CustomStringConvertible {
             self.init(
                 "the connection to the node was lost", hint: "see whether it still runs: node status", exitCode: 69)
         case .deadlineExceeded: self.init("the node did not answer in time", exitCode: 2)
-        case .unimplemented: self.init("the node is of a version that does not know this command")
+        case .unimplemented: self.init("the node runs a version that does not know this command")
         default: self.init("the node answered with an error: \(error.message)")
         }
     }

@@ -29,7 +29,7 @@ extension ExportCommand {
     ) async throws -> UInt64 {
         do {
             guard let sink = Sink.normalised(try SinkOption.absolute(text)) else {
-                throw SinkError("'\(text)' is no sink", hint: "name a folder or s3://bucket/prefix")
+                throw SinkError("'\(text)' is not a sink", hint: "name a folder or s3://bucket/prefix")
             }
             let stores = try StoreAccess.stores(try NodeConfiguration.found(flag: client.config))
             let (place, label) = try await find(try Sink.storage(sink, stores))
@@ -98,7 +98,7 @@ extension ExportCommand {
         if let label = try await label(of: root) { return (root, label) }
         let names = try await root.children(limit: Self.namedBatchCount)
         guard let only = names.first else {
-            throw SinkError("\(root.text) is no sink: nothing that `submit --sink` wrote is there")
+            throw SinkError("\(root.text) is not a sink: nothing that `submit --sink` wrote is there")
         }
         guard names.count == 1 else {
             throw SinkError(
@@ -114,7 +114,7 @@ extension ExportCommand {
         guard let json = try await place.contents(SinkLabel.name, limit: SinkLabel.byteLimit) else { return nil }
         guard let label = SinkLabel(json: json) else {
             throw SinkError(
-                "\(place.text)/\(SinkLabel.name) cannot be read", hint: "it may be of a newer version of this program")
+                "\(place.text)/\(SinkLabel.name) cannot be read", hint: "it may come from a newer version of this program")
         }
         return label
     }

@@ -49,7 +49,7 @@ package struct ExportCommand: AsyncParsableCommand {
                 + "folder NAME.tar is one archive.", valueName: "path"))
     package var output: String?
 
-    @Option(help: ArgumentHelp("zstd; goes without saying for a path that ends in .zst.", valueName: "method"))
+    @Option(help: ArgumentHelp("zstd; implied by a path that ends in .zst.", valueName: "method"))
     package var compress: String?
 
     @Option(
@@ -92,7 +92,7 @@ package struct ExportCommand: AsyncParsableCommand {
         if order == .natural, format.tree != nil {
             throw ValidationError("--order is for formats of one file; a folder has the names of the sources.")
         }
-        if let compress, compress != "zstd" { throw ValidationError("'\(compress)' is no compression; there is zstd.") }
+        if let compress, compress != "zstd" { throw ValidationError("unknown compression '\(compress)'; expected zstd.") }
         if compress != nil, format == .sqlite { throw ValidationError("A database is not compressed.") }
         if unpacked, format.tree == nil || !(output?.hasPrefix("s3://") ?? false) {
             throw ValidationError("--unpacked is for a folder that goes to s3://.")
@@ -102,7 +102,7 @@ package struct ExportCommand: AsyncParsableCommand {
         if index != nil, format != .opensearch { throw ValidationError("--index is for --format opensearch.") }
         if let index, index != ExportFormat.indexName(index) {
             throw ValidationError(
-                "'\(index)' is no name of an index; it would have to be '\(ExportFormat.indexName(index))'.")
+                "'\(index)' is not a valid index name; try '\(ExportFormat.indexName(index))'.")
         }
     }
 

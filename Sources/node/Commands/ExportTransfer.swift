@@ -70,7 +70,7 @@ extension ExportCommand {
             request.after.firstPage = UInt32(clamping: state.firstPage)
             request.after.lastPage = UInt32(clamping: state.lastPage)
             request.after.job = state.job
-            Output.message("note: the export goes on behind \(HumanText.count(UInt64(state.tally.total))) jobs")
+            Output.message("note: the export resumes after \(HumanText.count(UInt64(state.tally.total))) jobs")
         }
         let reception = ExportReception(
             batch: batch ?? "", acceptsPartial: partial, plan: plan, resuming: state, output: output, drain: drain)

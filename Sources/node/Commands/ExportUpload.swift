@@ -45,7 +45,7 @@ extension ExportCommand {
                 try await Self.send(file: path ?? [], GrowingObject(stores.s3, beside))
             }
         } catch let error as StoreError {
-            throw CommandFailure(error.text, hint: "mend it and repeat the command; it begins anew")
+            throw CommandFailure(error.text, hint: "fix it and repeat the command; it begins anew")
         }
         return missing
     }

@@ -21,7 +21,7 @@ package struct JobsCommand: AsyncParsableCommand {
             "Only jobs that are done and have a page of lower confidence, 0 to 100.", valueName: "confidence"))
     package var below: Float?
 
-    @Option(help: ArgumentHelp("Most jobs to list.", valueName: "n"))
+    @Option(help: ArgumentHelp("Maximum number of jobs to list.", valueName: "n"))
     package var limit: UInt64?
 
     @Flag(help: "Write JSON Lines.")
@@ -35,12 +35,12 @@ package struct JobsCommand: AsyncParsableCommand {
             throw ValidationError("unknown outcome '\(outcome)'; expected one of \(outcomes.joined(separator: ", ")).")
         }
         if let below {
-            guard below > 0, below <= 100 else { throw ValidationError("--below is more than 0 and at most 100.") }
+            guard below > 0, below <= 100 else { throw ValidationError("--below must be more than 0 and at most 100.") }
             guard outcome == nil || outcome == "done" else {
                 throw ValidationError("--below is for jobs that are done: only they have a confidence.")
             }
         }
-        if limit == 0 { throw ValidationError("--limit is at least 1.") }
+        if limit == 0 { throw ValidationError("--limit must be at least 1.") }
     }
 
     package func run() async throws {

@@ -138,7 +138,7 @@ package struct KeyTarget: ParsableArguments {
         guard (1...Self.digitCount).contains(digest.utf8.count), digest.allSatisfy({ $0.isASCII && $0.isHexDigit })
         else {
             throw ValidationError(
-                "'\(digest)' is no digest of a key: at most 16 hexadecimal digits; see `node keys list`.")
+                "'\(digest)' is not the digest of a key: at most 16 hexadecimal digits; see `node keys list`.")
         }
     }
 

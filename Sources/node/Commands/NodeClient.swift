@@ -64,7 +64,7 @@ enum NodeClient {
         switch code {
         case EACCES, EPERM:
             CommandFailure(
-                "the node at \(name) may not be spoken to: permission denied",
+                "the node at \(name) cannot be reached: permission denied",
                 hint: "run the command as the user that started it; that of the service answers root and the group ocr",
                 exitCode: 69)
         case ENOENT, ENOTDIR, ECONNREFUSED:

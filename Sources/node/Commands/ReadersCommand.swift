@@ -80,7 +80,7 @@ struct ReadersInstallCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard name == PaddleInstallation.name else {
-            throw ValidationError("'\(name)' cannot be installed; there is \(PaddleInstallation.name).")
+            throw ValidationError("'\(name)' cannot be installed; expected \(PaddleInstallation.name).")
         }
     }
 

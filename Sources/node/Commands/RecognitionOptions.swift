@@ -77,7 +77,7 @@ package struct PageOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Resolution to assume instead of the image's.", valueName: "n"))
     package var dpi: UInt32?
 
-    @Flag(inversion: .prefixedNo, help: "Turn pages upright that lie on their side or head.")
+    @Flag(inversion: .prefixedNo, help: "Turn pages upright that are sideways or upside down.")
     package var rotatePages: Bool?
 
     @Flag(inversion: .prefixedNo, help: "Straighten pages that are askew.")

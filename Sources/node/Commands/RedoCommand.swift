@@ -54,7 +54,7 @@ package struct RedoCommand: AsyncParsableCommand {
 
     package func validate() throws {
         guard belowConfidence > 0, belowConfidence <= 100 else {
-            throw ValidationError("--below-confidence is more than 0 and at most 100.")
+            throw ValidationError("--below-confidence must be more than 0 and at most 100.")
         }
         if let language, LanguageSpecification.written(language) == nil {
             throw ValidationError("'\(language)' is not a language; examples: eng, deu+eng")
@@ -125,7 +125,7 @@ package struct RedoCommand: AsyncParsableCommand {
         if unanswered > 0 {
             throw CommandFailure(
                 "nobody answered for \(HumanText.count(unanswered)) jobs in time",
-                hint: "run it again: nothing is doubled", exitCode: 1)
+                hint: "run it again: nothing is duplicated", exitCode: 1)
         }
         return 0
     }
@@ -156,6 +156,6 @@ enum ReaderOption {
     /// Throws `ValidationError` for what no reader can be called.
     static func check(_ name: String) throws {
         guard !ReaderName.isValid(name) else { return }
-        throw ValidationError("--reader '\(name)' is no name for a reader; `node readers` lists those of this machine.")
+        throw ValidationError("--reader '\(name)' is not a valid name for a reader; `node readers` lists those of this machine.")
     }
 }

@@ -42,7 +42,7 @@ package struct RunCommand: AsyncParsableCommand {
 
     @OptionGroup package var recognition: RecognitionOptions
 
-    @Option(help: ArgumentHelp("A list of sources (as of `node submit`).", valueName: "file"))
+    @Option(help: ArgumentHelp("A list of sources (as for `node submit`).", valueName: "file"))
     package var manifest: String?
 
     @Flag(name: .customLong("null"), help: "Sources on standard input end with NUL, as `find -print0` writes them.")
@@ -65,7 +65,7 @@ package struct RunCommand: AsyncParsableCommand {
 
     package func validate() throws {
         if sources.isEmpty, manifest == nil { throw ValidationError("Name a SOURCE or a --manifest.") }
-        if to.isEmpty { throw ValidationError("--to is a folder, or - for standard output.") }
+        if to.isEmpty { throw ValidationError("--to must be a folder, or - for standard output.") }
         let kinds = try kinds()
         if to == "-", kinds.count > 1 {
             throw ValidationError("Standard output takes one --format; name a folder: --to DIR.")
@@ -85,7 +85,7 @@ package struct RunCommand: AsyncParsableCommand {
             }
             if !kinds.contains(kind) { kinds.append(kind) }
         }
-        if kinds.isEmpty { throw ValidationError("--format is text, hocr, alto, tsv or pdf.") }
+        if kinds.isEmpty { throw ValidationError("--format must be text, hocr, alto, tsv or pdf.") }
         return kinds
     }
 

@@ -27,7 +27,7 @@ package struct SearchCommand: AsyncParsableCommand {
     package init() {}
 
     package func validate() throws {
-        if limit == 0 { throw ValidationError("--limit is at least 1.") }
+        if limit == 0 { throw ValidationError("--limit must be at least 1.") }
     }
 
     package func run() async throws {

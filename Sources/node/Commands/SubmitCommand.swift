@@ -90,7 +90,7 @@ package struct SubmitCommand: AsyncParsableCommand {
         if let interval, !Limits.watchIntervalSeconds.contains(UInt32(clamping: interval.milliseconds / 1_000)) {
             throw ValidationError("--interval is 1s to 1d.")
         }
-        if let sink, sink.isEmpty { throw ValidationError("--sink is a folder or s3://bucket/prefix.") }
+        if let sink, sink.isEmpty { throw ValidationError("--sink must be a folder or s3://bucket/prefix.") }
         if !Limits.priorityRange.contains(Int(priority)) { throw ValidationError("--priority is -1000...1000.") }
         if let batch, batch.isEmpty || batch.utf8.count > Limits.batchNameByteCount {
             throw ValidationError("The name of a batch has 1 to \(Limits.batchNameByteCount) bytes.")
@@ -126,7 +126,7 @@ package struct SubmitCommand: AsyncParsableCommand {
         if tally.unanswered > 0 {
             throw CommandFailure(
                 "nobody answered for \(HumanText.count(tally.unanswered)) sources in time",
-                hint: "submit again: nothing is doubled", exitCode: 1)
+                hint: "submit again: nothing is duplicated", exitCode: 1)
         }
         return tally.accepted > 0 && !tally.lacksNamed ? 0 : 1
     }

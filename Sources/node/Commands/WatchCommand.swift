@@ -39,7 +39,7 @@ package struct WatchListCommand: AsyncParsableCommand {
             if json {
                 Output.resultLine(JSONValue.object([("watches", .array(watches.map(WatchText.json)))]).line)
             } else if watches.isEmpty {
-                Output.message("there are no watches; begin one with `node submit --watch`")
+                Output.message("there are no watches; start one with `node submit --watch`")
             } else {
                 for line in WatchText.lines(watches) { Output.resultLine(line) }
             }

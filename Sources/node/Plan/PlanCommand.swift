@@ -70,19 +70,19 @@ package struct PlanCommand: AsyncParsableCommand {
     package func validate() throws {
         if sources.isEmpty, manifest == nil { throw ValidationError("Name a SOURCE or a --manifest.") }
         try LanguageOption.check(language)
-        if !(1...100_000).contains(sample) { throw ValidationError("--sample is 1 to 100000.") }
-        if !(1...1_000_000).contains(machines) { throw ValidationError("--machines is 1 to 1000000.") }
+        if !(1...100_000).contains(sample) { throw ValidationError("--sample must be 1 to 100000.") }
+        if !(1...1_000_000).contains(machines) { throw ValidationError("--machines must be 1 to 1000000.") }
         if let workers, !(1...Limits.workerCount).contains(workers) {
-            throw ValidationError("--workers is 1 to \(Limits.workerCount).")
+            throw ValidationError("--workers must be 1 to \(Limits.workerCount).")
         }
         if let psm = page.psm, !Profile.pageSegmentationModes.contains(Int(psm)) {
-            throw ValidationError("--psm is 1 or 3 to 13.")
+            throw ValidationError("--psm must be 1 or 3 to 13.")
         }
         if let dpi = page.dpi, !Profile.resolutions.contains(Int(dpi)) {
-            throw ValidationError("--dpi is 70 to 2400.")
+            throw ValidationError("--dpi must be 70 to 2400.")
         }
         if let costPerHour, !(0...Limits.costPerHour).contains(costPerHour) {
-            throw ValidationError("--cost-per-hour is 0 to \(Int(Limits.costPerHour)).")
+            throw ValidationError("--cost-per-hour must be 0 to \(Int(Limits.costPerHour)).")
         }
     }
 
