@@ -20,10 +20,11 @@ enum ProgramName {
     }
 
     private static let commands = Set(RootCommand.configuration.subcommands.compactMap { $0.configuration.commandName })
+        .union(["--help", "--version"])
 
     /// Replaces "node COMMAND" where it begins a piece of code, a hint or an example, and leaves "the node waits".
     static func spelled(_ text: String, as name: String, commands: Set<String>) -> String {
-        text.replacing(#/(?<before>^|\n *|[`(]|: |; |&& |→ )node (?<command>[a-z]+)/#) { match in
+        text.replacing(#/(?<before>^|\n *|[`(]|: |; |&& |→ )node (?<command>[a-z-]+)/#) { match in
             guard commands.contains(String(match.output.command)) else { return String(match.output.0) }
             return "\(match.output.before)\(name) \(match.output.command)"
         }

@@ -21,6 +21,8 @@ import Testing
         #expect(help.contains("Example: \(name) run scans/") && help.contains("USAGE: \(name) run"), "\(help)")
         let lost = try said(as: name, "status", "--data-dir", "/nowhere")
         #expect(lost.errors.contains("`\(name) start`"), "\(lost.errors)")
+        let tokens = try said(as: name, "http-token", "--help").output
+        #expect(tokens.contains("Example: \(name) http-token"), "\(tokens)")
         let mistyped = try said(as: name, "sumbit")
         #expect(mistyped.exitCode == 64)
         #expect(mistyped.errors.contains("'\(name) --help'"), "\(mistyped.errors)")
