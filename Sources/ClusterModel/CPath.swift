@@ -3,10 +3,10 @@
 package enum CPath {
     /// Calls `body` with the path as the system's functions take it; the pointer holds only for that call.
     package static func with<Result>(_ path: [UInt8], _ body: (UnsafePointer<CChar>) -> Result) -> Result {
-        let terminated = path.map { CChar(bitPattern: $0) } + [0]
-        return terminated.withUnsafeBufferPointer { buffer in
-            // The array has at least its terminator, so the buffer has a base.
-            body(buffer.baseAddress!)
+        withUnsafeTemporaryAllocation(of: UInt8.self, capacity: path.count + 1) { buffer in
+            buffer.initializeElement(at: buffer.initialize(fromContentsOf: path), to: 0)
+            // It has at least the terminator, and so a base.
+            return buffer.withMemoryRebound(to: CChar.self) { body($0.baseAddress!) }
         }
     }
 }

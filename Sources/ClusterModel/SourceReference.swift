@@ -12,7 +12,8 @@ package struct SourceReference: Hashable, Comparable, Sendable {
 
     /// Where every node reads it by itself, nil for a file of a machine.
     package var remoteScheme: RemoteScheme? {
-        RemoteScheme.allCases.first { bytes.starts(with: $0.prefix.utf8) && bytes.count > $0.prefix.utf8.count }
+        if isPath { return nil }
+        return RemoteScheme.allCases.first { bytes.starts(with: $0.prefix.utf8) && bytes.count > $0.prefix.utf8.count }
     }
 
     package static func < (left: SourceReference, right: SourceReference) -> Bool {

@@ -28,9 +28,10 @@ struct KeyFilter {
         return true
     }
 
-    /// Keys are digests: their own bits are as good as any hash.
+    /// Keys are digests: their own bits are as good as any hash. The words of a key are neighbours, so that it costs one miss of
+    /// the processor's cache instead of four.
     private static func position(_ key: JobKey, _ part: Int) -> (word: Int, bit: UInt64) {
-        let bits = (part < 2 ? key.bits.low : key.bits.high) >> (part & 1 == 0 ? 0 : 32)
-        return (Int(truncatingIfNeeded: bits >> 6) & (wordCount - 1), 1 << (bits & 63))
+        let block = Int(truncatingIfNeeded: key.bits.low) & (wordCount - 4)
+        return (block + part, 1 << (key.bits.high >> UInt64(6 * part) & 63))
     }
 }
