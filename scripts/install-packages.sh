@@ -19,7 +19,7 @@ test)
     done
     ;;
 bench) wanted=("${build[@]}" parallel tesseract-ocr postgresql python3 python3-tesserocr) ;;
-package) wanted=("${build[@]}" binutils dpkg-dev iproute2 lintian mmdebstrap python3 zstd) ;;
+package) wanted=("${build[@]}" binutils dpkg-dev iproute2 lintian mmdebstrap procps python3 zstd) ;;
 bench-membership) wanted=("${build[@]}" iproute2 nftables python3) ;;
 *)
     echo "usage: scripts/install-packages.sh build|check|test|bench|bench-membership|package" >&2

@@ -6,11 +6,13 @@ share=/srv/share
 data=/var/lib/ocr
 scans=7
 
+has_systemd() { [ -d /run/systemd/system ]; }
 fail() {
     echo "test-package: $*" >&2
     for log in /srv/apt.log "$data/node.log"; do
         if [ -s "$log" ]; then tail -n 20 "$log" >&2; fi
     done
+    if has_systemd; then journalctl --no-pager --unit ocr-node --lines 30 >&2; fi
     exit 1
 }
 step() { printf '== %s\n' "$*"; }
@@ -18,10 +20,27 @@ apt() { apt-get -y -q -o Dpkg::Use-Pty=0 "$@" >/srv/apt.log 2>&1 </dev/null || f
 # What a line of JSON has for a key, the first time.
 value() { sed -E "s/.*\"$1\":\"?([^,\"}]*).*/\1/"; }
 total() { ocr-node status --json | sed -E 's/.*"work":\{([^}]*)\}.*/{\1}/' | value "$1"; }
+has() { [ "$(ocr-node status --json 2>/dev/null | value "$1")" = "$2" ]; }
+answers() { ocr-node status >/dev/null 2>&1; }
+is_busy() { [ "$(total running)" -gt 0 ]; }
+unit() { systemctl show --value --property "$1" ocr-node; }
+unit_has() { [ "$(unit "$1")" = "$2" ]; }
+as() { setpriv --reuid="$1" --regid="$1" --init-groups --reset-env env NODE_CLOUD_PROVIDER=none "${@:2}"; }
+soon() {
+    for _ in {1..300}; do
+        if "$@"; then return 0; fi
+        sleep 0.2
+    done
+    return 1
+}
 
-# There is no systemd here: the unit's own command runs as its user.
+# With systemd the package has done it, and the very next command is answered. Else the unit's own command runs as its user.
 start_service() {
     local command
+    if has_systemd; then
+        answers || fail "the service does not answer after the installation"
+        return
+    fi
     read -ra command <<<"$(sed -n 's/^ExecStart=//p' /usr/lib/systemd/system/ocr-node.service)"
     (umask 077 && exec setpriv --reuid=ocr --regid=ocr --init-groups "${command[@]}" --detach) >/dev/null ||
         fail "the service does not start"
@@ -32,6 +51,12 @@ left_behind() {
         \( -name '*ocr-node*' -o -name '*ocr-cluster*' -o -path "$data" \) -print
     getent passwd ocr || true
     getent group ocr || true
+}
+remove_batches() {
+    local name
+    for name in $(ocr-node batches --json | grep -o '"name":"[^"]*"' | value name); do
+        ocr-node batch rm "$name" --yes >/dev/null
+    done
 }
 is_nodejs() { [[ "$(node --version 2>&1)" == v[0-9]* ]]; }
 
@@ -44,6 +69,7 @@ end=$(date +%s%N)
 [ -s first.txt ] || fail "the first text is empty"
 echo "   $(((end - begin) / 100000000))" | sed -E 's/(.)$/.\1 s/; s/ \./ 0./'
 if ldd /usr/bin/ocr-node | grep 'not found'; then fail "libraries are missing"; fi
+[ -s /etc/ssl/certs/ca-certificates.crt ] || fail "there are no certificates to know stores and web servers by"
 zgrep -q 'ocr.*run' /usr/share/man/man1/ocr-node-run.1.gz || fail "there is no manual"
 bash -c '. /usr/share/bash-completion/completions/ocr-node && complete -p ocr-node' >/dev/null || fail "bash completes nothing"
 
@@ -57,13 +83,59 @@ again=$(cd "$share/scans" && ocr-node run --manifest manifest.csv --to /root/tex
 step "The node of the service answers root and the group ocr"
 start_service
 ocr-node status >/dev/null || fail "root is not answered"
-useradd --groups ocr member
+useradd --create-home --groups ocr member
 useradd stranger
-setpriv --reuid=member --regid=member --init-groups ocr-node status >/dev/null || fail "the group ocr is not answered"
-if setpriv --reuid=stranger --regid=stranger --init-groups ocr-node status >/dev/null 2>&1; then fail "everybody is answered"; fi
-userdel member
+as member ocr-node status >/dev/null || fail "the group ocr is not answered"
+if as stranger ocr-node status >/dev/null 2>&1; then fail "everybody is answered"; fi
+(cd /home/member && as member ocr-node run "$share/scans/eng_test.webp" --to text --format text,pdf) ||
+    fail "run of the group ocr ended with $?"
+[ "$(find /home/member/text -name 'eng_test*' -user member -size +0 | wc -l)" -eq 2 ] || fail "the group ocr has no documents"
+[ "$(total "done")" -gt 0 ] || fail "the service has read nothing"
+has address 127.0.0.1:7400 || fail "the lone node is not on loopback"
+sandbox() { ocr-node status --json "$@" | grep -o '"sandbox":"[^"]*"'; }
+ocr-node start --detach --data-dir /srv/free --listen 127.0.0.1:7401 >/dev/null
+[[ "$(sandbox)" == *seccomp* && "$(sandbox)" == "$(sandbox --data-dir /srv/free)" ]] ||
+    fail "the service's workers are less confined than others: $(sandbox)"
+kill "$(cat /srv/free/lock)"
+remove_batches
+userdel --remove member 2>/dev/null
 userdel stranger
 [ "$(node --version)" = "$(ocr-node --version)" ] || fail "node is not ocr-node"
+
+if has_systemd; then
+    step "systemd starts a node again that was killed, and waits for one that it stops"
+    unit_has UnitFileState enabled || fail "the service would not start at boot"
+    ocr-node pause >/dev/null
+    ocr-node submit "$share/scans/fra_typed_journal_1914.jpg" --language fra+deu+eng --batch stopped >/dev/null
+    kill -KILL "$(unit MainPID)"
+    soon unit_has NRestarts 1 || fail "the node was not started again"
+    soon answers || fail "the node does not answer after kill -9"
+    ocr-node resume >/dev/null
+    soon is_busy || fail "the job does not run"
+    # So that it cannot be done after the next start.
+    ocr-node pause >/dev/null
+    systemctl stop ocr-node
+    unit_has Result success || fail "the stop ended as $(unit Result)"
+    systemctl start ocr-node
+    answers || fail "the node does not answer when systemctl start has ended"
+    [ "$(total "done")" -eq 1 ] || fail "the stop did not wait for the running job"
+    remove_batches
+
+    step "A service without a language waits for one"
+    apt remove tesseract-ocr-{eng,deu,fra}
+    systemctl restart ocr-node 2>/dev/null || true
+    soon unit_has ActiveState failed || fail "the service is $(unit ActiveState)"
+    unit_has ExecMainStatus 78 || fail "the node ended with $(unit ExecMainStatus)"
+    apt install tesseract-ocr-{eng,deu,fra}
+    start_service
+
+    step "remove stops the service and keeps its data"
+    apt remove ocr-cluster
+    unit_has ActiveState inactive || fail "the service is $(unit ActiveState)"
+    [ -s "$data/ledger.sqlite" ] || fail "the ledger is gone"
+    apt install "$share/new.deb"
+    start_service
+fi
 
 step "An empty node leaves nothing behind"
 apt purge ocr-cluster
@@ -76,9 +148,12 @@ start_service
 ocr-node pause >/dev/null
 (cd "$share/scans" && ocr-node submit --manifest manifest.csv --batch kept >/dev/null) || fail "submit ended with $?"
 apt install "$share/new.deb"
-if ocr-node status >/dev/null 2>&1; then fail "the former node still runs"; fi
-grep -q 'ocr-node start --detach' /srv/apt.log || fail "nobody says that the node has to be started again"
+if ! has_systemd; then
+    if answers; then fail "the former node still runs"; fi
+    grep -q 'ocr-node start --detach' /srv/apt.log || fail "nobody says that the node has to be started again"
+fi
 start_service
+has boot 2 || fail "the node was not started exactly once more"
 [ "$(total pending)" -eq "$scans" ] || fail "$(total pending) of $scans jobs are pending"
 ocr-node resume >/dev/null
 ocr-node wait --batch kept --timeout 10m >/dev/null 2>&1 || fail "wait ended with $?"
@@ -118,7 +193,7 @@ install -d /etc/ocr-cluster
 useradd --system --user-group --home-dir "$data" --shell /usr/sbin/nologin ocr
 awk '/^  - path: / { file = $3 } /^    content: / { inside = 1; next }
     inside && /^      / { print substr($0, 7) >file; next } { inside = 0 }' "$share/user-data.yaml"
-sed -i 's/^seeds = .*/seeds = ["127.0.0.1:7401"]/' /etc/ocr-cluster/cluster.conf
+sed -i 's/^seeds = .*/seeds = ["127.0.0.1:7401"]/; s/^provider = .*/provider = "none"/' /etc/ocr-cluster/cluster.conf
 # The bucket is a folder here.
 install -d /srv/bucket
 od -An -N32 -tx1 /dev/urandom | tr -d ' \n' >/srv/bucket/cluster.key
@@ -130,9 +205,18 @@ sh /usr/local/sbin/ocr-node-setup >/srv/apt.log 2>&1 || fail "ocr-node-setup end
 grep -q 7401 /etc/ocr-cluster/cluster.conf || fail "the package has replaced the configuration"
 ocr-node start --detach --data-dir /srv/seed --key /srv/bucket/cluster.key --listen 127.0.0.1:7401 >/dev/null
 start_service
-for _ in {1..60}; do
-    alive=$(ocr-node status --json | value nodes_alive)
-    if [ "$alive" -eq 2 ]; then break; fi
-    sleep 0.5
-done
-[ "$alive" -eq 2 ] || fail "the node has not joined"
+soon has nodes_alive 2 || fail "the node has not joined"
+
+if has_systemd; then
+    step "A service that is stopped leaves its cluster, and one that is set up by hand joins"
+    systemctl stop ocr-node
+    [[ "$(ocr-node status --json --data-dir /srv/seed)" == *'"state":"left"'* ]] || fail "the node has not left in order"
+    apt purge ocr-cluster
+    rm -rf "$data" /etc/ocr-cluster
+    apt install "$share/new.deb"
+    # As in docs/operations.md#a-cluster-by-hand. A join that found no node would run one itself, as root.
+    install -o ocr -m 400 /srv/bucket/cluster.key "$data/"
+    systemctl restart ocr-node
+    timeout 60 ocr-node join 127.0.0.1:7401 --data-dir "$data" >/dev/null || fail "join ended with $?"
+    soon has nodes_alive 2 || fail "the node has not joined"
+fi

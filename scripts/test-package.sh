@@ -4,6 +4,7 @@
 #   DEB      the package; the one in dist/ when left out
 #   FORMER   that of an earlier version, which DEB upgrades; when left out, DEB itself under a lower version
 #   SUITE=bookworm   the release of Debian, that for which DEB was made
+#   MODES="plain systemd"   all is tried without an init system, as in a container, and in a system that systemd has booted
 # Needs root, mmdebstrap, unshare and ip. Debian's packages are fetched first. What is tested then runs in namespaces that
 # have no network but their own loopback interface, in a temporary folder which is removed at the end.
 set -euo pipefail
@@ -14,8 +15,8 @@ fail() {
 }
 
 [ "$(id -u)" -eq 0 ] || fail "only root can make a system in a folder: sudo make test-package"
-for tool in mmdebstrap unshare ip dpkg-deb; do
-    command -v "$tool" >/dev/null || fail "$tool is missing: apt-get install mmdebstrap util-linux iproute2 dpkg"
+for tool in mmdebstrap unshare ip pgrep dpkg-deb; do
+    command -v "$tool" >/dev/null || fail "$tool is missing: apt-get install mmdebstrap util-linux iproute2 procps dpkg"
 done
 if [ $# -gt 0 ]; then
     package=$1
@@ -45,15 +46,21 @@ cp "$root/packaging/cloud-init/user-data.yaml" "$root/scripts/test-package-insid
 
 echo "== A fresh ${SUITE:-bookworm}, and the packages that it will need"
 # shellcheck disable=SC2016 # $1 is the new system's folder, which mmdebstrap names.
-mmdebstrap --quiet --variant=apt --skip=cleanup/apt \
+mmdebstrap --quiet --variant=apt --include=mount --skip=cleanup/apt \
     --customize-hook="cp -r '$share' \"\$1/srv/share\"" \
     --customize-hook='chroot "$1" apt-get -qq -o APT::Install-Recommends=true install --download-only \
-        /srv/share/new.deb tesseract-ocr-deu tesseract-ocr-fra nodejs </dev/null >/dev/null' \
+        /srv/share/new.deb tesseract-ocr-deu tesseract-ocr-fra nodejs systemd </dev/null >/dev/null' \
     "${SUITE:-bookworm}" "$system"
 
-# shellcheck disable=SC2016 # $1 is that of the inner shell.
-exec_inside='ip link set lo up && mount -t devpts devpts "$1/dev/pts" && exec chroot "$1" /bin/bash /srv/share/test-package-inside.sh'
-env -i PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LANG=C.UTF-8 DEBIAN_FRONTEND=noninteractive \
-    unshare --mount --pid --net --ipc --uts --fork --kill-child --mount-proc="$system/proc" \
-    bash -c "$exec_inside" bash "$system"
+enter=$root/scripts/test-package-enter.sh
+for mode in ${MODES:-plain systemd}; do
+    echo "==== $mode"
+    cp -a "$system" "$work/used"
+    if [ "$mode" = systemd ]; then
+        "$enter" plain "$work/used" apt-get -qq install --no-install-recommends systemd </dev/null >"$work/log" 2>&1 ||
+            fail "systemd cannot be installed: $(tail "$work/log")"
+    fi
+    "$enter" "$mode" "$work/used" /bin/bash /srv/share/test-package-inside.sh
+    rm -rf "$work/used"
+done
 echo "== The package is fine: $(stat -c %s "$package" | numfmt --to=si --suffix=B)"
