@@ -8,12 +8,15 @@
 #SBATCH --exclusive
 #SBATCH --mem=0
 #SBATCH --signal=TERM@180
+# Without this the failure of one machine ends all.
+#SBATCH --no-kill
 set -eu
 export seed=${1:?name the SEED} key=${KEY:-$HOME/cluster.key}
 # On a local disk, and short. It stays, for the case that something could not be handed over.
 export data=/tmp/ocr-$SLURM_JOB_ID
+# A node that ends does not end the others. A job that was requeued finds its folder again; another user's is not taken.
 # shellcheck disable=SC2016 # The shells of the tasks have the variables.
-srun --kill-on-bad-exit=0 --cpu-bind=none sh -c '
-    mkdir -m 700 "$data"
+srun --no-kill --kill-on-bad-exit=0 --wait=0 --cpu-bind=none sh -ec '
+    [ ! -L "$data" ] && [ -O "$data" ] || mkdir -m 700 "$data"
     printf "[work]\nstop_deadline = \"150s\"\n" >"$data/cluster.conf"
     exec ocr-node join "$seed" --key "$key" --data-dir "$data" --config "$data/cluster.conf"'
