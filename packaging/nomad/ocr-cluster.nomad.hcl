@@ -1,8 +1,14 @@
-# A node on every machine of a Nomad cluster: nomad job run packaging/nomad/ocr-cluster.nomad.hcl
+# A node on every machine of a Nomad cluster: nomad job run -var cores=8 packaging/nomad/ocr-cluster.nomad.hcl
 #
 # The machines have the package, its service turned off (systemctl disable --now ocr-node), the cluster's key, and
 # /etc/ocr-cluster/cluster.conf with seeds, key and `stop_deadline = "150s"`. Nomad waits as long for a drain only where its
 # clients have `max_kill_timeout = "3m"`. They also have to allow the driver: plugin "raw_exec" { config { enabled = true } }.
+
+variable "cores" {
+  description = "Cores of each machine for the node, a worker on each. A machine that has fewer free gets no node."
+  type        = number
+}
+
 job "ocr-cluster" {
   type = "system"
 
@@ -25,8 +31,8 @@ job "ocr-cluster" {
       }
 
       resources {
-        cores  = 4
-        memory = 2048
+        cores  = var.cores
+        memory = 512 + 512 * var.cores
       }
     }
   }
