@@ -27,6 +27,10 @@ data:
 
     [listen]
     address = "0.0.0.0:7400"
+
+    [work]
+    # For SIGTERM, where the drain of preStop was refused.
+    stop_deadline = "150s"
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -49,10 +53,25 @@ spec:
         runAsUser: 7400
         runAsGroup: 7400
         fsGroup: 7400
+        # Else every start goes through all files of the disk and opens them to the group.
+        fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
+      initContainers:
+        # The service's name gets a new pod's address only after some seconds. When it has this one, it has all earlier ones.
+        - name: wait-for-name
+          image: &image CHANGE-ME/ocr-cluster:0.1.0
+          command: [sh, -c, 'until getent ahosts ocr-cluster | grep -q "^$POD_IP "; do sleep 1; done']
+          env:
+            - name: POD_IP
+              valueFrom: {fieldRef: {fieldPath: status.podIP}}
+          resources:
+            limits: {cpu: 100m, memory: 64Mi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
       containers:
         - name: node
-          image: CHANGE-ME/ocr-cluster:0.1.0
+          image: *image
           # A worker for each core and 400 MB.
           resources:
             requests: {cpu: "4", memory: 2Gi}
@@ -63,6 +82,13 @@ spec:
           ports:
             - {containerPort: 7400, protocol: TCP}
             - {containerPort: 7400, protocol: UDP}
+          # A pod is ready when its node answers. It has an hour to check its ledger.
+          startupProbe:
+            exec:
+              command: [ocr-node, status]
+            periodSeconds: 5
+            timeoutSeconds: 30
+            failureThreshold: 720
           lifecycle:
             preStop:
               exec:
