@@ -87,6 +87,31 @@ void ocr_image_whiten(ocr_image *image, const ocr_damage *damage) {
     }
 }
 
+void ocr_image_whiten_colour(ocr_image *image, uint32_t colour) {
+    PIX *pix = pix_of(image);
+    const int width = pixGetWidth(pix), height = pixGetHeight(pix), depth = pixGetDepth(pix);
+    // Of two values the colour is either white already or all the ink there is.
+    if (depth == 1 || pixGetColormap(pix) != NULL) return;
+    const int shift = depth == 32 ? 8 : 0;
+    const l_uint32 white = (1u << (depth - shift)) - 1;
+    if (colour == white) return;
+    l_uint32 pixel = 0;
+    bool has_other = false;
+    for (int y = 0; y < height && !has_other; y++) {
+        for (int x = 0; x < width && !has_other; x++) {
+            pixGetPixel(pix, x, y, &pixel);
+            has_other = pixel >> shift != colour && pixel >> shift != white;
+        }
+    }
+    if (!has_other) return;
+    for (int y = 0; y < height; y++) {
+        for (int x = 0; x < width; x++) {
+            pixGetPixel(pix, x, y, &pixel);
+            if (pixel >> shift == colour) pixSetPixel(pix, x, y, white << shift);
+        }
+    }
+}
+
 void ocr_image_free(ocr_image *image) {
     PIX *pix = pix_of(image);
     pixDestroy(&pix);

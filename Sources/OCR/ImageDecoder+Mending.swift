@@ -65,12 +65,26 @@ extension ImageDecoder {
 
     /// Decodes the only page of any other format.
     func decodeSingle(_ header: ImageHeader) throws(Failure) -> DecodedPage {
-        let source = format == .jpeg ? Self.withoutEmptyEnd(bytes) : bytes
         if format == .jpeg2000 { return try decodeJPEG2000(header) }
         if format == .gif, let opaque = GIFTransparency.onWhite(bytes) {
             let attempt = opaque.withUnsafeBytes { copy in Self.attempt(copy) { ocr_image_decode($0, $1) } }
             return try page(attempt, orientation: header.orientation, damage: nil)
         }
+        if format == .png, let key = PNGColourKey(ByteView(bytes)) {
+            try Self.reserve(header.neededByteCount + bytes.count)
+            let opaque = UnsafeMutableRawBufferPointer.allocate(byteCount: bytes.count - key.chunk.count, alignment: 8)
+            defer { opaque.deallocate() }
+            opaque.copyMemory(from: ByteView(bytes).part(0, key.chunk.lowerBound).bytes)
+            UnsafeMutableRawBufferPointer(rebasing: opaque[key.chunk.lowerBound...])
+                .copyMemory(from: ByteView(bytes).part(key.chunk.upperBound).bytes)
+            return try decode(UnsafeRawBufferPointer(opaque), header, transparent: key.colour)
+        }
+        return try decode(format == .jpeg ? Self.withoutEmptyEnd(bytes) : bytes, header)
+    }
+
+    private func decode(
+        _ source: UnsafeRawBufferPointer, _ header: ImageHeader, transparent: UInt32? = nil
+    ) throws(Failure) -> DecodedPage {
         var attempt = Self.attempt(source) { ocr_image_decode($0, $1) }
         var damage = PageDamage(height: header.height)
         var remark: String?
@@ -89,7 +103,8 @@ extension ImageDecoder {
                 attempt.image = mended
             }
         }
-        // Tesseract itself sees to PNGs.
+        if let transparent, let image = attempt.image { ocr_image_whiten_colour(image, transparent) }
+        // Tesseract itself sees to the alpha channel of a PNG.
         if format == .webp, let image = attempt.image { attempt.image = ocr_image_on_white(image, false) }
         return try page(attempt, orientation: header.orientation, damage: remark)
     }

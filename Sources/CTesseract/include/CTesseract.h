@@ -85,6 +85,8 @@ void ocr_image_note_alpha(ocr_image *image);
 // Puts an image with an alpha channel on white; leaves one that is opaque everywhere as it is. `is_multiplied`: its colours
 // were multiplied by that channel. Gives `image`.
 ocr_image *ocr_image_on_white(ocr_image *image, bool is_multiplied);
+// Makes the pixels of one grey value, or of one colour 0xRRGGBB, white, unless that would leave an empty page.
+void ocr_image_whiten_colour(ocr_image *image, uint32_t colour);
 // Makes lost rows white.
 void ocr_image_whiten(ocr_image *image, const ocr_damage *damage);
 
