@@ -342,7 +342,8 @@ bool pdf_contents_look(pdf_contents *contents, int index, pdf_look *look) {
     }
 }
 
-bool pdf_contents_image(pdf_contents *contents, int page_index, int image_index, double *share, bool *is_doubtful) {
+bool pdf_contents_image(
+    pdf_contents *contents, int page_index, int image_index, double *share, bool *is_doubtful, bool *is_jpeg) {
     if (page_index < 0 || static_cast<size_t>(page_index) >= contents->pages.size()) return false;
     try {
         if (!follow(*contents, page_index) || image_index < 0
@@ -353,6 +354,7 @@ bool pdf_contents_image(pdf_contents *contents, int page_index, int image_index,
         const Box &sheet = contents->findings.sheet;
         *share = sheet.area() > 0 ? image.box.common(sheet).area() / sheet.area() : 0;
         *is_doubtful = pdf::is_doubtful(image.object);
+        *is_jpeg = pdf::is_jpeg(image.object);
         return true;
     } catch (...) {
         return false;

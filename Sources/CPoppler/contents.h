@@ -64,6 +64,9 @@ std::string picture(QPDFObjectHandle image, size_t pixel_limit, std::string &wor
 // Whether an image is damaged in a way that poppler does not tell, as far as can be seen quickly.
 bool is_doubtful(QPDFObjectHandle image);
 
+// Whether the bytes of an image are a JPEG file.
+bool is_jpeg(QPDFObjectHandle image);
+
 // Keeps the first bytes of a stream, and what was unpacked before an error: qpdf's own buffer gives all or nothing.
 class Collector : public Pipeline {
   public:

@@ -307,10 +307,14 @@ std::string plain(
 
 } // namespace
 
-bool pdf::is_doubtful(QPDFObjectHandle image) {
+bool pdf::is_jpeg(QPDFObjectHandle image) {
     auto filter = image.getDict().getKey("/Filter");
     if (filter.isArray() && filter.getArrayNItems() == 1) filter = filter.getArrayItem(0);
-    if (filter.isNameAndEquals("/DCTDecode") || filter.isNameAndEquals("/DCT")) {
+    return filter.isNameAndEquals("/DCTDecode") || filter.isNameAndEquals("/DCT");
+}
+
+bool pdf::is_doubtful(QPDFObjectHandle image) {
+    if (is_jpeg(image)) {
         const std::string bytes = raw_bytes(image);
         const size_t end = bytes.rfind("\xFF\xD9");
         // Some writers put a few bytes behind it.

@@ -98,9 +98,13 @@ static void note_warning(thandle_t handle, const char *module, const char *forma
         va_list copy;
         va_copy(copy, arguments);
         const char *text = va_arg(copy, const char *);
-        const bool is_harmless = text != NULL && strstr(text, "extraneous") != NULL;
+        const bool may_be_padding = text != NULL && strstr(text, "extraneous") != NULL;
         va_end(copy);
-        if (is_harmless) return;
+        if (may_be_padding) {
+            // Printed, so that the page is examined, but not counted: `examine_jpeg` looks at the bytes.
+            fprintf(stderr, "warning: %s\n", text);
+            return;
+        }
     }
     complain(false, module, format, arguments);
 }
@@ -267,6 +271,26 @@ static void examine_strips(TIFF *tiff, uint16_t compression, ocr_damage *damage)
     free(line);
 }
 
+// libtiff passes on libjpeg's words, but not what tells padding from a decoder that went astray.
+static void examine_jpeg(TIFF *tiff, const struct memory_file *file, ocr_damage *damage) {
+    const bool is_tiled = TIFFIsTiled(tiff);
+    uint32_t table_byte_count = 0, width = 0, height = UINT32_MAX;
+    void *tables = NULL;
+    TIFFGetField(tiff, TIFFTAG_JPEGTABLES, &table_byte_count, &tables);
+    TIFFGetField(tiff, is_tiled ? TIFFTAG_TILEWIDTH : TIFFTAG_IMAGEWIDTH, &width);
+    TIFFGetField(tiff, is_tiled ? TIFFTAG_TILELENGTH : TIFFTAG_ROWSPERSTRIP, &height);
+    if (!is_tiled && height > (uint32_t)damage->row_count) height = (uint32_t)damage->row_count;
+    const uint32_t count = is_tiled ? TIFFNumberOfTiles(tiff) : TIFFNumberOfStrips(tiff);
+    for (uint32_t index = 0; index < count && damage->doubt == OCR_DOUBT_NONE; index++) {
+        const uint64_t offset = TIFFGetStrileOffset(tiff, index), size = TIFFGetStrileByteCount(tiff, index);
+        if (offset > file->count || size > file->count - offset) continue;
+        ocr_damage part = {0};
+        ocr_jpeg_examine_part(tables, table_byte_count, file->bytes + offset, size, (uint64_t)width * height, &part);
+        damage->doubt = part.doubt;
+        if (part.doubt != OCR_DOUBT_NONE && damage->words[0] == 0) strcpy(damage->words, part.words);
+    }
+}
+
 void ocr_tiff_examine(const uint8_t *bytes, size_t byte_count, uint64_t directory_offset, ocr_damage *damage) {
     struct memory_file file = {bytes, byte_count, 0};
     TIFF *tiff = open_directory(&file, directory_offset);
@@ -284,5 +308,6 @@ void ocr_tiff_examine(const uint8_t *bytes, size_t byte_count, uint64_t director
         }
     }
     snprintf(damage->words, sizeof damage->words, "%s", complaints.words);
+    if (compression == COMPRESSION_JPEG) examine_jpeg(tiff, &file, damage);
     TIFFClose(tiff);
 }

@@ -79,6 +79,7 @@ extension ImageDecoder {
                 .copyMemory(from: ByteView(bytes).part(key.chunk.upperBound).bytes)
             return try decode(UnsafeRawBufferPointer(opaque), header, transparent: key.colour)
         }
+        if format == .webp { return try decode(withoutUnusedZeros(header), header) }
         return try decode(format == .jpeg ? Self.withoutEmptyEnd(bytes) : bytes, header)
     }
 
@@ -86,6 +87,11 @@ extension ImageDecoder {
         _ source: UnsafeRawBufferPointer, _ header: ImageHeader, transparent: UInt32? = nil
     ) throws(Failure) -> DecodedPage {
         var attempt = Self.attempt(source) { ocr_image_decode($0, $1) }
+        // leptonica overlooks what libjpeg says after the last row.
+        if format == .jpeg, !attempt.complaint.isEmpty, let image = attempt.image {
+            ocr_image_free(image)
+            attempt.image = nil
+        }
         var damage = PageDamage(height: header.height)
         var remark: String?
         if attempt.image == nil {
@@ -161,6 +167,28 @@ extension ImageDecoder {
         guard ocr_can_allocate(byteCount) else {
             throw Failure(.outOfMemory, "\(byteCount >> 20) MiB for the pixels of the page cannot be allocated")
         }
+    }
+
+    /// Whether libjpeg notices damage in a JPEG whose header is sound and within the limits.
+    static func isDamaged(jpeg bytes: UnsafeRawBufferPointer, limits: RecognitionLimits) -> Bool {
+        guard let header = try? ImageHeader.read(bytes, as: .jpeg, limits: limits) else { return false }
+        var damage = PageDamage(height: header.height)
+        damage.examine { ocr_jpeg_examine(bytes.baseAddress?.assumingMemoryBound(to: UInt8.self), bytes.count, $0) }
+        return !damage.isEmpty
+    }
+
+    /// A WebP without the zero bytes of an unfinished copy. Empty paper at the foot of a page is packed to zeros, too, but then
+    /// the decoder needs all of them.
+    private func withoutUnusedZeros(_ header: ImageHeader) -> UnsafeRawBufferPointer {
+        // More than an encoder adds at the end, or a decoder reads ahead.
+        let slack = 32
+        let file = ByteView(bytes).part(0, 8 + (ByteView(bytes).uint32(4, bigEndian: false) ?? 0))
+        let zeros = file.zeroTail
+        guard zeros > 2 * slack else { return bytes }
+        var damage = PageDamage(height: header.height)
+        guard let image = mend(file.part(0, file.count - slack).bytes, header, &damage) else { return bytes }
+        ocr_image_free(image)
+        return damage.isEmpty ? file.part(0, file.count - zeros + slack).bytes : bytes
     }
 
     /// A JPEG without zero bytes at its end, unless they stand behind the end marker. A copy that was begun and not finished has

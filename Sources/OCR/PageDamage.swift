@@ -11,26 +11,31 @@ struct PageDamage {
 
     private(set) var lostRows: [UInt8]
     var words = ""
+    private var doubt = OCR_DOUBT_NONE
 
     /// - Parameter height: rows of the page as it is stored; checked against the limits.
     init(height: Int) { lostRows = [UInt8](repeating: 0, count: height) }
 
     var lostCount: Int { lostRows.count { $0 != 0 } }
 
+    /// Whether nothing is lost or in doubt.
+    var isEmpty: Bool { lostCount == 0 && doubt == OCR_DOUBT_NONE }
+
     /// Lets a decoder note what it cannot read, or whiten it.
     mutating func examine<Answer>(_ body: (UnsafeMutablePointer<ocr_damage>) -> Answer) -> Answer {
         let count = Int32(lostRows.count)
-        let (answer, said) = lostRows.withUnsafeMutableBufferPointer { rows in
+        let (answer, doubted, said) = lostRows.withUnsafeMutableBufferPointer { rows in
             var damage = ocr_damage()
             damage.lost_rows = rows.baseAddress
             damage.row_count = count
             let answer = body(&damage)
             return (
-                answer,
+                answer, damage.doubt,
                 withUnsafeBytes(of: &damage.words) { String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self) }
             )
         }
         if !said.isEmpty { words = said }
+        if doubted != OCR_DOUBT_NONE { doubt = doubted }
         return answer
     }
 
@@ -43,12 +48,20 @@ struct PageDamage {
     /// - Throws: `undecodable` where too much is.
     func remark(_ format: ImageFormat) throws(Failure) -> String? {
         let count = lostCount
-        guard count > 0 else { return nil }
+        guard !isEmpty else { return nil }
         let said = words.isEmpty ? "the image is damaged" : words
         guard count * Self.toleratedShare <= lostRows.count else {
             throw Failure(
                 .undecodable, "\(format.rawValue): \(said); \(count) of the \(lostRows.count) rows of pixels are lost")
         }
-        return "\(count) of \(lostRows.count) rows of pixels are damaged: \(format.rawValue): \(said)"
+        let loss =
+            if doubt == OCR_DOUBT_PLACE {
+                "damaged at an unknown place, so text may be missing"
+            } else if count == 0 {
+                "fine detail or colour is missing"
+            } else {
+                "\(count) of \(lostRows.count) rows of pixels are damaged"
+            }
+        return "\(loss): \(format.rawValue): \(said)"
     }
 }

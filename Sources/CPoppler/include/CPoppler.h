@@ -78,9 +78,10 @@ typedef struct pdf_look {
 /// Looks at a page, from 0, without drawing it. False where that cannot be told; the user unit is right all the same.
 bool pdf_contents_look(pdf_contents *contents, int index, pdf_look *look);
 
-/// The part of a page that an image covers, 0 to 1, and whether it is damaged in a way that poppler does not tell. False if there is
-/// no such image.
-bool pdf_contents_image(pdf_contents *contents, int page_index, int image_index, double *share, bool *is_doubtful);
+/// The part of a page that an image covers, 0 to 1, whether it is damaged in a way that poppler does not tell, and whether it is a
+/// JPEG. False if there is no such image.
+bool pdf_contents_image(
+    pdf_contents *contents, int page_index, int image_index, double *share, bool *is_doubtful, bool *is_jpeg);
 
 /// An image of a page as a file of its own, which lives until the next call; null where it has no such form, or more than
 /// `pixel_limit` pixels. `words` says what of it cannot be unpacked.

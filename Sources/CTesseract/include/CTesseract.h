@@ -48,11 +48,21 @@ void ocr_messages_end(char *buffer, size_t capacity);
 // A decoded image (leptonica's PIX).
 typedef struct ocr_image ocr_image;
 
+// Damage that cannot be counted in rows.
+typedef enum ocr_doubt {
+    OCR_DOUBT_NONE,
+    // Later scans, which refine or colour the image, are missing.
+    OCR_DOUBT_DETAIL,
+    // The decoder went astray somewhere before it noticed.
+    OCR_DOUBT_PLACE,
+} ocr_doubt;
+
 // What a decoder cannot read of a page.
 typedef struct ocr_damage {
     // A byte for each row as it is stored, from the top: not 0 where the row is lost. The caller's.
     uint8_t *lost_rows;
     int row_count;
+    ocr_doubt doubt;
     // What the decoder said first; "" if it had nothing to say.
     char words[200];
 } ocr_damage;
@@ -71,6 +81,10 @@ ocr_image *ocr_image_decode_tiff_rgba(
 void ocr_tiff_examine(const uint8_t *bytes, size_t byte_count, uint64_t directory_offset, ocr_damage *damage);
 // Finds out which rows of a JPEG cannot be decoded.
 void ocr_jpeg_examine(const uint8_t *bytes, size_t byte_count, ocr_damage *damage);
+// The same for a strip or tile of a TIFF, whose `tables` (or null) stand apart. One of more than `pixel_limit` pixels is skipped.
+void ocr_jpeg_examine_part(
+    const uint8_t *tables, size_t table_byte_count, const uint8_t *bytes, size_t byte_count, uint64_t pixel_limit,
+    ocr_damage *damage);
 // A JPEG of which something is missing, as far as it goes.
 ocr_image *ocr_image_decode_damaged_jpeg(const uint8_t *bytes, size_t byte_count);
 // A sound PNG with the pixels of a damaged one, white where there are none; for `ocr_png_free`. Null if its header is damaged or
