@@ -131,6 +131,8 @@ static TIFF *open_directory(struct memory_file *file, uint64_t directory_offset)
 
 // MARK: Decoding
 
+bool ocr_tiff_has_codec(uint16_t compression) { return TIFFIsCODECConfigured(compression); }
+
 ocr_image *ocr_image_decode_tiff(const uint8_t *bytes, size_t byte_count, uint64_t directory_offset) {
     size_t offset = (size_t)directory_offset;
     listen();

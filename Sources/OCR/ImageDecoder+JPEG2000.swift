@@ -26,7 +26,7 @@ extension ImageDecoder {
             componentCount == 2 || componentCount == 4 ? Self.opacity(ByteView(bytes).part(0, start)) : nil
         guard opacity == nil || componentCount == 4 else {
             throw Failure(
-                .undecodable, "JPEG 2000: grey with transparency cannot be read; save it without transparency")
+                .unsupportedFormat, "JPEG 2000: grey with transparency cannot be read; save it without transparency")
         }
         let hasEnd = ByteView(bytes).starts(with: [0xFF, 0xD9], at: start + length - 2)
         guard present < length || !hasEnd else { return try decode(bytes, header, depth: depth, opacity, remark: nil) }

@@ -34,6 +34,7 @@ extension ImageDecoder {
             // libtiff multiplies the colours itself where there are three.
             attempt.image = ocr_image_on_white(image, directory.isMultiplied || directory.samplesPerPixel > 2)
         }
+        if attempt.image == nil, let kind = directory.unsupportedKind { throw unsupported(kind) }
         var remark: String?
         // Its RGBA reader knows all of this.
         let isOfLibtiff = directory.isTiled || attempt.image == nil
@@ -87,6 +88,7 @@ extension ImageDecoder {
         _ source: UnsafeRawBufferPointer, _ header: ImageHeader, transparent: UInt32? = nil
     ) throws(Failure) -> DecodedPage {
         var attempt = Self.attempt(source) { ocr_image_decode($0, $1) }
+        if attempt.image == nil, let kind = header.unsupportedKind { throw unsupported(kind) }
         // leptonica overlooks what libjpeg says after the last row.
         if format == .jpeg, !attempt.complaint.isEmpty, let image = attempt.image {
             ocr_image_free(image)
@@ -160,6 +162,13 @@ extension ImageDecoder {
         if !isAsStored { try page.makeSquare(limits: limits) }
         page.damage = damage
         return page
+    }
+
+    /// The failure for a sound image of a kind that no decoder takes. Inside a PDF it is a part of the page that is lost.
+    private func unsupported(_ kind: String) -> Failure {
+        Failure(
+            isAsStored ? .undecodable : .unsupportedFormat,
+            "\(format.rawValue): \(kind) cannot be read; convert the image to PNG")
     }
 
     /// A null Pix does not say whether memory or the image is at fault: see to memory first.

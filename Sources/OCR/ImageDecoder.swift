@@ -83,7 +83,7 @@ struct ImageDecoder {
         }
     }
 
-    /// Whether the end of the file is missing, so that a page which fails is one of several that were lost.
+    /// Whether the end of a PDF is missing, so that a page which fails is one of several that were lost.
     var isCutOff: Bool {
         guard case .document = plan else { return false }
         // Readers look there for it.
@@ -105,12 +105,17 @@ struct ImageDecoder {
 
     /// Decodes one of `pageNumbers`.
     ///
-    /// - Throws: `outOfMemory` if the pixels cannot be held, `undecodable`, `tooManyPixels`.
+    /// - Throws: `outOfMemory` if the pixels cannot be held, `undecodable`, `unsupportedFormat`, `tooManyPixels`.
     func decode(page number: Int) throws(Failure) -> DecodedPage {
         switch plan {
         case .single(let header):
             try Self.reserve(header.neededByteCount)
-            return try decodeSingle(header)
+            var page = try decodeSingle(header)
+            if header.hasMoreImages {
+                let remark = "only the first image of this \(format.rawValue) was read; convert it to TIFF or PDF"
+                page.damage = page.damage.map { "\($0); \(remark)" } ?? remark
+            }
+            return page
         case .directories(let directories):
             let directory = directories[number - 1]
             try check(page: number)

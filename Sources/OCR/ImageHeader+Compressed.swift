@@ -27,10 +27,13 @@ extension ImageHeader {
                 else { return nil }
                 // All but sequential ones keep every coefficient, two bytes each, until the last scan.
                 let isSequential = marker == 0xC0 || marker == 0xC1
-                return ImageHeader(
+                var header = ImageHeader(
                     width: width, height: height, decodedBitsPerPixel: components == 1 ? 8 : 32,
                     decoderByteCount: isSequential ? 0 : 2 * width * height * Int(components),
                     orientation: orientation)
+                if view.byte(position + 4) == 12 { header.unsupportedKind = "samples of 12 bits" }
+                if marker & 7 >= 3 { header.unsupportedKind = "lossless or hierarchical coding" }
+                return header
             default:
                 guard let length = view.uint16(position + 2, bigEndian: true), length >= 2 else { return nil }
                 if marker == 0xE1, view.starts(with: "Exif", at: position + 4) {
@@ -59,6 +62,7 @@ extension ImageHeader {
             let height = view.uint24LittleEndian(27)
         else { return nil }
         var header = ImageHeader(width: width + 1, height: height + 1, decodedBitsPerPixel: 32)
+        if let flags = view.byte(20), flags & 2 != 0 { header.unsupportedKind = "an animation" }
         var position = 12
         for _ in 0..<10_000 {
             guard let length = view.uint32(position + 4, bigEndian: false) else { break }
@@ -80,7 +84,8 @@ extension ImageHeader {
             right > left, bottom > top, tileWidth > 0, tileHeight > 0
         else { return nil }
         guard (1...4).contains(components) else {
-            throw Failure(.undecodable, "JPEG 2000: \(components) components; 1 to 4 can be read")
+            throw Failure(
+                components == 0 ? .undecodable : .unsupportedFormat, "JPEG 2000: \(components) components; 1 to 4 can be read")
         }
         let width = right - left
         let height = bottom - top

@@ -10,22 +10,26 @@ extension ImageHeader {
             let channels = [0: 1, 2: 3, 3: 1, 4: 2, 6: 4][colourType]
         else { return nil }
         var orientation = Orientation.upright
+        var frameCount = 1
         var position = 8
         // A file has a handful of chunks, or one for every 8 KiB of pixels; more are not looked through.
         for _ in 0..<100_000 {
             guard let length = view.uint32(position, bigEndian: true), view.byte(position + 4) != nil else { break }
             if view.starts(with: "eXIf", at: position + 4) {
                 orientation = Orientation(exif: view.part(position + 8, length))
-                break
+            } else if view.starts(with: "acTL", at: position + 4) {
+                frameCount = view.uint32(position + 8, bigEndian: true) ?? 1
             }
             position += length + 12
         }
         let isGreyOrPalette = colourType == 0 || colourType == 3
         // libpng holds all rows beside leptonica's pixels.
         let rows = (width * channels * Int(depth) / 8 + 1).multipliedReportingOverflow(by: height)
-        return ImageHeader(
+        var header = ImageHeader(
             width: width, height: height, decodedBitsPerPixel: isGreyOrPalette ? min(Int(depth), 8) : 32,
             decoderByteCount: rows.overflow ? .max : rows.partialValue, orientation: orientation)
+        header.hasMoreImages = frameCount > 1
+        return header
     }
 
     /// GIF. Every frame is decoded by giflib, whatever is used of it: they count together.
@@ -50,6 +54,7 @@ extension ImageHeader {
                         "\(pixels) pixels and more in all frames; \(limits.maximumPixels) are allowed ([limits] max_pixels)"
                     )
                 }
+                first?.hasMoreImages = true
                 if first == nil { first = ImageHeader(width: width, height: height, decodedBitsPerPixel: 8) }
                 position = skippingSubBlocks(view, from: position + 11 + colourTableByteCount(flags))
             default:
@@ -92,15 +97,18 @@ extension ImageHeader {
         guard let kind = view.byte(1) else { return nil }
         var position = 2
         guard let width = pnmNumber(view, &position), let height = pnmNumber(view, &position) else { return nil }
-        switch kind {
-        case 0x31, 0x34:
-            return ImageHeader(width: width, height: height, decodedBitsPerPixel: 1)
-        case 0x32, 0x35:
-            guard let maximum = pnmNumber(view, &position) else { return nil }
-            return ImageHeader(width: width, height: height, decodedBitsPerPixel: maximum > 255 ? 16 : 8)
-        default:
-            return ImageHeader(width: width, height: height, decodedBitsPerPixel: 32)
-        }
+        let isTwoValued = kind == 0x31 || kind == 0x34
+        let isGrey = kind == 0x32 || kind == 0x35
+        guard let maximum = isTwoValued ? 1 : pnmNumber(view, &position) else { return nil }
+        let sampleSize = maximum > 255 ? 2 : 1
+        var header = ImageHeader(
+            width: width, height: height, decodedBitsPerPixel: isTwoValued ? 1 : isGrey ? 8 * sampleSize : 32)
+        // Only raw files may hold several images. Sides of 9 digits cannot overflow here.
+        guard kind >= 0x34 else { return header }
+        position += 1 + height * (isTwoValued ? (width + 7) / 8 : width * sampleSize * (isGrey ? 1 : 3))
+        while let byte = view.byte(position), byte == 0x20 || (0x09...0x0D).contains(byte) { position += 1 }
+        header.hasMoreImages = view.byte(position) == 0x50 && (0x31...0x36).contains(view.byte(position + 1) ?? 0)
+        return header
     }
 
     /// A decimal number of at most 9 digits after white space and comments.

@@ -12,6 +12,10 @@ struct ImageHeader: Hashable, Sendable {
     /// Bytes that the decoder needs besides the decoded pixels.
     var decoderByteCount: Int
     var orientation: Orientation
+    /// Whether further images follow the one that is read.
+    var hasMoreImages = false
+    /// What about the image explains that no decoder takes it; nil where that is rather damage.
+    var unsupportedKind: String?
 
     init(
         width: Int, height: Int, decodedBitsPerPixel: Int, decoderByteCount: Int = 0,

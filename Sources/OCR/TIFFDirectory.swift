@@ -32,6 +32,11 @@ struct TIFFDirectory: Hashable, Sendable {
     var isDNG = false
     /// Where the lowest byte of the orientation's value stands, if there is one.
     var orientationOffset: Int?
+    /// 1 unsigned, 2 signed, 3 floating point.
+    var sampleFormat = 1
+    var compression = 1
+    /// Whether it lies beyond the end of the file, and so stands for all pages from here on.
+    var isMissing = false
 
     var isTiled: Bool { tileWidth != nil || tileHeight != nil }
     var isReducedOrMask: Bool { subfileType & 0b101 != 0 }
@@ -43,6 +48,13 @@ struct TIFFDirectory: Hashable, Sendable {
         return ocr_picture(
             is_negative: photometric == 0 && [2, 4, 16].contains(bitsPerSample),
             greatest_sample: bitsPerSample == 16 ? Int32(clamping: greatestSample) : 0)
+    }
+
+    /// What about the page explains that no decoder takes it; nil where that is rather damage.
+    var unsupportedKind: String? {
+        if !ocr_tiff_has_codec(UInt16(clamping: compression)) { return "compression \(compression)" }
+        if sampleFormat == 3 { return "floating-point samples" }
+        return [1, 2, 4, 8, 16].contains(bitsPerSample) ? nil : "samples of \(bitsPerSample) bits"
     }
 
     static let subdirectoryCount = 16
@@ -64,6 +76,9 @@ struct TIFFDirectory: Hashable, Sendable {
 
     /// - Throws: `undecodable` or `tooManyPixels`.
     func check(limits: RecognitionLimits) throws(Failure) {
+        guard !isMissing else {
+            throw Failure(.undecodable, "TIFF: the file is cut off at this page; more pages may be missing")
+        }
         try ImageHeader.checkSize(width: width, height: height, limits: limits)
         guard (1...8).contains(samplesPerPixel), (1...64).contains(bitsPerSample) else {
             throw Failure(.undecodable, "TIFF: \(samplesPerPixel) samples of \(bitsPerSample) bits cannot be read")
@@ -85,15 +100,17 @@ struct TIFFFile {
         isBigTIFF = view.uint16(2, bigEndian: isBigEndian) == 43
     }
 
-    /// The directories that are pages, in order. A chain that comes back to a directory seen before ends there.
+    /// The directories that are pages, in order. A chain that comes back to a directory seen before ends there; one that
+    /// leads out of the file ends with a page that `isMissing`.
     ///
-    /// - Throws: `undecodable` if a directory lies outside of the file or has no image, `tooManyPages`.
+    /// - Throws: `undecodable` if no page lies within the file, `tooManyPages`.
     func pages(limits: RecognitionLimits) throws(Failure) -> [TIFFDirectory] {
         var pages: [TIFFDirectory] = []
         var seen: Set<Int> = []
         var next = isBigTIFF ? pointer(at: 8) : pointer(at: 4)
         while let offset = next, offset != 0, seen.insert(offset).inserted {
-            guard let (directory, following) = directory(at: offset) else {
+            let (directory, following) = directory(at: offset) ?? (TIFFDirectory(offset: offset, isMissing: true), nil)
+            guard !directory.isMissing || pages.contains(where: { !$0.isReducedOrMask }) else {
                 throw Failure(
                     .undecodable, "TIFF: directory \(seen.count) lies beyond the end of the file (is the file cut off?)"
                 )
@@ -166,6 +183,8 @@ struct TIFFFile {
                 known.insert(tag).inserted, let (value, valueOffset) = firstValue(of: entry)
             else { continue }
             switch tag {
+            case 259: directory.compression = value
+            case 339: directory.sampleFormat = value
             case 262: directory.photometric = value
             case 281: directory.greatestSample = value
             case 330: directory.subdirectories = values(of: entry, atMost: TIFFDirectory.subdirectoryCount)
@@ -193,7 +212,7 @@ struct TIFFFile {
     }
 
     private static let tags: Set<Int> = [
-        254, 255, 256, 257, 258, 262, 274, 277, 281, 322, 323, 330, 338, 50_706,
+        254, 255, 256, 257, 258, 259, 262, 274, 277, 281, 322, 323, 330, 338, 339, 50_706,
     ]
 
     /// Offsets in an entry, the first of them.

@@ -121,7 +121,7 @@ struct HostileFileTests {
         }
         #expect(code(try result("filelist-attack-sibling.png")) == .unsupportedFormat)
         #expect(code(try result("zero-byte.png")) == .emptyFile)
-        #expect(code(try result("float32.tif")) == .undecodable)
+        #expect(code(try result("float32.tif")) == .unsupportedFormat)
         #expect(code(try result("truncated-strip.tif")) == .undecodable)
         #expect(code(try result("huge-declared-65500.jpg")) == .tooManyPixels)
         #expect(code(try result("bomb-30000x30000-grey8.png")) == .tooManyPixels)

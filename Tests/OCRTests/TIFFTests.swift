@@ -22,11 +22,18 @@ struct TIFFTests {
         #expect(try Self.offsets(TIFFBuilder(lastPointsTo: target).file(Self.three)) == [10, 20, 30])
     }
 
-    @Test("that is cut off is not taken for a shorter one")
+    @Test("that is cut off keeps its whole pages, and is not taken for a shorter one")
     func beyondEnd() throws {
-        let failure = #expect(throws: Failure.self) {
-            try Self.offsets(TIFFBuilder(lastPointsTo: 99).file(Self.three))
+        let page = TIFFBuilder.Page(width: 20, height: 20, samples: [UInt8](repeating: 255, count: 400))
+        let file = TIFFBuilder().file([page, page, page])
+        try file.dropLast(200).withUnsafeBytes { bytes in
+            let decoder = try ImageDecoder(bytes, pages: .all, limits: RecognitionLimits())
+            let damage = try decoder.decode(page: 2).damage
+            #expect(decoder.pageCount == 3 && !decoder.isCutOff && damage == nil)
+            let failure = #expect(throws: Failure.self) { try decoder.check(page: 3) }
+            #expect(failure?.code == .undecodable && failure?.detail.contains("more pages may be missing") == true)
         }
+        let failure = #expect(throws: Failure.self) { try Self.offsets(Array(file.prefix(200))) }
         #expect(failure?.code == .undecodable)
     }
 

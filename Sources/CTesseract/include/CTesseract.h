@@ -77,6 +77,9 @@ ocr_image *ocr_image_decode_tiff(const uint8_t *bytes, size_t byte_count, uint64
 ocr_image *ocr_image_decode_tiff_rgba(
     const uint8_t *bytes, size_t byte_count, uint64_t directory_offset, bool has_alpha, bool stops_at_damage);
 
+// Whether libtiff can unpack this value of the tag Compression.
+bool ocr_tiff_has_codec(uint16_t compression);
+
 // Finds out which rows of such a page libtiff cannot decode.
 void ocr_tiff_examine(const uint8_t *bytes, size_t byte_count, uint64_t directory_offset, ocr_damage *damage);
 // Finds out which rows of a JPEG cannot be decoded.
