@@ -85,7 +85,8 @@ extension ImageHeader {
         else { return nil }
         guard (1...4).contains(components) else {
             throw Failure(
-                components == 0 ? .undecodable : .unsupportedFormat, "JPEG 2000: \(components) components; 1 to 4 can be read")
+                components == 0 ? .undecodable : .unsupportedFormat,
+                "JPEG 2000: \(components) components; 1 to 4 can be read")
         }
         let width = right - left
         let height = bottom - top

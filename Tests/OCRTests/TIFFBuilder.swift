@@ -18,6 +18,8 @@ struct TIFFBuilder {
         var tileSide: Int?
         /// A second entry of the width, which readers must agree to leave aside.
         var secondWidth: Int?
+        /// How `samples` are packed already.
+        var compression = 1
     }
 
     var isBigEndian = false
@@ -42,7 +44,7 @@ struct TIFFBuilder {
             directories.append(bytes.count)
             var entries: [(tag: Int, type: Int, value: Int)] = [
                 (254, 4, page.subfileType), (256, 4, page.width), (257, 4, page.height), (258, 3, page.bitsPerSample),
-                (259, 3, 1),
+                (259, 3, page.compression),
                 (262, 3, page.photometric ?? (page.samplesPerPixel == 3 ? 2 : 1)), (277, 3, page.samplesPerPixel),
             ]
             if let orientation = page.orientation { entries.append((274, 3, orientation)) }
