@@ -26,8 +26,8 @@ enum ParagraphText {
 
     private static func join(_ line: Substring.UnicodeScalarView, to paragraph: inout String.UnicodeScalarView) {
         if let last = paragraph.last, let next = line.first {
-            if hyphens.contains(last), isDivided(paragraph.dropLast().last, next) {
-                paragraph.removeLast()
+            if hyphens.contains(last), let before = paragraph.dropLast().last, endsWord(before) {
+                if isDivided(before, next) { paragraph.removeLast() }
             } else if !(isUnspaced(last) && isUnspaced(next)) {
                 paragraph.append(" ")
             }
@@ -35,10 +35,15 @@ enum ParagraphText {
         paragraph.append(contentsOf: line)
     }
 
+    /// Behind anything else a hyphen is a dash.
+    private static func endsWord(_ scalar: Unicode.Scalar) -> Bool {
+        scalar.properties.isAlphabetic || scalar.properties.numericType != nil
+    }
+
     /// Whether a word goes on behind a hyphen: at a small letter, or a capital one after another. So "1914-" and "Anglo-" stay
     /// what they are.
-    private static func isDivided(_ last: Unicode.Scalar?, _ next: Unicode.Scalar) -> Bool {
-        guard let last, last.properties.isAlphabetic else { return false }
+    private static func isDivided(_ last: Unicode.Scalar, _ next: Unicode.Scalar) -> Bool {
+        guard last.properties.isAlphabetic else { return false }
         return next.properties.isLowercase || (next.properties.isUppercase && last.properties.isUppercase)
     }
 

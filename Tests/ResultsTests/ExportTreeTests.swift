@@ -27,7 +27,7 @@ import Testing
 
             """
         for (hasParagraphs, expected) in [
-            (true, "Die Bäckerei von 1914- 18 hieß verzückt\n\nANGLOSAXON Anglo- Saxon\n\n吾輩は猫である\n"),
+            (true, "Die Bäckerei von 1914-18 hieß verzückt\n\nANGLOSAXON Anglo-Saxon\n\n吾輩は猫である\n"),
             (false, record.result?.text ?? ""),
         ] {
             let name = hasParagraphs ? "paragraphs" : "lines"
