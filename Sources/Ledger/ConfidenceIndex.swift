@@ -241,7 +241,7 @@ package final class ConfidenceIndex: Sendable {
 
     /// Results with words by the confidence of their worst page: how many there are from 0 to 1, from 1 to 2, … from 99 to 100.
     ///
-    /// - Parameter batch: nil: of all.
+    /// - Parameter batch: nil: of all but second passes.
     package func distribution(batch: BatchID?, shards: ShardSet) throws(LedgerError) -> [UInt64] {
         let rows = Set(try reader.liveBatchRows(batch))
         let outcome = state.withLock { state in
@@ -261,7 +261,7 @@ package final class ConfidenceIndex: Sendable {
     /// Places of records with a page below a confidence, in order of arrival, behind the given one. One of them may have another
     /// result since, or none, or no page that is quite below.
     ///
-    /// - Parameter batch: nil: of all.
+    /// - Parameter batch: nil: of all but second passes.
     package func records(
         below confidence: Float, batch: BatchID?, shards: ShardSet, after place: Int64, limit: Int
     ) throws(LedgerError) -> [Int64] {

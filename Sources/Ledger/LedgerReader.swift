@@ -222,12 +222,13 @@ package final class LedgerReader: Sendable {
         }
     }
 
-    /// `ReadResult.batchRow` of a batch, or of all (nil), without removed ones.
+    /// `ReadResult.batchRow` of a batch, without removed ones. Nil: of all but second passes, whose pages are those of
+    /// their first batches once more.
     func liveBatchRows(_ batch: BatchID?) throws(LedgerError) -> [Int64] {
         try read { _, names in
             names.books.indices.filter { index in
                 let found = names.books[index].batch
-                return !found.isRemoved && (batch == nil || found.id == batch)
+                return !found.isRemoved && (batch == nil ? found.improves == nil : found.id == batch)
             }.map { Int64($0 + 1) }
         }
     }

@@ -48,7 +48,7 @@ extension SearchIndex {
     ///
     /// - Parameters:
     ///   - query: FTS5's syntax (`fox AND "brown dog" NOT cat*`); what is none is taken as words that all must occur.
-    ///   - batch: nil for all batches.
+    ///   - batch: nil for all batches but second passes.
     ///   - shards: only jobs of these; nil for all that are here.
     ///   - patience: for the index's part of the answer.
     ///

@@ -68,6 +68,10 @@ struct SecondReaderTests {
         #expect(!other.isEmpty && !other.contains(Self.phrase))
         let batches = node.command("batches", "--json").json["batches"] as? [[String: Any]]
         #expect(batches?.compactMap { $0["name"] as? String }.sorted() == ["letters", "letters.redo-script"])
+        for question in [["search", "museum", "--json"], ["show", Self.image, "--json"]] {
+            #expect(node.command(question).lines.map { $0["batch"] as? String } == ["letters"])
+            #expect(node.command(question + ["--batch", "letters.redo-script"]).lines.count == 1)
+        }
     }
 
     @Test func `a text that is not of the page replaces nothing, and the batch tells what it cost`() throws {
@@ -93,6 +97,7 @@ struct SecondReaderTests {
         #expect(node.command("show", Self.image, "--batch", "letters", "--other-text").output.contains(text))
         let second = node.rows("letters.redo-script").first
         #expect(second?["reader_kept"] as? Bool == false)
+        #expect(node.command("jobs", "--below", "100", "--json").lines.map { $0["batch"] as? String } == ["letters"])
     }
 
     @Test func `a sink has what a reader cost whose text came after the first one had gone there`() throws {

@@ -120,7 +120,7 @@ extension ClusterQuestions {
     /// About that of a job's line.
     private static let lineByteCount = 256
 
-    /// Everything about one job, or about the jobs of one source.
+    /// Everything about one job, or about the jobs of one source. Those of a second pass only where it is named.
     func show(_ request: Ocr_V1_ShowRequest) async throws -> Ocr_V1_ShowResponse {
         let name = request.hasBatch ? request.batch : nil
         var jobs: [Ocr_V1_JobDetail] = []
@@ -130,7 +130,8 @@ extension ClusterQuestions {
         }
         if jobs.isEmpty, request.hasSource {
             let source = SourceReference(bytes: Array(request.source))
-            let keys = try await keys(of: source, in: try await own.batches(named: name).map(\.id))
+            let batches = try await own.batches(named: name).filter { name != nil || $0.improves == nil }
+            let keys = try await keys(of: source, in: batches.map(\.id))
             jobs = try await show(Array(keys.prefix(Limits.lookUpCount)), withResult: request.withResult)
         }
         guard !jobs.isEmpty else {
