@@ -4,14 +4,17 @@ internal import Wire
 
 extension StatusReport {
     /// Everything that is known about each node of the report.
-    package func detail(width: Int) -> String {
+    ///
+    /// - Parameter hasEdge: as of `ScreenSize`.
+    package func detail(width: Int, hasEdge: Bool = true) -> String {
+        let edge = hasEdge ? width : Int.max
         var lines: [String] = []
         for node in response.nodes {
             if !lines.isEmpty { lines.append("") }
-            lines += Self.facts(node)
+            lines += Self.facts(node).flatMap { Self.wrapped($0, width: edge) }
             if !node.slots.isEmpty { lines += [""] + slotTable(node, width: width) }
         }
-        return Self.text(lines, width: width)
+        return Self.text(lines, width: edge)
     }
 
     private static func facts(_ node: Ocr_V1_NodeStatus) -> [String] {

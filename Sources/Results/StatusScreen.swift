@@ -4,12 +4,16 @@ package import Wire
 
 /// What the screen has room for.
 package struct ScreenSize: Hashable, Sendable {
-    /// Columns; longer lines are cut.
+    /// Columns; longer rows of tables are cut, advice is wrapped.
     package var width: Int
     /// Lines; nil where the screen is not redrawn and may be as long as it likes.
     package var height: Int?
 
-    package init(width: Int, height: Int? = nil) {
+    /// False for a pipe or a file: tables are laid out for `width`, but no line is cut or wrapped.
+    package var hasEdge: Bool
+
+    package init(width: Int, height: Int? = nil, hasEdge: Bool = true) {
+        self.hasEdge = hasEdge
         self.width = width
         self.height = height
     }
@@ -17,12 +21,17 @@ package struct ScreenSize: Hashable, Sendable {
 
 extension StatusReport {
     /// The screen. Colour only repeats what the words say.
-    package func screen(_ size: ScreenSize, usesColor: Bool = false) -> String {
-        var lines = heading + troubleLines + workLines(width: size.width)
-        let batches = batchLines(height: size.height)
+    ///
+    /// - Parameter spelled: writes the commands in a line as they have to be typed here.
+    package func screen(_ size: ScreenSize, usesColor: Bool = false, spelled: (String) -> String = { $0 }) -> String {
+        let edge = size.hasEdge ? size.width : Int.max
+        var lines = (heading + troubleLines + workLines(width: size.width)).flatMap {
+            Self.wrapped(spelled($0), width: edge)
+        }
+        let batches = batchLines(height: size.height).map(spelled)
         if !batches.isEmpty { lines += [""] + batches }
         let drops = droppedLines + webLines
-        let last = poorLines
+        let last = poorLines.flatMap { Self.wrapped(spelled($0), width: edge) }.prefix(size.height ?? .max)
         let room = size.height.map { max(0, $0 - lines.count - drops.count - last.count - 1) }
         lines += [""] + MemberTable(response).lines(width: size.width, room: room, usesColor: usesColor)
         lines += drops
@@ -33,7 +42,7 @@ extension StatusReport {
         }
         if let height = size.height { lines = Array(lines.prefix(max(0, height - last.count))) }
         lines += last
-        return Self.text(lines, width: size.width)
+        return Self.text(lines, width: edge)
     }
 
     package func screen(width: Int) -> String { screen(ScreenSize(width: width)) }
@@ -41,6 +50,25 @@ extension StatusReport {
     /// Lines cut to a width; codes of colour take none.
     static func text(_ lines: [String], width: Int) -> String {
         lines.map { StyledLine.cut($0, width: width) }.joined(separator: "\n") + "\n"
+    }
+
+    /// A line that is too long as several, broken at blanks and indented. A cure begins a line of its own.
+    static func wrapped(_ line: String, width: Int) -> [String] {
+        let indent = "  "
+        guard line.count > width, width > 2 * indent.count else { return [line] }
+        var lines: [String] = []
+        for part in line.replacing(" → ", with: "\n→ ").split(separator: "\n") {
+            var rest = part
+            while !rest.isEmpty {
+                let start = lines.isEmpty ? "" : indent
+                let room = width - start.count
+                let blank = rest.count > room ? rest.prefix(room + 1).lastIndex(of: " ") : nil
+                let end = blank ?? rest.prefix(room).endIndex
+                lines.append(start + rest[..<end])
+                rest = rest[end...].drop { $0 == " " }
+            }
+        }
+        return lines
     }
 
     private var heading: [String] {
@@ -95,15 +123,30 @@ extension StatusReport {
             }
             lines.append(line)
         }
+        lines += readerLines
         if work.hasWatches, work.watches > 0 {
             lines.append("watches running: \(HumanText.count(work.watches)) (node watch ls)")
         }
-        let paused = response.nodes.filter { $0.hasPaused && $0.paused }
+        let members = response.nodes.filter { $0.state != "left" }
+        let paused = members.filter { $0.paused && $0.state != "dead" }
         if !paused.isEmpty {
-            let who = response.nodes.count == 1 ? "" : " \(paused.count) of \(response.nodes.count) nodes:"
+            let who = members.count == 1 ? "" : " \(paused.count) of \(members.count) nodes:"
             lines.append("PAUSED:\(who) no work is taken until `node resume`")
         }
         return lines
+    }
+
+    /// "reader qwen: 1,204 pages, $2.41 spent": of each that has been used, summed over the nodes.
+    private var readerLines: [String] {
+        let readers = Dictionary(grouping: response.nodes.flatMap(\.readers), by: \.name)
+        return readers.sorted { $0.key < $1.key }.compactMap { name, figures in
+            let pages = figures.reduce(UInt64(0)) { $0 &+ $1.pages }
+            let spent = figures.reduce(0.0) { $0 + $1.spent }
+            var parts: [String] = []
+            if pages > 0 { parts.append("\(HumanText.count(pages)) page\(pages == 1 ? "" : "s")") }
+            if spent > 0 { parts.append("$\(HumanText.amount(spent)) spent") }
+            return parts.isEmpty ? nil : "reader \(HumanText.printable(name)): \(parts.joined(separator: ", "))"
+        }
     }
 
     // MARK: Batches

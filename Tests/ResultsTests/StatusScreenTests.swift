@@ -89,7 +89,7 @@ import Wire
                 ocr: 2 of 5 nodes alive, 1 draining, 1 suspect, 1 dead, 1 left, 1,024 shards × 3
                 ! gone\u{FFFD}[31m is DEAD: nothing is lost, the others do the work → start it there again, or let the machine go
                 10 pending, – running, – done, – failed, – cancelled, – in all
-                PAUSED: 1 of 5 nodes: no work is taken until `node resume`
+                PAUSED: 1 of 4 nodes: no work is taken until `node resume`
 
                 NODE       ADDRESS        STATE     BUSY  PENDING   DONE  FAILED  JOBS/S  AGE  ZONE  BOOT  NOTES
                 scan-1 *   10.0.0.1:7400  alive      1/8    1,200  1,000       0     0.5  0 s  a        1
@@ -155,6 +155,14 @@ import Wire
         #expect(!screen.contains("BOOT"))
     }
 
+    @Test func `a cure is never cut off, and names the program as it was called`() {
+        let report = StatusReport(Self.five)
+        #expect(report.screen(width: 40).contains("\n  → start it there again, or let the\n  machine go\n"))
+        let piped = report.screen(ScreenSize(width: 40, hasEdge: false)) { $0.replacing("`node", with: "`ocr-node") }
+        #expect(piped.contains("work → start it there again, or let the machine go\n"))
+        #expect(piped.contains("`ocr-node resume`"))
+    }
+
     @Test func `colour only repeats what the words say`() {
         let plain = StatusReport(Self.five).screen(width: 60)
         #expect(!plain.contains("\u{1B}"))
@@ -211,6 +219,9 @@ import Wire
         let json = StatusReport(response).json.line
         let figures = #""pages":1204,"failed":3,"running":2,"spent":0.25,"trouble":"busy: HTTP 429""#
         #expect(json.contains(#""readers":[{"reader":"qwen",\#(figures)}]"#), "\(json)")
+        response.nodes.append(Self.node(2))
+        response.nodes[1].readers = [reader]
+        #expect(StatusReport(response).screen(width: 200).contains("\nreader qwen: 2,408 pages, $0.5000 spent\n"))
     }
 
     @Test func `JSON has what is known, and null for the rest`() {

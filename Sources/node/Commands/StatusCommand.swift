@@ -55,10 +55,11 @@ package struct StatusCommand: AsyncParsableCommand {
         let usesColor = Terminal.usesColor(STDOUT_FILENO)
         // The last line of the terminal stays empty: the cursor stands there.
         let height = isRedrawn ? Terminal.height(STDOUT_FILENO).map { $0 - 1 } : nil
+        let size = ScreenSize(width: width, height: height, hasEdge: isatty(STDOUT_FILENO) == 1)
         let screen =
             node == nil
-            ? report.screen(ScreenSize(width: width, height: height), usesColor: usesColor)
-            : report.detail(width: width)
+            ? report.screen(size, usesColor: usesColor, spelled: ProgramName.spelled)
+            : report.detail(width: width, hasEdge: size.hasEdge)
         // Home, each line cleared to its end, then everything below: no flicker.
         let lines = screen.split(separator: "\n", omittingEmptySubsequences: false).joined(separator: "\u{1B}[K\n")
         Output.result(isRedrawn ? "\u{1B}[H\(lines)\u{1B}[J" : watch ? screen + "\n" : screen)
