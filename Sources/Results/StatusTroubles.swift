@@ -1,7 +1,7 @@
 // What an operator has to know before anything else: is something lost or waiting for him, which node is the cause, what does
 // he type.
 
-internal import Wire
+package import Wire
 
 /// One thing that somebody should see to.
 package struct Trouble: Hashable, Sendable {
@@ -139,15 +139,20 @@ extension StatusReport {
         }
     }
 
+    /// Why a reader reads on none of some nodes; nil where it works on one.
+    package static func trouble(ofReader name: String, on nodes: [Ocr_V1_NodeStatus]) -> String? {
+        let troubles = nodes.flatMap(\.readers).filter { $0.name == name }.map(\.trouble)
+        return troubles.contains("") ? nil : HumanText.printable(troubles.min() ?? "no node has it")
+    }
+
     /// Second readers that no node has, or that cannot read now.
     private var readers: [Trouble] {
         waits("reader").compactMap { found in
             let known = present.flatMap(\.readers).filter { $0.name == found.wait.what }
-            guard !known.contains(where: \.trouble.isEmpty) else { return nil }
+            guard let trouble = Self.trouble(ofReader: found.wait.what, on: present) else { return nil }
             let name = HumanText.printable(found.wait.what)
             return Trouble(
-                text: "\(Self.count(found.jobs, hasMore: found.hasMore)) for the reader \(name): "
-                    + (known.first.map { HumanText.printable($0.trouble) } ?? "no node has it"),
+                text: "\(Self.count(found.jobs, hasMore: found.hasMore)) for the reader \(name): \(trouble)",
                 cure: known.isEmpty
                     ? "`node readers install`, or [readers.\(name)], on any of them; their first texts are there meanwhile"
                     : "they go on when it reads again; `node cancel --batch NAME` gives them up")

@@ -143,6 +143,18 @@ struct SecondReaderTests {
         #expect(result.exitCode == 0 && result.output.contains(Self.phrase), "\(result.errors)")
     }
 
+    @Test func `node run says that its reader refuses the key, and ends with the first text`() async throws {
+        let server = try await FakeService { _ in ChatServer.problem(401, "wrong key") }
+        let node = try RunningNode(configuration: "[readers.chat]\nurl = \"\(server.endpoint)/v1\"\nmodel = \"m\"\n")
+        let result = node.command("run", Self.image, "--reader", "chat", "--source-patience", "100ms")
+        #expect(result.exitCode == 2 && !result.output.isEmpty, "\(result.errors)")
+        #expect(result.errors.contains("waiting: reader chat: ") && result.errors.contains("401"))
+        try node.wait("node wait says so, too") {
+            node.command("wait", "--timeout", "500ms").errors.contains("waiting: reader chat: ")
+        }
+        #expect(!server.requests.isEmpty)
+    }
+
     @Test func `pages go to the one node of three that has the reader`() throws {
         let directory = try Self.scratch()
         defer { try? FileManager.default.removeItem(atPath: directory) }

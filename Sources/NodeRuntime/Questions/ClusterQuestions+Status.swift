@@ -6,6 +6,7 @@ import Foundation
 internal import GRPCCore
 internal import Ledger
 internal import Membership
+internal import Results
 internal import Wire
 
 extension ClusterQuestions {
@@ -232,6 +233,7 @@ extension ClusterQuestions {
         progress.paused = loop.snapshot?.isPaused ?? false
         let left = Int(clamping: progress.pending + progress.running)
         if progress.pending > 0 { progress.obstacle = Self.obstacle(survey) }
+        if progress.obstacle.isEmpty { progress.obstacle = Self.readerObstacle(of: passes + named, survey) }
         progress.finished =
             left == 0 && progress.outbox == 0 && progress.unsunk == 0 && survey.isComplete
         if let rate = survey.jobsPerSecond { progress.jobsPerSecond = rate }
@@ -244,6 +246,17 @@ extension ClusterQuestions {
         let waits = survey.nodes.values.flatMap(\.node.waits).filter { $0.kind == "place" && $0.seconds >= shortWait }
         guard let worst = waits.max(by: { ($0.jobs, $1.what) < ($1.jobs, $0.what) }) else { return "" }
         return worst.reason.isEmpty ? "no files come from \(worst.what)" : worst.reason
+    }
+
+    /// The reader that the rest of a second pass waits for, and why it does not read; empty where there is none.
+    private static func readerObstacle(of batches: [Batch], _ survey: ClusterSurvey) -> String {
+        for batch in batches where batch.improves != nil && (survey.counts[batch.id]?.pending ?? 0) > 0 {
+            guard let reader = batch.profile.reader,
+                let trouble = StatusReport.trouble(ofReader: reader, on: survey.nodes.values.map(\.node))
+            else { continue }
+            return "reader \(reader): \(trouble)"
+        }
+        return ""
     }
 
     /// A place that has not answered for less is not worth a word.

@@ -20,8 +20,8 @@ package struct RunCommand: AsyncParsableCommand {
             The node of this machine does the work if one answers and can read the sources; else one is started for as long \
             as the command takes. See docs/cli.md#node-run.
 
-            Exit code 0: all done; 1: some failed; 2: work is left, because the node stopped or nothing came from the \
-            sources.
+            Exit code 0: all done; 1: some files or pages could not be read; 2: work is left, because the node stopped or \
+            nothing came from the sources or the reader.
 
             Example: node run scans/ --to text/ -l deu
             """)
@@ -54,7 +54,8 @@ package struct RunCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "How long to wait for stores and web servers that bring nothing: 90s, 2h (default: 5m).", valueName: "time")
+            "How long to wait for stores, web servers and readers that bring nothing: 90s, 2h (default: 5m).",
+            valueName: "time")
     )
     package var sourcePatience: TimeSpan?
 
@@ -248,6 +249,11 @@ package struct RunCommand: AsyncParsableCommand {
             let obstacle = try await follow(tally.batch, writer, admin)
             let summary = try await writer.pass(admin, batch: tally.batch, isLast: obstacle == nil)
             await report(summary, tally, writer)
+            if let obstacle, summary.pending == 0 {
+                throw CommandFailure(
+                    "some doubtful pages have only their first text: \(obstacle)",
+                    hint: "repeat the command when the reader works; --source-patience waits longer", exitCode: 2)
+            }
             if let obstacle {
                 throw CommandFailure(
                     "nothing has come from the sources of \(HumanText.count(summary.pending)) jobs for too long: \(obstacle)",

@@ -1,4 +1,5 @@
-// Why `node run` gets no further: all that is left comes from stores or web servers that bring nothing.
+// Why `node run` gets no further: all that is left comes from stores or web servers that bring nothing, or waits for
+// a second reader that does not read.
 
 internal import ClusterModel
 import GRPCCore
@@ -56,12 +57,24 @@ struct RunObstacles: Sendable {
         var ended: UInt64 = 0
         var since = ContinuousClock.now
         var said: String?
+        var stalled: (text: String, left: UInt64)?
         while true {
             try await Task.sleep(for: min(Self.pause, max(patience, Self.shortestPause)))
             // A node that does not answer is seen by who waits for the end.
             guard let status = try? await admin.status(Ocr_V1_StatusRequest()),
                 let counts = status.batches.first(where: { $0.name == batch })
             else { continue }
+            if counts.pending + counts.running == 0 {
+                let trouble = try? await readerTrouble(status, admin)
+                if let trouble, trouble.left == stalled?.left {
+                    if ContinuousClock.now - since >= patience { return trouble.text }
+                } else {
+                    if let trouble { Output.message("waiting: \(trouble.text)") }
+                    since = .now
+                }
+                stalled = trouble
+                continue
+            }
             let now = counts.done + counts.failed + counts.cancelled
             guard now == ended, counts.running == 0, let obstacle = try? await obstacle(status, admin) else {
                 (ended, since, said) = (now, .now, nil)
@@ -72,6 +85,21 @@ struct RunObstacles: Sendable {
             said = reason
             if obstacle.isCertain, ContinuousClock.now - since >= patience { return obstacle.text }
         }
+    }
+
+    /// Why the reader of a second pass does not read, and how many jobs are left to it; nil where none waits for such a one.
+    private func readerTrouble(
+        _ status: Ocr_V1_StatusResponse, _ admin: AdminClient
+    ) async throws -> (text: String, left: UInt64)? {
+        for pass in try await admin.batches(.init()).batches where pass.improves == batch && !pass.reader.isEmpty {
+            // A job runs whenever the reader is tried again: that is no progress.
+            let left = pass.counts.pending + pass.counts.running
+            guard left > 0, let trouble = StatusReport.trouble(ofReader: pass.reader, on: status.nodes) else {
+                continue
+            }
+            return ("reader \(HumanText.printable(pass.reader)): \(trouble)", left)
+        }
+        return nil
     }
 
     /// Nil where something is left that comes from elsewhere, or may only wait for its turn.

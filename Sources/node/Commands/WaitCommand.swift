@@ -68,6 +68,10 @@ package struct WaitCommand: AsyncParsableCommand {
             var last: Ocr_V1_WaitProgress?
             var shown: ContinuousClock.Instant?
             for try await progress in response.messages {
+                // At once, and whole: nothing may change after it, and the bar has no room for it.
+                if !json, !progress.obstacle.isEmpty, last?.obstacle.isEmpty ?? true {
+                    Output.message("waiting: \(HumanText.printable(progress.obstacle))")
+                }
                 last = progress
                 if json {
                     Output.resultLine(Self.json(progress).line)
