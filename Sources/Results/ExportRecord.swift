@@ -73,6 +73,9 @@ package struct ExportRecord: Hashable, Sendable {
         ]
     }
 
+    /// "damaged: page 2: not read: …": the `reason` of a done job in formats that have no other place for its damage.
+    var damageReason: String? { result?.damage(firstPage: page ?? 1).map { "damaged: \($0)" } }
+
     /// The names of `columns`.
     package static let columnNames = ExportRecord(
         job: "", source: SourceReference(bytes: []), batch: "", outcome: "", language: "", attempts: 0

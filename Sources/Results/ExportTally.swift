@@ -34,6 +34,11 @@ package struct ExportTally: Codable, Hashable, Sendable {
     package init() {}
 
     package var poorPageCount: Int { poor ?? 0 }
+    package var unreadPageCount: Int { unread ?? 0 }
+    /// "1 page not read, 2 pages damaged"; nil where there are none.
+    package var damageCounts: String? {
+        DamageTally.counts(unread: unreadPageCount, readInPart: (damaged ?? 0) - unreadPageCount)
+    }
     package var total: Int { done + reused + failed + cancelled + pending }
 
     /// - Parameter isNewSource: whether the row before was of another source.
@@ -97,7 +102,8 @@ package struct ExportTally: Codable, Hashable, Sendable {
     }
 }
 
-/// failures.jsonl: a line for each source of which something failed or was cancelled. `node submit --manifest` takes it.
+/// failures.jsonl: a line for each source of which something failed, was cancelled or was not read.
+/// `node submit --manifest` takes it.
 final class FailureList {
     let path: [UInt8]
     private let file: OutputFile
@@ -115,12 +121,16 @@ final class FailureList {
     var partialPath: [UInt8] { OutputFile.partialName(for: path) }
 
     func add(_ record: ExportRecord) throws(ExportError) {
-        guard record.outcome == "failed" || record.outcome == "cancelled", record.source != last else { return }
+        let lacksPages = (record.result?.unreadPageCount ?? 0) > 0
+        guard record.outcome == "failed" || record.outcome == "cancelled" || lacksPages, record.source != last else {
+            return
+        }
         last = record.source
         var line: [UInt8] = []
         JSONValue.object([
             ("source", .text(record.source.text)), ("language", .text(record.language)),
-            ("reason", JSONValue(record.reason ?? record.outcome)), ("outcome", .text(record.outcome)),
+            ("reason", JSONValue(record.reason ?? record.damageReason ?? record.outcome)),
+            ("outcome", .text(record.outcome)),
             ("job", .text(record.job)), ("page", JSONValue(record.page)), ("attempts", JSONValue(record.attempts)),
         ]).write(to: &line)
         try file.write(line + [0x0A])

@@ -99,7 +99,9 @@ struct CSVFormat: LineFormat {
     }
 
     func render(_ record: ExportRecord) -> [UInt8] {
-        CSVText.row(record.columns.map { isForExcel ? Self.asText($0.1) : $0.1 })
+        // One more column would break whoever loads the rows into a table by position.
+        let values = record.columns.map { $0.0 == "reason" ? JSONValue(record.reason ?? record.damageReason) : $0.1 }
+        return CSVText.row(isForExcel ? values.map(Self.asText) : values)
     }
 
     /// An apostrophe in front keeps a spreadsheet from calculating what a page, a file's name or a message says.
@@ -161,6 +163,8 @@ struct DolmaFormat: LineFormat {
     private struct Open {
         var pages = 0
         var words = 0
+        var damaged = 0
+        var unread = 0
         var missing = 0
         let language: String
         let record: ExportRecord
@@ -190,6 +194,8 @@ struct DolmaFormat: LineFormat {
         }
         open?.pages += result.pages.count
         open?.words += result.wordCount
+        open?.damaged += result.pages.count { $0.notes.damage != nil }
+        open?.unread += result.unreadPageCount
         var text: [UInt8] = []
         JSONValue.text(result.text).write(to: &text)
         return bytes + text.dropFirst().dropLast()
@@ -211,6 +217,7 @@ struct DolmaFormat: LineFormat {
             ("missing_parts", JSONValue(open.missing)),
             ("sha256", .text(HexText.text(result.sourceSHA256))), ("engine", .text(result.engine)),
             ("models", .text(result.models)), ("profile", .text(result.profileDigest)),
+            ("damaged_pages", JSONValue(open.damaged)), ("unread_pages", JSONValue(open.unread)),
         ]).write(to: &bytes)
         return bytes + Array("}\n".utf8)
     }

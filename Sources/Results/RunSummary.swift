@@ -16,6 +16,7 @@ package struct RunSummary: Sendable {
     /// Jobs that have not ended.
     package private(set) var pending: UInt64 = 0
     package private(set) var poorPages: UInt64 = 0
+    package private(set) var damage = DamageTally()
     private var failures: [String: Group] = [:]
     /// The worst, in order.
     private var worst: [(confidence: Float, source: String, page: Int)] = []
@@ -43,6 +44,7 @@ package struct RunSummary: Sendable {
             failures[Self.code(reason)] = group
         default: pending += 1
         }
+        damage.add(record)
         for page in record.result?.poorPages(below: Limits.poorConfidence) ?? [] {
             poorPages += 1
             if worst.count == Self.namedPageCount, let last = worst.last, last.confidence <= page.confidence {
@@ -61,10 +63,11 @@ package struct RunSummary: Sendable {
         var parts = ["\(HumanText.count(done)) done", "\(HumanText.count(failed)) failed"]
         if cancelled > 0 { parts.append("\(HumanText.count(cancelled)) cancelled") }
         if pending > 0 { parts.append("\(HumanText.count(pending)) to do") }
+        if let pages = damage.counts { parts.append(pages) }
         return parts.joined(separator: ", ")
     }
 
-    /// Lines for a person: each reason with its cure and some files, then the pages that were read worst.
+    /// Lines for a person: each reason with its cure and some files, then the pages that are damaged or were read worst.
     package var notes: [String] {
         let groups = failures.sorted { ($1.value.count, $0.key) < ($0.value.count, $1.key) }
         var lines = groups.flatMap { name, group in
@@ -73,6 +76,7 @@ package struct RunSummary: Sendable {
             return ["\(HumanText.count(group.count)) \(name)" + (cure.map { " → \($0)" } ?? "")]
                 + group.sources.map { "  \($0)" } + (more > 0 ? ["  … and \(HumanText.count(more)) more"] : [])
         }
+        lines += damage.notes
         if let note = PoorPages.note(poorPages, isListed: false) {
             lines.append("to look at: \(note)")
             lines += worst.map { "  \(HumanText.printable($0.source)) page \($0.page): \(Int($0.confidence))" }
@@ -95,7 +99,7 @@ package struct RunSummary: Sendable {
                     })
             ),
             ("poor_pages", .unsigned(poorPages)),
-        ]
+        ] + damage.members
     }
 }
 

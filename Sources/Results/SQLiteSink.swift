@@ -1,4 +1,4 @@
-// A SQLite database of a batch: table `jobs`, and `search`, an FTS5 index over it.
+// A SQLite database of a batch: table `jobs`, `search`, an FTS5 index over it, and `damaged_pages`.
 //
 //   SELECT source, snippet(search, 1, '[', ']', '…', 12) FROM search JOIN jobs ON jobs.id = search.rowid
 //   WHERE search MATCH 'invoice' ORDER BY rank;
@@ -34,6 +34,7 @@ final class SQLiteSink: ExportSink {
             do {
                 try queue.writeWithoutTransaction { database in
                     if resuming == nil { try database.execute(sql: Self.schema) }
+                    try database.execute(sql: Self.damageSchema)
                     try database.execute(sql: "BEGIN EXCLUSIVE")
                 }
             } catch {
@@ -90,6 +91,12 @@ final class SQLiteSink: ExportSink {
         CREATE TABLE export (id INTEGER PRIMARY KEY, state TEXT NOT NULL);
         """
 
+    /// A table of its own, so that `SELECT * FROM jobs` keeps its columns. An export that an earlier version began lacks it.
+    private static let damageSchema = """
+        CREATE TABLE IF NOT EXISTS damaged_pages (
+          job TEXT NOT NULL, page INTEGER NOT NULL, unread INTEGER NOT NULL, damage TEXT NOT NULL)
+        """
+
     var isCheckpointDue: Bool {
         rowCount >= Self.checkpointRowCount || byteCount >= LineSink.checkpointByteCount
     }
@@ -112,6 +119,13 @@ final class SQLiteSink: ExportSink {
         try change { database in
             let statement = try database.cachedStatement(sql: Self.insertion)
             try statement.execute(arguments: StatementArguments(values))
+            for (index, page) in (record.result?.pages ?? []).enumerated() {
+                guard let damage = page.notes.damage else { continue }
+                let number = (record.page ?? 1) + index
+                try database.execute(
+                    sql: "INSERT INTO damaged_pages VALUES (?, ?, ?, ?)",
+                    arguments: [record.job, number, page.notes.isUnread, damage])
+            }
         }
     }
 

@@ -46,6 +46,7 @@ final class TreeIndex {
                 if let damage = result.damage(firstPage: record.page ?? 1) {
                     members.append(("damage", .text(damage)))
                 }
+                if result.unreadPageCount > 0 { members.append(("unread_pages", JSONValue(result.unreadPageCount))) }
                 if let digest {
                     members += [
                         ("file_bytes", JSONValue(digest.byteCount)), ("file_sha256", .text(digest.sha256)),

@@ -18,6 +18,10 @@ struct DamagedPagesTests {
         #expect(words.first?.contains("rows of pixels are damaged: TIFF: Fax4Decode") == true)
         #expect(jobs.allSatisfy { $0["outcome"] as? String == "done" && $0["reason"] is NSNull })
         #expect(node.command("jobs").output.contains("(damaged: "))
+        #expect(node.command("jobs", "--damaged", "--json").lines.map { $0["source"] as? String } == [damaged])
+        #expect(node.command("wait").errors.contains("1 job with damaged pages"))
+        let exported = node.command("export", "--batch", "d")
+        #expect(exported.exitCode == 0 && exported.errors.contains("1 page damaged"))
         let shown = node.command("show", damaged, "--json").json
         #expect(shown["damage"] as? String == words.first && shown["last_failure"] is NSNull)
         #expect(node.command("show", damaged).output.components(separatedBy: "rows of pixels").count == 2)

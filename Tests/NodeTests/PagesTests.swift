@@ -86,7 +86,14 @@ struct PagesTests {
         // In the second part.
         let path = try tiff(10, tallPage: 6, in: node.directory)
         #expect(node.command("submit", path, "--batch", "p").exitCode == 0)
-        _ = node.command("wait", "--batch", "p")
+        let waited = node.command("wait", "--batch", "p")
+        #expect(
+            waited.exitCode == 1 && waited.errors.contains("1 job with unread pages: node jobs --batch p --damaged"))
+        #expect(node.command("wait", "--json").lines.last?["incomplete"] as? Int == 1)
+        let exported = node.command("export", "--batch", "p")
+        #expect(exported.exitCode == 2 && exported.errors.contains("1 page not read"), "\(exported.errors)")
+        #expect(node.command("export", "--batch", "p", "--partial").exitCode == 0)
+        #expect(node.command("show", path, "--text").exitCode == 1)
         let rows = node.rows("p")
         #expect(rows.map { $0["outcome"] as? String } == ["done", "done", "done"])
         #expect(rows.map { $0["unread_pages"] as? Int } == [nil, 1, nil])
@@ -102,5 +109,11 @@ struct PagesTests {
         #expect(node.rows("p").map { $0["unread_pages"] as? Int } == [nil, 1, nil])
         let shown = node.command("show", "--json", path).lines
         #expect(shown.compactMap { $0["epoch"] as? Int } == [0, 1, 0])
+        let short = try tiff(2, tallPage: 2, in: node.directory)
+        for epoch in 0...1 {
+            let run = node.command("run", short)
+            #expect(run.exitCode == 1 && run.errors.contains("2.tif page 2: too-many-pixels"), "\(run.errors)")
+            #expect(node.command("show", short, "--json").json["epoch"] as? Int == epoch)
+        }
     }
 }

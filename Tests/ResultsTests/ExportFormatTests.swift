@@ -95,6 +95,24 @@ import Wire
         #expect(bulk.contains(#""damage":"5 of"#) && bulk.contains(#""unread_ink":true"#))
     }
 
+    @Test func `every format tells of a page that was not read, and no table gets another column`() throws {
+        var record = Self.records[0]
+        record.result?.pages[1] = .unread(Failure(.undecodable, "no"))
+        let reason = "damaged: page 2: not read: undecodable: no"
+        #expect(try scratch.text(export(.csv, "u.csv", [record])).hasSuffix(",n1,1,12,\(reason)\r\n"))
+        #expect(try scratch.output("jq -r .reason u.csv.failures.jsonl") == reason + "\n")
+        #expect(try scratch.text(export(.dolma, "u.jsonl", [record])).contains(#""damaged_pages":1,"unread_pages":1"#))
+        _ = try export(.text, "u", [record])
+        #expect(try scratch.output("jq .unread_pages u/index.jsonl") == "1\n")
+        let database = try DatabaseQueue(path: String(decoding: export(.sqlite, "u.db", [record]), as: UTF8.self))
+        let pages = try database.read { try Int.fetchAll($0, sql: "SELECT page FROM damaged_pages WHERE unread") }
+        #expect(pages == [2])
+        var summary = RunSummary()
+        summary.add(record)
+        #expect(summary.counts == "1 done, 0 failed, 1 page not read")
+        #expect(summary.notes.first == "1 page not read → scan or copy the file again")
+    }
+
     @Test func `who has read a page besides Tesseract is told, and what all of them cost`() throws {
         var record = Self.records[0]
         record.result?.pages[0].notes.secondReading = SecondReading(reader: "paddle", isKept: true, milliseconds: 900)

@@ -15,6 +15,7 @@ extension NodeAnswers {
     ) async throws {
         if request.distribution { return try await write(try await distributionHere(request)) }
         if request.hasBelowConfidence { return try await listPoorHere(request, write) }
+        if request.outcome == Self.damagedOutcome { return try await listDamagedHere(request, write) }
         let shards = try shards(request.shards)
         let outcome = request.hasOutcome ? try Self.outcome(named: request.outcome) : nil
         let wanted: [BatchID] =
@@ -46,7 +47,35 @@ extension NodeAnswers {
         }
     }
 
-    /// The same as lines, many in a message.
+    /// What a request names as the outcome to get the done jobs that have a damaged page.
+    static let damagedOutcome = "damaged"
+
+    /// Those of a second pass only where it is named.
+    private func listDamagedHere(
+        _ request: Ocr_V1_PeerListRequest, _ write: @Sendable (Ocr_V1_JobLine) async throws -> Void
+    ) async throws {
+        let shards = try shards(request.shards)
+        let wanted: [BatchID] =
+            request.hasBatch
+            ? [try await batchID(request.batch, request.hasGeneration ? request.generation : nil)]
+            : try await batches(named: nil).filter { $0.improves == nil }.map(\.id)
+        let reader = reader
+        var sent: UInt64 = 0
+        for batch in wanted {
+            for place in try await reads.run({ try reader.damagedPlaces(batch: batch, shards: shards) }) {
+                if request.limit > 0, sent >= request.limit { return }
+                let found = try await reads.run {
+                    try reader.records(batch: batch, outcome: nil, afterSequence: place - 1, limit: 1)
+                }
+                // It may have been begun again since.
+                guard let entry = found.first, entry.sequence == place, entry.record.damage != nil else { continue }
+                try await write(Self.line(entry.record))
+                sent += 1
+            }
+        }
+    }
+
+    /// Jobs as printed lines, many in a message.
     private func printHere(
         _ batches: [BatchID], _ outcome: Outcome?, _ shards: ShardSet, _ request: Ocr_V1_PeerListRequest,
         _ form: JobPrinter.Form, _ write: @Sendable (Ocr_V1_JobLine) async throws -> Void

@@ -16,7 +16,10 @@ extension ClusterQuestions {
         _ request: Ocr_V1_JobsRequest, to response: GRPCCore.RPCWriter<Ocr_V1_JobLine>
     ) async throws {
         let batch = request.hasBatch ? try await own.batch(named: request.batch).id : nil
-        if request.hasOutcome, request.outcome != "running" { _ = try NodeAnswers.outcome(named: request.outcome) }
+        let wantsDamaged = request.outcome == NodeAnswers.damagedOutcome
+        if request.hasOutcome, request.outcome != "running", !wantsDamaged {
+            _ = try NodeAnswers.outcome(named: request.outcome)
+        }
         if request.hasBelowConfidence, request.hasOutcome, request.outcome != Outcome.done.name {
             throw AdminError.badUsage("only jobs that are done have a confidence")
         }
@@ -77,7 +80,12 @@ extension ClusterQuestions {
                 sent.add(1)
             }
             if let node {
-                try await node.follow(PeerMethod.ListJobs.self, part, receive: write)
+                do {
+                    try await node.follow(PeerMethod.ListJobs.self, part, receive: write)
+                } catch let error as AdminError where wantsDamaged && error.code == "bad-usage" {
+                    // An older node does not know the question. It marks no damage either: such files fail there.
+                    continue
+                }
             } else {
                 try await own.listHere(part, write)
             }

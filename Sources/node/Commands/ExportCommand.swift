@@ -17,7 +17,7 @@ package struct ExportCommand: AsyncParsableCommand {
             failures.jsonl: counts, digests, versions, and what failed, ready for submit --manifest.
 
             Never quietly partial: while jobs are pending nothing is written and the exit code is 2; if some failed or \
-            were cancelled, their lines say so and the exit code is 2. --partial accepts both.
+            were cancelled or lack a page, their lines say so and the exit code is 2. --partial accepts both.
 
             An export that was interrupted goes on where it was when the same command is repeated; a finished one that \
             is repeated writes the same bytes.
@@ -75,7 +75,7 @@ package struct ExportCommand: AsyncParsableCommand {
     @Flag(help: "To s3://: an object for each file of a folder instead of one tar.")
     package var unpacked = false
 
-    @Flag(help: "Accept an export that lacks jobs.")
+    @Flag(help: "Accept an export that lacks jobs or pages.")
     package var partial = false
 
     package init() {}
@@ -92,7 +92,9 @@ package struct ExportCommand: AsyncParsableCommand {
         if order == .natural, format.tree != nil {
             throw ValidationError("--order is for formats of one file; a folder has the names of the sources.")
         }
-        if let compress, compress != "zstd" { throw ValidationError("unknown compression '\(compress)'; expected zstd.") }
+        if let compress, compress != "zstd" {
+            throw ValidationError("unknown compression '\(compress)'; expected zstd.")
+        }
         if compress != nil, format == .sqlite { throw ValidationError("A database is not compressed.") }
         if unpacked, format.tree == nil || !(output?.hasPrefix("s3://") ?? false) {
             throw ValidationError("--unpacked is for a folder that goes to s3://.")
@@ -158,7 +160,7 @@ package struct ExportCommand: AsyncParsableCommand {
         return plan
     }
 
-    /// Writes a database to standard output: it is made in a temporary folder first. Returns how many jobs are not done.
+    /// Writes a database to standard output: it is made in a temporary folder first. Returns how many jobs and pages lack their text.
     private func transferWhole(_ asked: ExportPlan) async throws -> UInt64 {
         let scratch = try ScratchFolder()
         var plan = asked

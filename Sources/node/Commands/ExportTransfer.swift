@@ -18,7 +18,7 @@ private struct SunkBatch: Error {
 }
 
 extension ExportCommand {
-    /// Writes the export, from where an earlier one was interrupted. Returns how many jobs are not done.
+    /// Writes the export, from where an earlier one was interrupted. Returns how many jobs and pages lack their text.
     ///
     /// - Parameters:
     ///   - output: where the bytes go of an export without a path.
@@ -109,7 +109,7 @@ private final class ExportReception: @unchecked Sendable {
         self.drain = drain
     }
 
-    /// Writes the stream; returns how many jobs are not done.
+    /// Writes the stream; returns how many jobs and pages lack their text.
     func take(_ messages: some AsyncSequence<Ocr_V1_ExportMessage, any Error>) async throws -> UInt64 {
         do {
             var isComplete = false
@@ -223,7 +223,7 @@ final class ExportProgress {
         Output.draw("\(ProgressText.bar(finished: rows, total: total, width: 30))  \(HumanText.count(rows)) jobs")
     }
 
-    /// Says how many of how many, and what of them is poor; returns how many are not done.
+    /// Says how many of how many, and what of them is damaged or poor; returns how many jobs and pages lack their text.
     ///
     /// - Parameter batch: the one in the cluster; nil for results of a sink alone.
     func finish(_ tally: ExportTally, batch: String?) -> UInt64 {
@@ -233,10 +233,13 @@ final class ExportProgress {
             Self.summary(
                 done: UInt64(done), failed: UInt64(tally.failed), cancelled: UInt64(tally.cancelled),
                 pending: UInt64(tally.pending)))
+        if let counts = tally.damageCounts {
+            Output.message(counts + (batch.map { ": \(DamagedJobs.command(batch: $0))" } ?? ""))
+        }
         if let note = PoorPages.note(UInt64(tally.poorPageCount), batch: batch, isListed: batch != nil) {
             Output.message(note)
         }
-        return UInt64(tally.total - done)
+        return UInt64(tally.total - done + tally.unreadPageCount)
     }
 
     /// "71 of 78 done, 7 failed".

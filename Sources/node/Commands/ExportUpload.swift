@@ -9,7 +9,7 @@ internal import Results
 internal import Submission
 
 extension ExportCommand {
-    /// Writes the export as an object, manifest and failures as objects beside it. Returns how many jobs are not done.
+    /// Writes the export as an object, manifest and failures as objects beside it. Returns how many jobs and pages lack their text.
     func upload(_ asked: ExportPlan, to text: String) async throws -> UInt64 {
         let source = SourceReference(bytes: RawArguments.process.bytes(of: text))
         guard let location = S3Location(source), !location.key.isEmpty, location.key.last != UInt8(ascii: "/") else {

@@ -21,6 +21,9 @@ package struct JobsCommand: AsyncParsableCommand {
             "Only jobs that are done and have a page of lower confidence, 0 to 100.", valueName: "confidence"))
     package var below: Float?
 
+    @Flag(help: "Only jobs that are done and have a page that is damaged or was not read.")
+    package var damaged = false
+
     @Option(help: ArgumentHelp("Maximum number of jobs to list.", valueName: "n"))
     package var limit: UInt64?
 
@@ -40,6 +43,9 @@ package struct JobsCommand: AsyncParsableCommand {
                 throw ValidationError("--below is for jobs that are done: only they have a confidence.")
             }
         }
+        if damaged, below != nil || (outcome ?? "done") != "done" {
+            throw ValidationError("--damaged is for jobs that are done, and cannot be combined with --below.")
+        }
         if limit == 0 { throw ValidationError("--limit must be at least 1.") }
     }
 
@@ -49,6 +55,7 @@ package struct JobsCommand: AsyncParsableCommand {
                 var request = Ocr_V1_JobsRequest()
                 if let batch { request.batch = batch }
                 if let outcome { request.outcome = outcome }
+                if damaged { request.outcome = DamagedJobs.outcome }
                 request.limit = limit ?? 0
                 if let below { request.belowConfidence = below }
                 request.form = json ? .json : .text

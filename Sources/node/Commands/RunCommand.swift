@@ -245,7 +245,12 @@ package struct RunCommand: AsyncParsableCommand {
                     "standard output takes one \(kind.rawValue) document, and there are \(HumanText.count(tally.accepted))",
                     hint: "name a folder: --to DIR")
             }
-            await writer.leaveOut(try await Self.retry(tally.batch, admin, isAgain: tally.known > 0))
+            var gone = try await Self.retry("failed", of: tally.batch, admin, isAgain: tally.known > 0)
+            if try await DamagedJobs.exist(in: tally.batch, admin) {
+                gone.formUnion(
+                    try await Self.retry(DamagedJobs.outcome, of: tally.batch, admin, isAgain: tally.known > 0))
+            }
+            await writer.leaveOut(gone)
             let obstacle = try await follow(tally.batch, writer, admin)
             let summary = try await writer.pass(admin, batch: tally.batch, isLast: obstacle == nil)
             await report(summary, tally, writer)
@@ -260,6 +265,7 @@ package struct RunCommand: AsyncParsableCommand {
                     hint: "see whether the server is there, and repeat the command: "
                         + (to == "-" ? "--source-patience waits longer" : "it goes on where it was"), exitCode: 2)
             }
+            if summary.damage.unreadCount > 0 { return 1 }
             return summary.failed + summary.cancelled + tally.unanswered > 0 || tally.lacksNamed ? 1 : 0
         }
     }
@@ -282,12 +288,16 @@ package struct RunCommand: AsyncParsableCommand {
 
     /// Begins again what failed earlier, unless the file itself was the reason: that is new when it has changed.
     ///
-    /// - Parameter isAgain: whether some of the sources were submitted before; else nothing is begun again.
+    /// - Parameters:
+    ///   - outcome: "failed", or that of `DamagedJobs` for jobs of which single pages failed.
+    ///   - isAgain: whether some of the sources were submitted before; else nothing is begun again.
     /// - Returns: failed jobs whose files are gone: whoever took them away wants no result.
-    private static func retry(_ batch: String, _ admin: AdminClient, isAgain: Bool) async throws -> Set<String> {
+    private static func retry(_ outcome: String, of batch: String, _ admin: AdminClient, isAgain: Bool) async throws
+        -> Set<String>
+    {
         var request = Ocr_V1_JobsRequest()
         request.batch = batch
-        request.outcome = "failed"
+        request.outcome = outcome
         let (jobs, gone) = try await admin.jobs(request) { response in
             var jobs: [String] = []
             var gone: Set<String> = []
@@ -297,7 +307,10 @@ package struct RunCommand: AsyncParsableCommand {
                     continue
                 }
                 let code = Failure.Code.allCases.first { $0.name == line.failure.code }
-                if code?.isOfTheFile != true, jobs.count < retryLimit { jobs.append(line.job) }
+                let isOfTheFile =
+                    line.hasDamage
+                    ? Failure.Code.ofUnreadPages(in: line.damage).allSatisfy(\.isOfTheFile) : code?.isOfTheFile == true
+                if !isOfTheFile, jobs.count < retryLimit { jobs.append(line.job) }
             }
             return (jobs, gone)
         }
@@ -370,7 +383,9 @@ package struct RunCommand: AsyncParsableCommand {
             Output.resultLine(JSONValue.object(members + summary.members).line)
         }
         guard let written else { return }
+        let skipped = tally.skippedTotal > 0 ? ", \(HumanText.count(tally.skippedTotal)) skipped" : ""
         Output.message(
-            "\(summary.counts); \(HumanText.count(written)) new or changed documents in \(HumanText.printable(to))")
+            "\(summary.counts)\(skipped); \(HumanText.count(written)) new or changed documents in \(HumanText.printable(to))"
+        )
     }
 }

@@ -41,7 +41,7 @@ actor RunWriter {
         if case .folder(let folder) = target { folder.setAside } else { [] }
     }
 
-    /// Failed jobs that are no failures of this run.
+    /// Jobs that failed or lack pages, and are no failures of this run.
     func leaveOut(_ jobs: Set<String>) { leftOut = jobs }
 
     /// Reads the whole batch once and writes every document that is new. Returns what the batch is now.
@@ -89,7 +89,8 @@ actor RunWriter {
         } catch {
             throw CommandFailure("the result of job \(row.job) is damaged: \(error)")
         }
-        if record.outcome != "failed" || !leftOut.contains(record.job) { summary.add(record) }
+        let hasFailed = record.outcome == "failed" || (record.result?.unreadPageCount ?? 0) > 0
+        if !hasFailed || !leftOut.contains(record.job) { summary.add(record) }
         switch target {
         case .folder(let folder): try folder.write(record)
         case .stream(let stream): try stream.write(record)

@@ -58,6 +58,10 @@ package struct ShowCommand: AsyncParsableCommand {
                         complainOfSink(detail)
                     } else if let result {
                         Output.result((index > 0 ? "\u{0C}" : "") + (otherText ? result.otherText : result.text))
+                        if detail.line.hasDamage {
+                            Output.message("damaged: \(HumanText.printable(detail.line.damage))")
+                        }
+                        if result.unreadPageCount > 0 { code = 1 }
                     } else {
                         complain(detail)
                     }

@@ -11,7 +11,7 @@ package struct WaitCommand: AsyncParsableCommand {
         discussion: """
             What a running watch brings later is not waited for.
 
-            Exit code 0: all done; 1: some failed or were cancelled; 2: the timeout passed.
+            Exit code 0: all done; 1: some failed, were cancelled or lack a page; 2: the timeout passed.
 
             Example: node wait --batch letters --timeout 1h
             """)
@@ -38,8 +38,13 @@ package struct WaitCommand: AsyncParsableCommand {
             let wanted = request
             let callOptions = options
             let last: Ocr_V1_WaitProgress?
+            let damaged: DamagedJobs
             do {
-                last = try await client.withNode { admin in try await follow(admin, wanted, callOptions) }
+                (last, damaged) = try await client.withNode { admin in
+                    let end = try await follow(admin, wanted, callOptions)
+                    guard end?.finished == true else { return (end, DamagedJobs()) }
+                    return (end, try await DamagedJobs.counted(in: batch, admin, options: callOptions))
+                }
             } catch let error as RPCError where error.code == .deadlineExceeded && timeout != nil {
                 throw CommandFailure("the timeout passed before everything was finished", exitCode: 2)
             }
@@ -51,11 +56,12 @@ package struct WaitCommand: AsyncParsableCommand {
             guard let last, last.finished else {
                 throw CommandFailure("the node stopped before everything was finished", exitCode: 2)
             }
-            if !json { Output.resultLine(Self.text(last)) }
+            Output.resultLine(json ? Self.json(last, damaged).line : Self.text(last))
+            if !json, let note = damaged.note(batch: batch) { Output.message(note) }
             if !json, let note = PoorPages.note(last.poorPages, isComplete: last.poorPagesComplete, batch: batch) {
                 Output.message(note)
             }
-            return last.failed + last.cancelled > 0 ? 1 : 0
+            return last.failed + last.cancelled + damaged.incomplete > 0 ? 1 : 0
         }
     }
 
@@ -74,7 +80,7 @@ package struct WaitCommand: AsyncParsableCommand {
                 }
                 last = progress
                 if json {
-                    Output.resultLine(Self.json(progress).line)
+                    if !progress.finished { Output.resultLine(Self.json(progress, nil).line) }
                 } else if isInteractive {
                     Output.draw(Self.bar(progress))
                 } else if shown.map({ clock.now - $0 > .seconds(10) }) ?? true, !progress.finished {
@@ -117,7 +123,8 @@ package struct WaitCommand: AsyncParsableCommand {
         return String(text.prefix(Terminal.width(STDERR_FILENO) - 1))
     }
 
-    private static func json(_ progress: Ocr_V1_WaitProgress) -> JSONValue {
+    /// - Parameter damaged: nil before the end.
+    private static func json(_ progress: Ocr_V1_WaitProgress, _ damaged: DamagedJobs?) -> JSONValue {
         .object([
             ("pending", .unsigned(progress.pending)), ("running", .unsigned(progress.running)),
             ("done", .unsigned(progress.done)), ("failed", .unsigned(progress.failed)),
@@ -131,6 +138,8 @@ package struct WaitCommand: AsyncParsableCommand {
             ("obstacle", .known(!progress.obstacle.isEmpty, progress.obstacle)),
             ("poor_pages", .known(progress.hasPoorPages, progress.poorPages)),
             ("poor_pages_complete", .bool(progress.poorPagesComplete)),
+            ("damaged", damaged.map { JSONValue.unsigned($0.count) } ?? .null),
+            ("incomplete", damaged.map { JSONValue.unsigned($0.incomplete) } ?? .null),
         ])
     }
 }
