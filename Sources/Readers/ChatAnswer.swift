@@ -60,7 +60,17 @@ enum ChatAnswer {
         let start = text.prefix(refusalStartCount).lowercased().replacing("’", with: "'")
         let words =
             #/\bi'?m sorry\b|\bi am sorry\b|\b(?:i'?m|i am) unable\b|\bi (?:cannot|can't) (?:help|assist|transcribe|read)\b|\bas an ai\b/#
-        return start.firstMatch(of: words) != nil
+        if start.firstMatch(of: words) != nil { return true }
+        // A short letter may begin with a regret, too: a refusal also speaks of the picture, or of reading it.
+        let whole = text.lowercased().replacing("’", with: "'")
+        let regret =
+            #/^(?:sorry|unfortunately|apologies|i apologi[sz]e|i'm afraid|i (?:cannot|can't|could not|couldn't)|unable to|(?:es )?tut mir leid|leider|ich kann|(?:je suis )?désolé|je ne peux|lo siento|no puedo|mi dispiace|non posso|desculpe)/#
+        let subject =
+            #/\b(?:im+ag(?:e[nms]?|ine)|scan|text[eo]?|testo|bild|transcri\w+|i?l?legible|read|lesen|lire|leer|leggere)\b/#
+        if whole.contains(regret), whole.contains(subject.wordBoundaryKind(.simple)) { return true }
+        let verdict =
+            #/^(?:the|this) (?:\w+ )?(?:image|scan|picture|text)\b.{0,40}\b(?:too (?:blurr|dark|faint|small|low)|illegible|unreadable|not (?:legible|readable))|^(?:there is )?no (?:\w+ )?text\b|^\W*(?:illegible|unreadable)\W*$/#
+        return whole.contains(verdict)
     }
 
     /// Whether an answer holds a good part of the prompt's own words.

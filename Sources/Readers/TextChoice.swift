@@ -23,6 +23,9 @@ package enum TextChoice {
     private static let certainLength = 4
     /// Of the certain words so many must be in the second text, less one.
     private static let keptShare = 0.85
+    /// True texts of legible pages have over twice this share.
+    private static let tripleShare = 0.25
+    private static let leastTripleCount = 12
 
     /// Whether a page is to be read again. One on which no word was found is, too.
     package static func isDoubtful(_ words: [FirstWord]) -> Bool {
@@ -44,7 +47,7 @@ package enum TextChoice {
         }
     }
 
-    /// Whether the second text takes the place of the first one.
+    /// Whether the second text takes the place of the first one. An empty one never does: only pages with ink are read again.
     ///
     /// - Parameter certain: what `certain` gave for the first one.
     package static func keepsSecond(_ text: String, certain: [String]) -> Bool {
@@ -54,7 +57,7 @@ package enum TextChoice {
             hasText = true
             found[letters(of: word), default: 0] += 1
         }
-        guard hasText else { return certain.isEmpty }
+        guard hasText else { return false }
         var kept = 0
         for word in certain {
             guard let count = found[word], count > 0 else { continue }
@@ -62,6 +65,26 @@ package enum TextChoice {
             kept += 1
         }
         return Double(kept) >= keptShare * Double(certain.count) - 1
+    }
+
+    /// Whether there are enough certain words for `keepsSecond` to refuse a text that has none of them.
+    package static func canJudge(by certain: [String]) -> Bool { keptShare * Double(certain.count) > 1 }
+
+    /// Whether a second text has a fair share of the first one's runs of three letters, which survive a misread letter where
+    /// words do not. True where the first text is too short to tell.
+    package static func resembles(_ text: String, first: String) -> Bool {
+        let wanted = triples(of: first)
+        guard wanted.count >= leastTripleCount else { return true }
+        return Double(wanted.intersection(triples(of: text)).count) >= tripleShare * Double(wanted.count)
+    }
+
+    private static func triples(of text: String) -> Set<String> {
+        var found: Set<String> = []
+        for word in text.split(whereSeparator: \.isWhitespace) {
+            let characters = Array(letters(of: word))
+            for start in characters.indices.dropLast(2) { found.insert(String(characters[start..<start + 3])) }
+        }
+        return found
     }
 
     private static func letters(of word: some StringProtocol) -> String {

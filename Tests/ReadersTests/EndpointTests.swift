@@ -76,6 +76,9 @@ import Testing
         arguments: [
             (ChatServer.completion("I'm sorry, but I can't help with that."), ReaderFailure.Kind.refused),
             (ChatServer.completion("I cannot transcribe this document."), .refused),
+            (ChatServer.completion("Sorry, but this image is too blurry to transcribe."), .refused),
+            (ChatServer.completion("Es tut mir leid, ich kann den Text nicht lesen."), .refused),
+            (ChatServer.completion("The image is too blurry."), .refused),
             (ChatServer.completion(nil, refusal: "This is personal data."), .refused),
             (ChatServer.completion("", finish: "content_filter"), .refused),
             (ChatServer.completion("MANIFESTO OF THE", finish: "length"), .cut),
@@ -89,6 +92,12 @@ import Testing
         let failure = try #require(await place.failure(at: server.endpoint))
         #expect(failure.kind == kind, "\(failure.text)")
         #expect(!failure.isOfReader)
+    }
+
+    @Test func `a note that begins with a regret is a text`() async throws {
+        let place = try ChatPlace()
+        let server = try await FakeService { _ in ChatServer.completion("Sorry we missed you. Back on Monday.") }
+        #expect(try await place.reader(at: server.endpoint).read(place.page).text.hasPrefix("Sorry"))
     }
 
     @Test func `a page that is rejected costs only itself when an empty one is taken`() async throws {

@@ -36,6 +36,6 @@ import Testing
 
     @Test func `where nothing was certain any text is better than none`() {
         #expect(TextChoice.keepsSecond("Quittung", certain: []))
-        #expect(TextChoice.keepsSecond(" \n", certain: []))
+        #expect(!TextChoice.keepsSecond(" \n", certain: []))
     }
 }

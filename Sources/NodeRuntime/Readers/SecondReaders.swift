@@ -160,19 +160,28 @@ final class SecondReaders: Sendable {
         return try outcome.get()
     }
 
-    private static func choose(
+    /// Notes a reading at its page, and gives the page its text if that is to be kept.
+    static func choose(
         _ reading: PageReading, of reader: String, for page: inout PageResult, _ doubt: PageDoubt
     ) {
-        let isKept = TextChoice.keepsSecond(reading.text, certain: doubt.certainWords)
+        var isKept = TextChoice.keepsSecond(reading.text, certain: doubt.certainWords)
+        let isUnchecked = reading.confidence == nil && !TextChoice.canJudge(by: doubt.certainWords)
+        let firstConfidence = page.confidence ?? 0
+        // A poor first text may have nothing in common with the right one: handwriting, a turned page.
+        if isKept, isUnchecked, firstConfidence >= Limits.poorConfidence {
+            isKept = TextChoice.resembles(reading.text, first: page.text)
+        }
         page.notes.secondReading = SecondReading(
             reader: reader, isKept: isKept, otherText: isKept ? page.text : reading.text,
             costMicros: reading.costMicros, milliseconds: reading.milliseconds)
         guard isKept else { return }
         // As Tesseract ends its texts.
-        page.text = reading.text.isEmpty ? "" : reading.text + "\n"
+        page.text = reading.text + "\n"
         page.wordCount = reading.text.split(whereSeparator: \.isWhitespace).count
-        page.confidence = page.wordCount > 0 ? reading.confidence : nil
-        page.isBlank = page.wordCount == 0
+        // Nothing vouches for an unchecked text: its page stays among those that a person should look at.
+        page.confidence = isUnchecked ? firstConfidence : reading.confidence
+        page.isBlank = false
+        page.notes.hasUnreadInk = false
     }
 
     // MARK: The end
