@@ -18,6 +18,8 @@ package struct FirstWord: Hashable, Sendable {
 package enum TextChoice {
     /// Mean confidence of a page's characters below which a second reading pays. Chosen on 106 public pages.
     package static let doubtfulConfidence: Float = 88
+    /// Below this a first text may have nothing in common with the right one: handwriting, a turned page.
+    package static let legibleConfidence: Float = 50
     /// Words of that confidence and length are certain.
     private static let certainConfidence: Float = 90
     private static let certainLength = 4

@@ -27,7 +27,7 @@ import Testing
     }
 
     @Test func `a legible text is replaced only by one that resembles it`() {
-        #expect(page(65, answer: "Preheat the oven and add two eggs.").text == first)
-        #expect(page(65, answer: right).text == right + "\n")
+        #expect(page(54, answer: "Preheat the oven and add two eggs.").text == first)
+        #expect(page(54, answer: right).text == right + "\n")
     }
 }

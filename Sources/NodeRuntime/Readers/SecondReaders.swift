@@ -167,8 +167,7 @@ final class SecondReaders: Sendable {
         var isKept = TextChoice.keepsSecond(reading.text, certain: doubt.certainWords)
         let isUnchecked = reading.confidence == nil && !TextChoice.canJudge(by: doubt.certainWords)
         let firstConfidence = page.confidence ?? 0
-        // A poor first text may have nothing in common with the right one: handwriting, a turned page.
-        if isKept, isUnchecked, firstConfidence >= Limits.poorConfidence {
+        if isKept, isUnchecked, firstConfidence >= TextChoice.legibleConfidence {
             isKept = TextChoice.resembles(reading.text, first: page.text)
         }
         page.notes.secondReading = SecondReading(
