@@ -80,11 +80,14 @@ package enum WebAccess {
     /// Nil where there is no such file. Throws `CommandFailure` for one that cannot be used.
     static func readTokens(at path: String) throws -> AccessTokens? {
         guard access(path, F_OK) == 0 else { return nil }
-        guard let file = FileHandle(forReadingAtPath: path),
-            let data = try? file.read(upToCount: tokenFileByteCount)
-        else {
+        let data: Data
+        do {
+            // An empty file is read as nil.
+            data = try FileHandle(forReadingFrom: URL(filePath: path)).read(upToCount: tokenFileByteCount) ?? Data()
+        } catch {
             throw CommandFailure(
-                "the tokens at \(path) cannot be read", hint: "give the file to the user of the node",
+                "the tokens at \(path) cannot be read",
+                hint: access(path, R_OK) == 0 ? "it must be a plain file" : "give the file to the user of the node",
                 exitCode: ConfigurationError.exitCode)
         }
         do throws(AnswerFailure) {

@@ -61,6 +61,7 @@ import Testing
     @Test func `a file of tokens is read as it was written`() throws {
         #expect(try AccessTokens(text: Self.tokens.text) == Self.tokens)
         #expect(try AccessTokens(text: "# ours\n\n" + Self.tokens.text) == Self.tokens)
+        #expect(try AccessTokens(text: "\u{FEFF}" + Self.tokens.text + " \t\r\n  # ours\n ") == Self.tokens)
         #expect(Self.tokens.read.count == 64 && Self.tokens.read != Self.tokens.operating)
     }
 

@@ -76,6 +76,17 @@ import Transport
         #expect(HTTPTokenCommand.address(configuration, flag: flag) == address)
     }
 
+    @Test func `an empty file of tokens is called so, and a folder is not blamed on its owner`() throws {
+        try Self.withDirectory { directory in
+            let path = directory + "/http.tokens"
+            try Data().write(to: URL(filePath: path))
+            let empty = #expect(throws: CommandFailure.self) { try WebAccess.readTokens(at: path) }
+            #expect(empty?.message == "\(path): it holds no tokens" && empty?.exitCode == 78)
+            let folder = #expect(throws: CommandFailure.self) { try WebAccess.readTokens(at: directory) }
+            #expect(folder?.hint == "it must be a plain file")
+        }
+    }
+
     @Test func `a certificate needs its key`() {
         #expect(throws: ConfigurationError.self) {
             try NodeConfiguration.parse(bytes: Array("[http]\ncertificate = \"a.pem\"\n".utf8), path: "cluster.conf")

@@ -19,8 +19,10 @@ package struct AccessTokens: Hashable, Sendable {
     /// Reads those of a file. Throws `AnswerFailure`, whose message goes behind the file's name.
     package init(text: String) throws(AnswerFailure) {
         var found: [Substring: Substring] = [:]
-        for line in text.split(whereSeparator: \.isNewline) where !line.hasPrefix("#") {
+        // Some editors begin a file with a byte order mark.
+        for line in text.drop(while: { $0 == "\u{FEFF}" }).split(whereSeparator: \.isNewline) {
             let parts = line.split(whereSeparator: \.isWhitespace)
+            guard let first = parts.first, !first.hasPrefix("#") else { continue }
             guard parts.count == 2, ["read", "operator"].contains(parts[0]) else {
                 throw AnswerFailure(.badQuestion, "a line is neither 'read TOKEN' nor 'operator TOKEN'")
             }
@@ -36,6 +38,7 @@ package struct AccessTokens: Hashable, Sendable {
                 )
             }
         }
+        guard !found.isEmpty else { throw AnswerFailure(.badQuestion, "it holds no tokens") }
         guard let read = found["read"], let operating = found["operator"], read != operating else {
             throw AnswerFailure(.badQuestion, "it needs two different tokens, 'read' and 'operator'")
         }
