@@ -23,7 +23,8 @@ package struct DashboardSettings: Sendable {
     /// Where the curve of the overview is kept for the next start; nil keeps nothing.
     package var curveFile: String?
     /// Between two looks at the cluster while a page is open.
-    package var interval = Duration.seconds(2)
+    /// What open pages cost grows with the number of looks (docs/web.md#what-it-costs).
+    package var interval = Duration.seconds(4)
 
     package init(host: String, port: Int, rules: AccessRules, certificate: (chain: String, key: String)? = nil) {
         self.host = host
