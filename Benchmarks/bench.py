@@ -1,8 +1,8 @@
 """Measures the product against other ways to do the same, and prints one table of ratios with their targets.
 
-    Benchmarks/run.sh [--only images,smallest,exact,engine,cluster,submit,pages,s3,reuse,outputs,quality,export,search]
-                      [FOLDER]
+    Benchmarks/run.sh [--only PART,…] [FOLDER]
 
+Parts: images, smallest, exact, engine, cluster, submit, pages, s3, reuse, outputs, quality, export, search, web.
 FOLDER holds the images (default ../shared/corpus, else Samples). Settings come from the environment, see
 docs/benchmarks.md.
 Exit codes: 0 all measured · 1 something could not be measured, or with BENCH_STRICT=1 a target is missed.
@@ -27,6 +27,7 @@ import s3_jobs
 import search_jobs
 import submit_lines
 import text_quality
+import web_pages
 from harness import (
     Failed,
     Report,
@@ -199,7 +200,7 @@ def add_image_rows(settings: Settings, report: Report, parts: list[str]) -> None
 
 
 PARTS = ["images", "smallest", "exact", "engine", "cluster", "submit", "pages", "s3", "reuse", "outputs", "quality",
-         "export", "search"]
+         "export", "search", "web"]
 
 
 def main() -> int:
@@ -243,6 +244,8 @@ def main() -> int:
         export_jobs.add_rows(settings, report)
     if "search" in parts:
         search_jobs.add_rows(settings, report)
+    if "web" in parts:
+        web_pages.add_rows(settings, report)
     report.publish(facts, "bench.md")
     verdicts = [row.verdict for row in report.rows]
     missed = any("missed" in verdict for verdict in verdicts) and os.environ.get("BENCH_STRICT", "") not in ("", "0")

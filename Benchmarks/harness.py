@@ -72,6 +72,8 @@ class Settings:
     cluster_jobs: int
     search_records: int
     export_jobs: int
+    web_jobs: int
+    web_seconds: float
     binaries: Path
     limit_seconds: float
     result_bytes: int = 3000
@@ -103,6 +105,8 @@ class Settings:
             cluster_jobs=int(number("BENCH_CLUSTER_JOBS", 20_000, 5_000)),
             search_records=int(number("BENCH_SEARCH_RECORDS", 1_000_000, 10_000)),
             export_jobs=int(number("BENCH_EXPORT_JOBS", 1_000_000, 20_000)),
+            web_jobs=int(number("BENCH_WEB_JOBS", 1_000_000, 20_000)),
+            web_seconds=number("BENCH_WEB_SECONDS", 20, 6),
             binaries=Path(os.environ.get("BENCH_BIN") or ROOT / ".build" / "release").absolute(),
             limit_seconds=number("BENCH_LIMIT_SECONDS", 1800, 120),
         )

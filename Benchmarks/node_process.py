@@ -36,13 +36,14 @@ class Node:
 
     def __init__(self, settings: Settings, workers: int, tessdata: str | None = None,
                  start_limit_seconds: float = 60, reuses: bool = False, engine: str = "auto",
-                 reader: str | None = None) -> None:
+                 reader: str | None = None, web_port: int | None = None) -> None:
         self.settings, self.workers = settings, workers
         # Sets hold copies of images: with reuse, most of a run would be answers that are there already.
         self.reuses = reuses
         self.engine = engine
         # A second reader that is installed first; None afterwards where that failed.
         self.reader = reader
+        self.web_flags = ["--http", f"127.0.0.1:{web_port}"] if web_port else []
         self.binary = product_binary(settings, "node")
         self.start_limit_seconds = start_limit_seconds
         self.environment = recogniser_environment()
@@ -78,7 +79,7 @@ class Node:
         begin = time.monotonic()
         # Its own folder as working directory: its cluster.conf is picked up, and none of the checkout.
         self.process = spawn([self.binary, "start", "--data-dir", str(self.data), "--workers", str(self.workers),
-                              *flags],
+                              *self.web_flags, *flags],
                              cwd=self.folder, env=self.environment, stdout=self.log, stderr=self.log,
                              stdin=subprocess.DEVNULL)
         while True:

@@ -35,11 +35,12 @@ def tiny_png() -> bytes:
             + chunk(b"IEND", b""))
 
 
-def write_paths(folder: Path, lines: int, manifest: Path) -> None:
+def write_paths(folder: Path, lines: int, manifest: Path, png: bytes | None = None) -> None:
+    """A manifest of so many distinct paths of one image: `png`, else a tiny one."""
     real = folder / "real"
     real.mkdir(parents=True)
     names = [f"{index:04d}.png" for index in range(min(lines, NAMES_PER_FOLDER))]
-    (real / names[0]).write_bytes(tiny_png())
+    (real / names[0]).write_bytes(png or tiny_png())
     for name in names[1:]:
         os.link(real / names[0], real / name)
     with open(manifest, "w", encoding="utf-8") as file:

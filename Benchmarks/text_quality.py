@@ -1,4 +1,5 @@
-"""How good the texts are: pages whose text is known, read plainly, with `--quality better` and with a second reader."""
+"""How good the texts are: pages whose text is known, read plainly, with `--quality better`, with `--shrink` and with a
+second reader."""
 
 from __future__ import annotations
 
@@ -16,9 +17,11 @@ from node_process import Node
 from recognisers import OurNode
 
 PLAIN = "plain"
-# What the table calls it: what `node submit` is given.
 READER = "paddle"
-VARIANTS: dict[str, tuple[str, ...]] = {PLAIN: (), "better": ("--quality", "better"), READER: ("--reader", READER)}
+SHRINK = "shrink"
+# What the table calls it: what `node submit` is given.
+VARIANTS: dict[str, tuple[str, ...]] = {
+    PLAIN: (), "better": ("--quality", "better"), SHRINK: ("--shrink",), READER: ("--reader", READER)}
 # A page is better or worse when so many more or fewer of its characters, in percent, are wrong.
 POINT = 1.0
 
@@ -77,6 +80,12 @@ def texts(path: Path) -> dict[str, str]:
         return {line["source"]: line.get("text") or "" for line in map(json.loads, file)}
 
 
+def shrunk_sources(path: Path) -> set[str]:
+    """Those of an export in JSON Lines that were read at a smaller size."""
+    with open(path, encoding="utf-8") as file:
+        return {line["source"] for line in map(json.loads, file) if (line.get("read_scale") or 1) < 1}
+
+
 def add_comparison(label: str, name: str, images: list[Image], found: dict[str, list[Errors]], cpu: dict[str, float],
                    report: Report) -> None:
     """The rows of one variant against plain text."""
@@ -113,6 +122,7 @@ def add_rows(settings: Settings, report: Report) -> None:
         truths = [image.truth.read_text("utf-8") for image in images if image.truth]
         found: dict[str, list[Errors]] = {}
         cpu: dict[str, float] = {}
+        large: list[int] = []
         node_tool = OurNode(settings, tessdata)
         with Scratch() as scratch, Node(settings, settings.cores, tessdata, reader=READER) as node:
             # The models are loaded before anything is counted.
@@ -125,8 +135,16 @@ def add_rows(settings: Settings, report: Report) -> None:
                 read = texts(scratch / "export.jsonl")
                 found[name] = [errors(truth, read[str(image.path)])
                                for truth, image in zip(truths, images, strict=True)]
+                if name == SHRINK:
+                    shrunk = shrunk_sources(scratch / "export.jsonl")
+                    large = [index for index, image in enumerate(images) if str(image.path) in shrunk]
                 say(f"{folder}, {len(images)} pages, {name}: {mean(found[name]).characters:.2f} % of characters wrong, "
                     f"CPU {cpu[name]:.1f} s")
+            # Most pages are left as they are: what shrinking saves shows on the others alone.
+            large_images = [images[index] for index in large]
+            large_cpu = {name: node_tool.measure_with(node, large_images, scratch, batch=f"large-{name}",
+                                                      options=VARIANTS[name]).cpu_seconds
+                         for name in (PLAIN, SHRINK) if large}
     except (Unavailable, Failed, OSError, KeyError, ValueError) as error:
         say(str(error))
         report.rows.append(Row(what, "–", "–", note=str(error)))
@@ -134,3 +152,8 @@ def add_rows(settings: Settings, report: Report) -> None:
     for name in found:
         if name != PLAIN:
             add_comparison(f"{folder}, {len(images)} pages", name, images, found, cpu, report)
+    if large:
+        add_comparison(f"{folder}, the {len(large)} pages that were shrunk", SHRINK, large_images,
+                       {name: [found[name][index] for index in large] for name in large_cpu}, large_cpu, report)
+    else:
+        report.notes.append(f"{SHRINK}: no page has letters that are large enough")

@@ -63,8 +63,9 @@ class Tables(unittest.TestCase):
     def test_texts_come_by_source(self) -> None:
         path = self.folder / "export.jsonl"
         path.write_text("".join(json.dumps(line) + "\n" for line in (
-            {"source": "/a", "text": "A"}, {"source": "/b", "text": None})))
+            {"source": "/a", "text": "A", "read_scale": 0.5}, {"source": "/b", "text": None})))
         self.assertEqual(text_quality.texts(path), {"/a": "A", "/b": ""})
+        self.assertEqual(text_quality.shrunk_sources(path), {"/a"})
 
     def test_pages_that_change_by_more_than_a_point_are_counted_and_the_worse_ones_named(self) -> None:
         pages = [images.Image(Path(f"/{name}.png"), "eng", 1, 1) for name in "abc"]
