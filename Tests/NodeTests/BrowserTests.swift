@@ -198,6 +198,21 @@ struct BrowserTests {
         let said = "document.querySelector('.words').getAttribute('aria-valuetext')"
         #expect((try browser.value(said) as? String)?.hasPrefix(texts[other + 1] + ", ") == true)
 
+        // A reader's text has none of Tesseract's doubts, and a word that only the reader found is marked in it.
+        _ = try browser.value(
+            """
+            (async () => {
+              const answer = await (await fetch("/api/page" + location.search)).json();
+              const { present } = await import(new URL("page.js", document.querySelector("script").src));
+              localStorage.setItem("unsure-below", "100");
+              present(document.querySelector("main"), { ...answer, reader: "m", text: "Mended " + answer.text }, ["mended"], false);
+              return true;
+            })()
+            """)
+        #expect(try browser.value("document.querySelector('.here').textContent") as? String == "Mended")
+        #expect(try browser.value("document.querySelectorAll('.unsure').length") as? Int == 0)
+        #expect(try browser.value("document.body.innerText.includes('read by m')") as? Bool == true)
+
         // A scan that lay on its side, and askew, is shown as its words were read.
         let lying = node.directory + "/lying.png"
         try Self.lyingSample(from: browser).write(to: URL(fileURLWithPath: lying))
@@ -261,7 +276,7 @@ struct BrowserTests {
         })()
         """
 
-    @Test func `the review leads from page to page by a key`() throws {
+    @Test func `the review leads from page to page by a key, and a better text comes by itself`() throws {
         let (node, browser, site) = try Self.start()
         let files = ["deu_buelowstrasse.png", "eng_keystone.png"].map { Self.samples + "/" + $0 }
         #expect(node.command(["submit"] + files + ["--batch", "b", "--language", "eng"]).exitCode == 0)
@@ -272,6 +287,11 @@ struct BrowserTests {
         let second = try #require(try browser.value("document.querySelectorAll('td a')[1].href") as? String)
         _ = try browser.value("document.querySelector('td a').click()")
         try browser.wait("the first page", "document.querySelector('.steps')?.innerText.includes('1 of 2')")
+        _ = try browser.value("window.before = document.querySelector('pre').textContent")
+        _ = try browser.value("document.querySelector('[name=language]').value = 'deu'")
+        _ = try browser.value("document.querySelector('.again button').click()")
+        try browser.wait("the better text", "document.querySelector('pre').textContent !== window.before")
+        #expect(try browser.value("document.getElementById('notice').hidden") as? Bool == true)
         try browser.press("g")
         try browser.wait(
             "the second page",

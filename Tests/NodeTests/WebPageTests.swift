@@ -49,7 +49,7 @@ struct WebPageTests {
         let overview = try #require(try await Self.json(port, "/api/overview")["overview"] as? [String: Any])
         let work = try #require(overview["work"] as? [String: Any])
         let counts = try #require(work["jobs"] as? [String: Int])
-        #expect(counts["done"] == 1 && counts["failed"] == 1)
+        #expect(counts["done"] == 1 && counts["failed"] == 1 && counts["damaged"] == 0)
         let metrics = try await Self.ask(port, "/metrics")
         #expect(String(decoding: metrics.body, as: UTF8.self).contains("ocr_cluster_jobs{outcome=\"done\"} 1\n"))
         try Promtool.check(["check", "metrics"], input: metrics.body, in: node.directory)
@@ -100,7 +100,7 @@ struct WebPageTests {
         let node = try RunningNode(flags: ["--http", "\(port)"])
         let file = node.directory + "/ten.pdf"
         try Data(PDFBuilder.text(pageCount: 10)).write(to: URL(fileURLWithPath: file))
-        #expect(node.command("submit", file, "--batch", "b").exitCode == 0)
+        #expect(node.command("submit", file, "--batch", "b", "--outputs", "text,tsv").exitCode == 0)
         #expect(node.command("wait").exitCode == 0)
         let jobs = node.command("jobs", "--json").lines
         #expect(jobs.count == 3)
@@ -111,6 +111,8 @@ struct WebPageTests {
         while let here = place, seen.count < 20 {
             let page = try await Self.json(port, "/api/page?job=\(here.job)&page=\(here.page)")
             seen.append(try #require(page["text"] as? String))
+            let words = try #require(page["words"] as? [[String: Any]]).compactMap { $0["text"] as? String }
+            #expect(words.joined(separator: " ").hasPrefix(PDFBuilder.line(here.page)), "\(words)")
             #expect(page["page_count"] as? Int == 10)
             let before = page["previous"] as? [String: Any]
             #expect(before?["page"] as? Int == (here.page == 1 ? nil : here.page - 1))
@@ -183,6 +185,10 @@ struct WebPageTests {
         #expect(node.command("wait").exitCode == 0)
         let page = try await Self.json(port, "/api/page?job=\(job)")
         #expect(try #require(page["confidence"] as? Double) > before)
+        // The second pass is no further file.
+        let all = try await Self.json(port, "/api/review?below=100")
+        #expect((all["confidences"] as? [Int])?.reduce(0, +) == 2)
+        #expect((all["jobs"] as? [Any])?.count == 2 && all["more_count"] as? Int == 0)
         let again = try await Self.ask(port, "/api/change", headers: headers, body: change)
         #expect(String(decoding: again.body, as: UTF8.self).contains("\"count\":0"))
     }

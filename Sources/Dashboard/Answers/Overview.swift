@@ -15,10 +15,12 @@ package struct Overview: Encodable, Hashable, Sendable {
     package var batches: [BatchRow]
     package var batchCount: Int
     package var nodes: [NodeRow]
+    /// By name.
+    package var readers: [ReaderRow]
 
     package init(
         cluster: String, answeredBy: String, work: WorkRow, troubles: [TroubleRow], failures: FailureSummary,
-        batches: [BatchRow], nodes: [NodeRow]
+        batches: [BatchRow], nodes: [NodeRow], readers: [ReaderRow] = []
     ) {
         self.cluster = cluster
         self.answeredBy = answeredBy
@@ -30,6 +32,25 @@ package struct Overview: Encodable, Hashable, Sendable {
         self.batches = Array((moving + resting).prefix(Self.batchLimit))
         batchCount = batches.count
         self.nodes = nodes
+        self.readers = readers
+    }
+}
+
+/// A second reader.
+package struct ReaderRow: Encodable, Hashable, Sendable {
+    package var name: String
+    /// Dollars; no part of what the machines cost.
+    package var spent: Double
+
+    package init(name: String, spent: Double) {
+        self.name = name
+        self.spent = spent
+    }
+
+    /// Makes one row for each reader of those that the nodes tell, ordered by name.
+    package static func sums(of rows: [ReaderRow]) -> [ReaderRow] {
+        Dictionary(rows.map { ($0.name, $0.spent) }, uniquingKeysWith: +)
+            .map { ReaderRow(name: $0.key, spent: $0.value) }.sorted { $0.name < $1.name }
     }
 }
 
@@ -41,10 +62,12 @@ package struct JobCounts: Encodable, Hashable, Sendable {
     package var failed: UInt64
     package var cancelled: UInt64
     package var total: UInt64
+    /// Done although a page, or some of one, is lost; part of `done`.
+    package var damaged: UInt64
 
     package init(
         pending: UInt64 = 0, running: UInt64 = 0, done: UInt64 = 0, failed: UInt64 = 0, cancelled: UInt64 = 0,
-        total: UInt64 = 0
+        total: UInt64 = 0, damaged: UInt64 = 0
     ) {
         self.pending = pending
         self.running = running
@@ -52,6 +75,7 @@ package struct JobCounts: Encodable, Hashable, Sendable {
         self.failed = failed
         self.cancelled = cancelled
         self.total = total
+        self.damaged = damaged
     }
 }
 

@@ -23,8 +23,12 @@ package struct PageAnswer: Encodable, Hashable, Sendable {
     package var rotation: Int
     /// Degrees by which it was straightened on top of that.
     package var skew: Float
-    /// Nil where the batch does not ask for words.
+    /// As Tesseract read them; nil where the batch asks for neither `words` nor `tsv`.
     @Known package var words: [WordBox]?
+    /// The second reader whose text `text` is; nil where it is Tesseract's.
+    @Known package var reader: String?
+    /// No word was read, and yet the page is not empty.
+    package var hasUnreadInk = false
     /// What of the page is damaged.
     @Known package var damage: String?
     /// The text of the page is in the sink of its batch, not in the cluster.
@@ -51,6 +55,7 @@ package struct PageAnswer: Encodable, Hashable, Sendable {
         self.rotation = rotation
         self.skew = skew
         _words = Known(wrappedValue: words)
+        _reader = Known(wrappedValue: nil)
         _damage = Known(wrappedValue: damage)
         self.isElsewhere = isElsewhere
     }
@@ -84,6 +89,30 @@ package struct WordBox: Codable, Hashable, Sendable {
         self.box = box
         self.line = line
         self.block = block
+    }
+
+    /// The words of a page of the output `tsv`, numbered as in its column `page_num`. Lines and blocks count from 1.
+    package static func words(inTSV bytes: [UInt8], page: Int) -> [WordBox] {
+        var words: [WordBox] = []
+        var (block, line) = (0, 0)
+        for row in bytes.split(separator: UInt8(ascii: "\n")) {
+            let fields = row.split(separator: UInt8(ascii: "\t"), maxSplits: 11, omittingEmptySubsequences: false)
+                .map { String(decoding: $0, as: UTF8.self) }
+            guard fields.count == 12, Int(fields[1]) == page else { continue }
+            let (level, text) = (fields[0], fields[11])
+            if level == "2" { block += 1 }
+            if level == "4" { line += 1 }
+            // Of 32 bits, so that no sum overflows.
+            let sides = fields[6...9].compactMap { Int32($0) }.map { Int($0) }
+            guard level == "5", sides.count == 4, let confidence = Float(fields[10]), !text.allSatisfy(\.isWhitespace)
+            else { continue }
+            let (right, bottom) = (sides[0] + sides[2], sides[1] + sides[3])
+            words.append(
+                WordBox(
+                    text: text, confidence: confidence, box: [sides[0], sides[1], right, bottom], line: line,
+                    block: block))
+        }
+        return words
     }
 }
 

@@ -111,6 +111,21 @@ export function follow(onNews) {
   }, 3_000);
 }
 
+let awaited = 0;
+
+/**
+ * Asks, less and less often and only while somebody sees the page, until the answer is another one. A later call ends this one.
+ * @param {() => Promise<any>} question @param {any} known @param {(answer: any) => void} onOther
+ */
+export async function awaitOther(question, known, onOther) {
+  const turn = ++awaited;
+  for (let pause = 500; turn === awaited; pause = Math.min(pause * 1.25, 15_000)) {
+    await new Promise((resolve) => setTimeout(resolve, pause));
+    const answer = document.hidden ? known : await question().catch(() => known);
+    if (turn === awaited && JSON.stringify(answer) !== JSON.stringify(known)) return onOther(answer);
+  }
+}
+
 /**
  * Loads a page again now and then while somebody sees it.
  * @param {() => Promise<void>} load

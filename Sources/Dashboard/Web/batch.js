@@ -1,7 +1,7 @@
 // @ts-check
 // A batch, and why jobs have failed.
 
-import { address, bar, count, h, name, percent, printable, section, show } from "./dom.js";
+import { address, bar, code, count, h, name, percent, printable, section, show } from "./dom.js";
 import { ask, change, keepFresh, session } from "./ask.js";
 import { distribution } from "./review.js";
 
@@ -25,9 +25,10 @@ export async function batch(main, questions) {
           h("span.quiet", {}, `${answer.language} · ${answer.outputs.join(", ")} · since `,
             new Date(answer.created_seconds * 1000).toLocaleString("en-GB", { dateStyle: "medium", timeStyle: "short" }))),
         h("div.ends", {}, `${percent(jobs)} %`), bar(jobs),
-        h("div.facts", {}, figure(jobs.done, "done"), figure(jobs.failed, "failed"), figure(jobs.running, "running"),
-          figure(jobs.pending, "waiting"), figure(jobs.cancelled, "cancelled"),
+        h("div.facts", {}, figure(jobs.done, "done"), damaged(jobs), figure(jobs.failed, "failed"),
+          figure(jobs.running, "running"), figure(jobs.pending, "waiting"), figure(jobs.cancelled, "cancelled"),
           poor > 0 && h("a", { href: address("/review", { batch: wanted }) }, figure(poor, "pages read poorly")))),
+      jobs.damaged > 0 && h("p.quiet", {}, code("`node jobs --damaged` lists the damaged files, and what each has lost.")),
       h("p.tools", {}, "Save as", FORMATS.filter((format) => !OUTPUTS.includes(format) || answer.outputs.includes(format))
         .map((format) => h("a", { href: address("/api/export", { batch: wanted, format }) }, format)),
         answer.sink !== null && h("span", {}, "Its results go to ", name(answer.sink), ".")),
@@ -37,6 +38,15 @@ export async function batch(main, questions) {
   };
   await load();
   keepFresh(load);
+}
+
+/**
+ * How many of the done jobs have lost something; nothing where none has.
+ * @param {any} jobs
+ */
+export function damaged(jobs) {
+  return jobs.damaged > 0 && h("span.damaged", { title: "A page, or a part of one, could not be read." },
+    h("b", {}, count(jobs.damaged)), " of them damaged");
 }
 
 /**

@@ -3,7 +3,7 @@
 
 import { address, bar, clock, code, count, duration, h, money, name, percent, rate, section, show } from "./dom.js";
 import { follow, nameCluster } from "./ask.js";
-import { failures } from "./batch.js";
+import { damaged, failures } from "./batch.js";
 import { nodeTable } from "./nodes.js";
 
 /** @param {HTMLElement} main */
@@ -13,7 +13,7 @@ export function overview(main) {
     const { jobs } = overview.work;
     document.title = `${percent(jobs)} % · ${overview.cluster}`;
     nameCluster(overview.cluster);
-    show(main, progress(overview.work), attention(overview.troubles), curveSection(curve),
+    show(main, progress(overview.work, overview.readers), attention(overview.troubles), curveSection(curve),
       section("Nodes", `${overview.nodes.filter(isHere).length} of ${overview.nodes.length} there`, nodeTable(overview.nodes)),
       h("div.columns", {}, batches(overview.batches, overview.batch_count), failures(overview.failures, null)));
   });
@@ -22,8 +22,8 @@ export function overview(main) {
 /** @param {any} node */
 const isHere = (node) => node.state !== "dead" && node.state !== "left";
 
-/** @param {any} work */
-function progress(work) {
+/** @param {any} work @param {{name: string, spent: number}[]} readers */
+function progress(work, readers) {
   const { jobs } = work;
   const left = jobs.pending + jobs.running;
   const end = jobs.total === 0 ? ["Nothing was submitted yet.", "`node submit FOLDER`"]
@@ -36,10 +36,12 @@ function progress(work) {
     h("div.ends", {}, h("b", {}, end[0]), h("br"), h("span.quiet", {}, code(end[1]))),
     bar(jobs),
     h("div.facts", {},
-      fact(count(jobs.done), "done"), fact(count(jobs.failed), "failed"), fact(count(jobs.running), "running"),
+      fact(count(jobs.done), "done"), damaged(jobs), fact(count(jobs.failed), "failed"), fact(count(jobs.running), "running"),
       fact(count(jobs.pending), "waiting"), fact(rate(work.jobs_per_second), "a second"),
       work.cost_so_far !== null && fact(money(work.cost_so_far), "so far"),
       work.cost_to_finish !== null && left > 0 && fact(money((work.cost_so_far ?? 0) + work.cost_to_finish), "at the end"),
+      readers.map((reader) => reader.spent > 0
+        && h("span", {}, h("b", {}, reader.spent < 0.01 ? `< ${money(0.01)}` : money(reader.spent)), " for the reader ", name(reader.name))),
       work.poor_pages > 0 && h("a", { href: "/review" }, fact(count(work.poor_pages), "pages read poorly")),
       !work.is_complete && h("span", {}, `${count(work.unknown_shards)} shards did not answer: there may be more`)));
 }
@@ -74,6 +76,7 @@ function batches(batches, total) {
   return section("Batches", note, h("table", {},
     h("thead", {}, h("tr", {}, h("th", {}, "Batch"), h("th", {}, "Done"), h("th.number", {}, "Files"))),
     h("tbody", {}, batches.map((batch) => h("tr", {},
-      h("td", {}, h("a", { href: address("/batch", { name: batch.name }) }, name(batch.name))),
+      h("td", {}, h("a", { href: address("/batch", { name: batch.name }) }, name(batch.name)),
+        batch.jobs.damaged > 0 && h("span.damaged", {}, ` ${count(batch.jobs.damaged)}\u00a0damaged`)),
       h("td", {}, bar(batch.jobs)), h("td.number", {}, count(batch.jobs.total)))))));
 }

@@ -2,7 +2,7 @@
 // A page beside its text: pointing at a word in one marks it in the other.
 
 import { address, count, h, name, printable, show } from "./dom.js";
-import { ask, change, session } from "./ask.js";
+import { ask, awaitOther, change, session } from "./ask.js";
 import { button } from "./batch.js";
 import { neighbours } from "./lists.js";
 import { again, findGoodEnough, isGoodEnough } from "./review.js";
@@ -10,11 +10,25 @@ import { again, findGoodEnough, isGoodEnough } from "./review.js";
 const LIMIT = "unsure-below";
 
 /** @typedef {{text: string, confidence: number, box: number[], line: number, block: number}} Word */
+/** @typedef {{start: number, end: number, index: number}} Place in a text, of the word with that index; -1: of a hit */
 
 /** @param {HTMLElement} main @param {URLSearchParams} questions */
 export async function page(main, questions) {
   const answer = await ask("page", { job: questions.get("job"), page: questions.get("page") });
-  const mayChange = (await session()).may_change;
+  const wanted = (questions.get("word") ?? "").trim().toLowerCase().split(/\s+/).filter(Boolean);
+  present(main, answer, wanted, (await session()).may_change);
+}
+
+/**
+ * Shows a page, and shows it anew when a recognition that is awaited has changed it.
+ * @param {HTMLElement} main @param {any} answer @param {string[]} wanted words to mark @param {boolean} mayChange
+ */
+export function present(main, answer, wanted, mayChange) {
+  const watch = () => void awaitOther(() => ask("page", { job: answer.job.job, page: answer.page }), answer, (other) => {
+    /** @type {HTMLElement} */ (document.getElementById("notice")).hidden = true;
+    present(main, other, wanted, mayChange);
+  });
+  if (isAwaited(answer)) watch();
   document.title = printable(answer.job.source.split("/").at(-1));
   main.className = "reader";
   /** @type {Word[]} */
@@ -22,13 +36,15 @@ export async function page(main, questions) {
   const mark = h("mark", { hidden: true });
   const sheet = h("div.sheet", { style: { aspectRatio: `${answer.width || 3} / ${answer.height || 4}` } },
     picture(answer), mark);
-  const wanted = (questions.get("word") ?? "").trim().toLowerCase().split(/\s+/).filter(Boolean);
-  const text = h("pre", { dir: "auto" }, words.length > 0 ? spans(answer.text, words) : marking(answer.text, wanted));
+  // A phrase is marked by its first word.
+  const found = wanted.length === 0 ? -1 : words.findIndex((_, index) =>
+    wanted.every((part, step) => words[index + step]?.text.toLowerCase().includes(part)));
+  const text = h("pre", { dir: "auto" }, spans(answer, words, wanted, found));
   /** @type {Element[]} */
   const marked = [...text.querySelectorAll("[data-word]")];
   const keys = wordKeys((index) => {
     point(index);
-    for (const place of [mark, text.querySelector(".here")]) place?.scrollIntoView({ block: "nearest", inline: "nearest" });
+    for (const place of [mark, text.querySelector("span.here")]) place?.scrollIntoView({ block: "nearest", inline: "nearest" });
   });
   let pointed = -1;
   /** @param {number} index of the word; -1: none */
@@ -56,22 +72,23 @@ export async function page(main, questions) {
     const x = ((event.clientX - area.left) / area.width) * answer.width;
     const y = ((event.clientY - area.top) / area.height) * answer.height;
     point(words.findIndex(({ box }) => x >= box[0] && x < box[2] && y >= box[1] && y < box[3]));
-    text.querySelector(".here")?.scrollIntoView({ block: "nearest" });
+    text.querySelector("span.here")?.scrollIntoView({ block: "nearest" });
   };
   if (words.length > 0) stand(keys, words, 0);
   show(main);
   main.append(h("figure", {}, sheet), h("article", {}, h("h2", {}, name(answer.job.source)),
-    tools(answer, words, marked, mayChange), notes(answer), words.length > 0 && keys, text));
+    tools(answer, words, marked, mayChange ? (what) => change(what).finally(watch) : null),
+    notes(answer), words.length > 0 && keys, text));
   new ResizeObserver(() => fit(text)).observe(text.parentElement);
-  // A phrase is marked by its first word.
-  const found = wanted.length === 0 ? -1 : words.findIndex((_, index) =>
-    wanted.every((part, step) => words[index + step]?.text.toLowerCase().includes(part)));
   if (found >= 0) {
     point(found);
     mark.scrollIntoView({ block: "center" });
   }
   text.querySelector(".here")?.scrollIntoView({ block: "center" });
 }
+
+/** @param {any} answer */
+const isAwaited = (answer) => answer.outcome === "pending" || answer.outcome === "running";
 
 /**
  * Leads from word to word by the arrow keys: a slider that is not seen, since the word itself is marked.
@@ -96,14 +113,14 @@ function stand(keys, words, index) {
 }
 
 /**
- * A text of whose words no place is known, with the first of those marked that were searched for.
+ * Where the words that were searched for first stand in a text.
  * @param {string} text @param {string[]} wanted
+ * @returns {Place | null}
  */
-function marking(text, wanted) {
+function hitIn(text, wanted) {
   const pattern = wanted.map((part) => part.replace(/[$()*+.?[\\\]^{|}]/g, "\\$&")).join("\\s+");
   const hit = pattern === "" ? null : new RegExp(pattern, "iu").exec(text);
-  if (hit === null) return text;
-  return [text.slice(0, hit.index), h("mark.here", {}, hit[0]), text.slice(hit.index + hit[0].length)];
+  return hit && { start: hit.index, end: hit.index + hit[0].length, index: -1 };
 }
 
 /**
@@ -141,31 +158,64 @@ function picture(answer) {
 }
 
 /**
- * The text, its words in elements of their own. Words stand in the text in their order; one that does not is left out.
+ * Where Tesseract's words stand in its own text: in their order. One that does not is left out.
  * @param {string} text @param {Word[]} words
+ * @returns {Place[]}
  */
-function spans(text, words) {
-  const parts = [];
+function ownPlaces(text, words) {
   let end = 0;
-  for (const [index, word] of words.entries()) {
+  return words.flatMap((word, index) => {
     const start = word.text === "" ? -1 : text.indexOf(word.text, end);
-    if (start < 0) continue;
-    parts.push(text.slice(end, start), h("span", {
-      "data-word": index, "data-confidence": word.confidence, title: `${Math.round(word.confidence)} %`,
-    }, word.text));
+    if (start < 0) return [];
     end = start + word.text.length;
-  }
-  return [...parts, text.slice(end)];
+    return [{ start, end, index }];
+  });
 }
 
-/** @param {any} answer @param {Word[]} words @param {Element[]} marked @param {boolean} mayChange */
-function tools(answer, words, marked, mayChange) {
+/**
+ * Where they stand in a reader's text. Only of a word that both have read equally often is it known which is which.
+ * @param {string} text @param {Word[]} words
+ * @returns {Place[]}
+ */
+function sharedPlaces(text, words) {
+  /** @type {Map<string, {indices: number[], starts: number[]}>} */
+  const seen = new Map(words.map((word) => [word.text, { indices: [], starts: [] }]));
+  for (const [index, word] of words.entries()) seen.get(word.text)?.indices.push(index);
+  for (const match of text.matchAll(/\S+/g)) seen.get(match[0])?.starts.push(match.index);
+  return [...seen].flatMap(([word, { indices, starts }]) => indices.length !== starts.length ? []
+    : starts.map((start, step) => ({ start, end: start + word.length, index: indices[step] })));
+}
+
+/**
+ * The text, its words in elements of their own. What was searched for is marked where no such word stands for it.
+ * @param {any} answer @param {Word[]} words @param {string[]} wanted @param {number} found index of the word; -1: none
+ */
+function spans({ text, reader }, words, wanted, found) {
+  let places = (reader === null ? ownPlaces : sharedPlaces)(text, words);
+  const hit = places.some((place) => place.index === found) ? null : hitIn(text, wanted);
+  if (hit) places = [hit, ...places.filter(({ start, end }) => end <= hit.start || start >= hit.end)];
+  const parts = [];
+  let shown = 0;
+  for (const { start, end, index } of places.sort((one, other) => one.start - other.start)) {
+    parts.push(text.slice(shown, start), index < 0 ? h("mark.here", {}, text.slice(start, end))
+      : h("span", { "data-word": index, title: reader === null && `${Math.round(words[index].confidence)} %` }, text.slice(start, end)));
+    shown = end;
+  }
+  return [...parts, text.slice(shown)];
+}
+
+/**
+ * @param {any} answer @param {Word[]} words @param {Element[]} marked
+ * @param {typeof change | null} send null where the visitor may change nothing
+ */
+function tools(answer, words, marked, send) {
   const unsure = h("span");
   const color = (/** @type {number} */ limit) => {
     for (const span of marked) {
-      span.classList.toggle("unsure", Number(span.getAttribute("data-confidence")) < limit);
+      span.classList.toggle("unsure", words[Number(span.getAttribute("data-word"))].confidence < limit);
     }
-    unsure.textContent = `${count(words.filter((word) => word.confidence < limit).length)} words below ${limit} %`;
+    const below = words.filter((word) => word.confidence < limit).length;
+    unsure.textContent = `${count(below)} ${below === 1 ? "word" : "words"} below ${limit} %`;
     localStorage.setItem(LIMIT, String(limit));
   };
   const limit = Number(localStorage.getItem(LIMIT) ?? 80);
@@ -173,12 +223,15 @@ function tools(answer, words, marked, mayChange) {
     type: "range", min: 0, max: 100, value: limit, "aria-label": "Mark words below this confidence",
     oninput: () => color(Number(slider.value)),
   });
-  color(limit);
+  // Tesseract's doubts say nothing about a reader's text.
+  const hasDoubts = words.length > 0 && answer.reader === null;
+  if (hasDoubts) color(limit);
   const sure = answer.confidence === null ? "" : ` · ${Math.round(answer.confidence)} % sure`;
-  return h("div.tools", {}, h("span", {}, `${answer.language}${sure}`), words.length > 0 && [unsure, slider],
-    mayChange && answer.outcome === "failed" && button("Retry", () => change({ kind: "retry", job: answer.job.job })),
+  return h("div.tools", {}, h("span", {}, answer.language, answer.reader !== null && [" · read by ", name(answer.reader)], sure),
+    hasDoubts && [unsure, slider],
+    send && answer.outcome === "failed" && button("Retry", () => send({ kind: "retry", job: answer.job.job })),
     answer.outcome === "done" && goodEnough(answer), steps(answer),
-    mayChange && answer.outcome === "done" && again("Recognise again …", { job: answer.job.job }));
+    send && answer.outcome === "done" && again("Recognise again …", { job: answer.job.job }, send));
 }
 
 /** @param {any} answer */
@@ -225,9 +278,11 @@ function notes(answer) {
     reason && `${reason.replaceAll("-", " ")}: ${detail ?? ""}`,
     answer.damage && `Damaged: ${answer.damage}`,
     answer.is_elsewhere && "The text has left the cluster: it is where the results of the batch go.",
-    answer.outcome === "pending" && "It is not recognised yet.",
+    isAwaited(answer) && "It is not recognised yet.",
+    answer.has_unread_ink && "There is something on this page, but no word of it could be read.",
+    answer.reader !== null && answer.words !== null && "Only words that Tesseract read alike can be shown on the image.",
     answer.words === null && answer.outcome === "done" && !answer.is_elsewhere
-      && "Where its words are is not known: submit with --outputs text,words to see them on the image.",
+      && "Where its words are is not known: submit with --outputs text,words, or run with --format text,tsv, to see them on the image.",
   ];
   return lines.filter(Boolean).map((line) => h("p.quiet", {}, line));
 }

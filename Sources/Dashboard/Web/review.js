@@ -124,8 +124,9 @@ export function distribution(counts, limit) {
  * Asks how pages are to be read, and has them recognised again.
  * @param {string} label
  * @param {Record<string, any>} what of the change
+ * @param {(change: Record<string, any>) => Promise<string>} send
  */
-export function again(label, what) {
+export function again(label, what, send = change) {
   const language = h("input", { name: "language", placeholder: "as before", size: 10, autocomplete: "off", spellcheck: "false" });
   const models = h("select", { name: "models" }, h("option", { value: "" }, "as before"),
     h("option", { value: "best" }, "better, slower"), h("option", { value: "fast" }, "fast"));
@@ -139,7 +140,7 @@ export function again(label, what) {
         quality: prepared.checked ? "better" : "",
       };
       if (!Object.values(reading).some(Boolean)) return "Choose what is to be different.";
-      return change({ kind: "redo", ...what, ...reading });
+      return send({ kind: "redo", ...what, ...reading });
     }),
     h("span", {}, "The better result of each page stays.")));
 }

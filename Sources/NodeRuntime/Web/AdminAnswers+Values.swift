@@ -8,6 +8,7 @@ internal import Wire
 
 extension Overview {
     init(_ status: Ocr_V1_StatusResponse, failures: FailureSummary) {
+        let readers = status.nodes.flatMap(\.readers).map { ReaderRow(name: $0.name, spent: $0.spent) }
         self.init(
             cluster: status.cluster.name,
             answeredBy: status.nodes.first { $0.id == status.answeredBy }?.name ?? status.answeredBy,
@@ -15,7 +16,8 @@ extension Overview {
             troubles: StatusReport(status).troubles.map { TroubleRow(text: $0.text, cure: $0.cure, nodes: $0.nodes) }
                 + Self.doubts(status),
             failures: failures, batches: status.batches.map { BatchRow($0) },
-            nodes: status.nodes.filter { $0.state != "left" }.map { NodeRow($0) })
+            nodes: status.nodes.filter { $0.state != "left" }.map { NodeRow($0) },
+            readers: ReaderRow.sums(of: readers))
     }
 
     /// What the screen of `node status` tells in its figures.
@@ -43,7 +45,7 @@ extension WorkRow {
         self.init(
             jobs: JobCounts(
                 pending: work.pending, running: work.running, done: work.done, failed: work.failed,
-                cancelled: work.cancelled, total: work.total),
+                cancelled: work.cancelled, total: work.total, damaged: work.damaged),
             isComplete: work.complete, unknownShards: work.unknownShards)
         jobsPerSecond = work.hasJobsPerSecond ? work.jobsPerSecond : nil
         etaSeconds = work.hasEtaSeconds ? work.etaSeconds : nil
@@ -60,7 +62,7 @@ extension BatchRow {
             name: batch.name,
             jobs: JobCounts(
                 pending: batch.pending, running: batch.running, done: batch.done, failed: batch.failed,
-                cancelled: batch.cancelled, total: batch.total),
+                cancelled: batch.cancelled, total: batch.total, damaged: batch.damaged),
             poorPages: batch.hasPoorPages ? batch.poorPages : nil)
     }
 }
@@ -116,9 +118,13 @@ extension NodeAnswer {
             ("Dropped datagrams", StatusReport.droppedText(node)),
             ("Refused connections", StatusReport.refusedText(node)),
         ]
+        let readers: [Fact] = node.readers.map { reader in
+            let cost = reader.spent > 0 ? "; $\(HumanText.amount(reader.spent)) in all" : ""
+            return Fact("Reader \(reader.name)", "\(HumanText.count(reader.pages)) read since the start\(cost)")
+        }
         self.init(
             node: NodeRow(node),
-            facts: known.filter(\.1).map { Fact($0.0, $0.2) }
+            facts: known.filter(\.1).map { Fact($0.0, $0.2) } + readers
                 + reasons.compactMap { name, text in text.map { Fact(name, $0) } },
             workers: node.slots.map { slot in
                 WorkerRow(
@@ -173,8 +179,16 @@ extension PageAnswer {
             job: JobRow(line), outcome: line.outcome, language: page.findings?.language ?? line.language, page: number,
             firstPage: first, lastPage: last, text: page.text, confidence: page.confidence, width: page.width,
             height: page.height, rotation: page.rotationDegrees, skew: page.findings?.skewDegrees ?? 0,
-            words: Self.words(result, at: number - first), damage: page.notes.damage, isElsewhere: !result.isWhole)
+            words: Self.words(result, at: number - first) ?? Self.tableWords(result, page: number),
+            damage: page.notes.damage, isElsewhere: !result.isWhole)
         pageCount = result.filePageCount ?? last
+        if let reading = page.notes.secondReading, reading.isKept { reader = reading.reader }
+        hasUnreadInk = page.notes.hasUnreadInk
+    }
+
+    /// The words of a page by the output `tsv`, which is all that `node run` can ask for.
+    private static func tableWords(_ result: JobResult, page: Int) -> [WordBox]? {
+        result.outputs.first { $0.kind == .tsv }.map { WordBox.words(inTSV: $0.bytes, page: page) }
     }
 
     /// The words of a page: a line with an array for each page.
