@@ -3,7 +3,8 @@
 #
 #   SCANS=DIR       a folder instead of the samples; LANGUAGE=eng (or deu+eng) is the language of its pages
 #   NODE_BIN=FILE   the binary (default .build/release/node)
-# The text stays in demo-data/text/; what the node keeps is in a temporary directory.
+# The text stays in demo-data/text/; what the node keeps is in a temporary directory. On a terminal the node and its web
+# page stay until Enter is pressed.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 node=${NODE_BIN:-$root/.build/release/node}
@@ -27,13 +28,16 @@ mkdir -p "$output"
 data=$(mktemp -d /tmp/ocr-demo.XXXXXX)
 trap '"$node" drain --restart --deadline 10s --data-dir "$data/node" > /dev/null 2>&1 || true; rm -rf "$data"' EXIT
 : > "$data/cluster.conf"
+has_page=false
 if "$node" start --detach --http --listen 127.0.0.1:0 --config "$data/cluster.conf" --data-dir "$data/node"; then
-    echo "Open that address while it works: progress, and every page beside its text."
+    has_page=true
+    echo "Open that address: progress, and every page beside its text."
 else
     # Another node may serve its page at the usual port; `node run` starts one without a page.
     echo "demo: it goes on without the web page" >&2
 fi
-command=("$node" run "${sources[@]}" --to "$output/text" --data-dir "$data/node")
+# The tables tell the web page where each word is.
+command=("$node" run "${sources[@]}" --format "text,tsv" --to "$output/text" --data-dir "$data/node")
 printf '== %s\n' "${command[*]}"
 status=0
 "${command[@]}" || status=$?
@@ -53,3 +57,8 @@ while IFS= read -r -d '' file; do
 done < <(find "$output/text" -type f -name '*.txt' -print0 | sort -z)
 
 printf '\n== Done: the text is in demo-data/text/\n'
+
+if "$has_page" && [ -t 0 ] && [ -t 1 ]; then
+    printf 'Every page beside its text: http://127.0.0.1:7480/review?below=100\nPress Enter to end the demo. '
+    read -r || true
+fi
