@@ -215,7 +215,8 @@ extension ConfigurationKey {
                 "resolution that submissions assume when they name none; 0 is that of the image"),
             ConfigurationKey(
                 "ocr", "rotate_pages", .flag(\.ocr.profile.rotatesPages), "whether pages are turned upright first"),
-            ConfigurationKey("ocr", "deskew", .flag(\.ocr.profile.deskews), "whether pages that are askew are straightened"),
+            ConfigurationKey(
+                "ocr", "deskew", .flag(\.ocr.profile.deskews), "whether pages that are askew are straightened"),
 
             ConfigurationKey("log", "level", .level(\.log.level), "least severe message that is logged"),
             ConfigurationKey(

@@ -43,7 +43,7 @@ extension ConfigurationReader {
             refusal(["readers", name, key], "[readers.\(name)] \(key)", problem, expected)
         }
         if !reader.command.isEmpty, !reader.url.isEmpty {
-            throw wrong("url", "stands beside command", "one of them: a reader is a program or an endpoint")
+            throw wrong("url", "is set together with command", "one of them: a reader is a program or an endpoint")
         }
         if reader.command.isEmpty, reader.url.isEmpty, name != NodeConfiguration.installableReader {
             throw wrong("command", "is missing", "command for a program, or url for an endpoint")

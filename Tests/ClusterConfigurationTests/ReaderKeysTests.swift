@@ -61,10 +61,10 @@ import Testing
             ("[readers.a]\ncommand = [\"read\"]", "x:2: [readers.a] command: begins with \"read\""),
             (
                 "[readers.a]\ncommand = [\"/r\"]\nurl = \"http://h/v1\"\nmodel = \"m\"",
-                "x:3: [readers.a] url: stands beside command"
+                "x:3: [readers.a] url: is set together with command"
             ),
-            ("[readers.a]\ncommand = [\"/r\"]\nkey_file = \"/k\"", "x:3: [readers.a] key_file: stands in"),
-            ("[readers.a]\ncommand = [\"/r\"]\nspending_limit = 5", "x:3: [readers.a] spending_limit: stands in"),
+            ("[readers.a]\ncommand = [\"/r\"]\nkey_file = \"/k\"", "x:3: [readers.a] key_file: is in a table"),
+            ("[readers.a]\ncommand = [\"/r\"]\nspending_limit = 5", "x:3: [readers.a] spending_limit: is in a table"),
             ("[readers.a]\ncommand = [\"/r\"]\nparalel = 5", "x:3: [readers.a] paralel: unknown key"),
             ("[readers.a]\ncommand = [\"/r\"]\nparallel = 500", "x:3: [readers.a] parallel: is 500"),
             ("[readers.\"A b\"]\ncommand = [\"/r\"]", "x:1: [readers.A b]: is not a valid name for a reader"),

@@ -99,7 +99,8 @@ package enum Change: Hashable, Sendable {
             self = .drain(node: try named(form.node, "node"), isTrial: form.isTrial ?? true)
         default:
             throw AnswerFailure(
-                .badQuestion, "unknown change '\(form.kind)'", hint: "expected one of retry, redo, pause, resume, drain")
+                .badQuestion, "unknown change '\(form.kind)'", hint: "expected one of retry, redo, pause, resume, drain"
+            )
         }
     }
 }

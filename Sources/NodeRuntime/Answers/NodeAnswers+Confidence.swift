@@ -26,7 +26,9 @@ extension NodeAnswers {
     ) async throws {
         let shards = try shards(request.shards)
         let limit = request.belowConfidence
-        guard limit > 0, limit <= 100 else { throw AdminError.badUsage("a confidence must be more than 0 and at most 100") }
+        guard limit > 0, limit <= 100 else {
+            throw AdminError.badUsage("a confidence must be more than 0 and at most 100")
+        }
         let batch =
             request.hasBatch
             ? try await batchID(request.batch, request.hasGeneration ? request.generation : nil) : nil

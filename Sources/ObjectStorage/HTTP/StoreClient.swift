@@ -319,7 +319,10 @@ struct StoreFault: Sendable {
         case let error as NIOSSLError:
             guard case .handshakeFailed(let cause) = error else { return ("TLS fails there", false) }
             return "\(cause)".contains("CERTIFICATE_VERIFY_FAILED")
-                ? ("its certificate is not from an authority that this machine trusts; AWS_CA_BUNDLE names others", false)
+                ? (
+                    "its certificate is not from an authority that this machine trusts; AWS_CA_BUNDLE names others",
+                    false
+                )
                 : ("its TLS handshake is not valid", false)
         case let error as NIOSSLExtraError where error == .failedToValidateHostname:
             return ("its certificate is for another name", false)

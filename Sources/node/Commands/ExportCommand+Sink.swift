@@ -114,7 +114,8 @@ extension ExportCommand {
         guard let json = try await place.contents(SinkLabel.name, limit: SinkLabel.byteLimit) else { return nil }
         guard let label = SinkLabel(json: json) else {
             throw SinkError(
-                "\(place.text)/\(SinkLabel.name) cannot be read", hint: "it may come from a newer version of this program")
+                "\(place.text)/\(SinkLabel.name) cannot be read",
+                hint: "it may come from a newer version of this program")
         }
         return label
     }

@@ -156,6 +156,7 @@ enum ReaderOption {
     /// Throws `ValidationError` for what no reader can be called.
     static func check(_ name: String) throws {
         guard !ReaderName.isValid(name) else { return }
-        throw ValidationError("--reader '\(name)' is not a valid name for a reader; `node readers` lists those of this machine.")
+        throw ValidationError(
+            "--reader '\(name)' is not a valid name for a reader; `node readers` lists those of this machine.")
     }
 }
