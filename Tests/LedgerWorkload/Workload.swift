@@ -156,11 +156,9 @@ package struct Workload: Sendable {
 
 extension LedgerCall {
     /// Applies the operation and says what came out, as text that two ledgers must agree on.
-    package func apply(to ledger: any Ledger) throws -> String {
+    package func apply(to ledger: any Ledger) throws -> AnyHashable {
         switch self {
-        case .merge(let record, let result):
-            let effect = try ledger.merge(record, result: result)
-            return "merge \(effect)"
+        case .merge(let record, let result): return try ledger.merge(record, result: result)
         case .mergeBatch(let batch): return "batch \(try ledger.merge(batch))"
         case .dropRemoved(let limit): return "dropped \(try ledger.dropRemoved(limit: limit))"
         case .owe(let key, let target):
