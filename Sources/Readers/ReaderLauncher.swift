@@ -42,7 +42,11 @@ package enum ReaderLauncher {
             fail("the reader has no connection to its node", status: 71)
         }
         close(WORKER_SOCKET_DESCRIPTOR)
-        if launch.isConfined { confine(launch.readable) }
+        if launch.isConfined {
+            // As in a worker. A program that is not confined may have children that it ends by this signal.
+            signal(SIGTERM, SIG_IGN)
+            confine(launch.readable)
+        }
         var arguments = launch.arguments.map { strdup($0) } + [nil]
         execv(program, &arguments)
         fail("cannot run \(program): \(String(cString: strerror(errno)))", status: 127)

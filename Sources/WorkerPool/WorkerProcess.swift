@@ -34,6 +34,8 @@ package enum WorkerProcess {
             exit(ExitStatus.protocolViolation)
         }
         guard worker_die_with_parent(hello.parentPID) == 0 else { exit(ExitStatus.orphaned) }
+        // Schedulers signal every process of a job: how long a page may go on then is the node's to say.
+        signal(SIGTERM, SIG_IGN)
         worker_set_name("ocr-worker")
         _ = worker_set_niceness(CInt(hello.niceness))
         if worker_limit_resources(hello.memoryLimitBytes, 64) != 0 { complain("worker: a resource limit was refused") }

@@ -123,6 +123,15 @@ import WorkerPool
         #expect(failure.detail.contains("out-of-memory killer?"))
     }
 
+    @Test func `a worker outlives the SIGTERM that a scheduler sends to all processes`() throws {
+        let harness = try PoolHarness()
+        #expect(try harness.run("ok", 1).isRecognised)
+        let pid = try #require(harness.mailbox.now.pids.first)
+        kill(pid, SIGTERM)
+        #expect(try harness.run("ok", 2).isRecognised)
+        #expect(Set(harness.mailbox.now.pids) == [pid])
+    }
+
     @Test func `a worker killed while idle costs no job`() throws {
         let harness = try PoolHarness()
         let pid = try harness.mailbox.await("a worker") { $0.pids.first }
