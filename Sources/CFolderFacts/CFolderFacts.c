@@ -25,11 +25,12 @@ int folder_identity(const char *path, uint64_t *number, int64_t *made_nanosecond
     return 0;
 }
 
-int file_status(const char *path, int follows_links, uint32_t *mode, uint32_t *owner) {
+int file_status(const char *path, int follows_links, uint32_t *mode, uint32_t *owner, uint32_t *group) {
     struct stat facts;
     if (fstatat(AT_FDCWD, path, &facts, follows_links ? 0 : AT_SYMLINK_NOFOLLOW) != 0) return -1;
     *mode = facts.st_mode;
     *owner = facts.st_uid;
+    *group = facts.st_gid;
     return 0;
 }
 

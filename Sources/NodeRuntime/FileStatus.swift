@@ -9,14 +9,17 @@ import Glibc
 package struct FileStatus {
     private let typeAndPermissions: UInt32
     package let owner: UInt32
+    package let group: UInt32
 
     /// Nil, with errno set, where it cannot be looked at.
     ///
     /// - Parameter followsLinks: false looks at a symbolic link itself.
     package init?(_ path: [UInt8], followsLinks: Bool = true) {
-        var (mode, owner): (UInt32, UInt32) = (0, 0)
-        guard CPath.with(path, { file_status($0, followsLinks ? 1 : 0, &mode, &owner) }) == 0 else { return nil }
-        (typeAndPermissions, self.owner) = (mode, owner)
+        var (mode, owner, group): (UInt32, UInt32, UInt32) = (0, 0, 0)
+        guard CPath.with(path, { file_status($0, followsLinks ? 1 : 0, &mode, &owner, &group) }) == 0 else {
+            return nil
+        }
+        (typeAndPermissions, self.owner, self.group) = (mode, owner, group)
     }
 
     package init?(_ path: String) { self.init(Array(path.utf8)) }

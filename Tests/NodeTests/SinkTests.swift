@@ -3,6 +3,7 @@
 
 import Foundation
 import Glibc
+import NodeRuntime
 import Testing
 
 @Suite(.waitsForPrograms)
@@ -45,6 +46,9 @@ struct SinkTests {
         #expect(refused.exitCode == 3 && refused.errors.contains("there is no folder \(sink)"), "\(refused.errors)")
         #expect(node.command("batches", "--json").json["batches"] as? [String] == [])
         try FileManager.default.createDirectory(atPath: sink, withIntermediateDirectories: true)
+        // Only root can give it to a group that is not its own.
+        let group = geteuid() == 0 ? 7_400 : getegid()
+        #expect(chown(sink, .max, group) == 0 && chmod(sink, 0o2770) == 0)
 
         let outputs = ["--outputs", "text,hocr,pdf"]
         #expect(node.command(["submit", images, "--batch", "kept"] + outputs).exitCode == 0)
@@ -52,7 +56,9 @@ struct SinkTests {
         let submitted = node.command(["submit", images, "--batch", "b", "--sink", sink] + outputs)
         #expect(submitted.exitCode == 0, "\(submitted.errors)")
         #expect(node.command("wait", "--batch", "b", "--timeout", "300s").exitCode == 1, "\(node.log)")
-        #expect(!segments(sink + "/b").isEmpty)
+        let firstSegment = try #require(segments(sink + "/b").first)
+        let access = try #require(FileStatus(sink + "/b/" + firstSegment))
+        #expect(access.group == group && access.permissions == 0o660)
 
         // The cluster has figures, and no text.
         let source = images + "/eng_simple.gif"

@@ -8,9 +8,9 @@
 /// say). Returns 0, or -1 with errno.
 int folder_identity(const char *path, uint64_t *number, int64_t *made_nanoseconds);
 
-/// Mode (type and permissions) and owner of what is at a path; of a symbolic link itself unless links are followed. Returns
+/// Mode (type and permissions), owner and group of what is at a path; of a symbolic link itself unless links are followed. Returns
 /// 0, or -1 with errno.
-int file_status(const char *path, int follows_links, uint32_t *mode, uint32_t *owner);
+int file_status(const char *path, int follows_links, uint32_t *mode, uint32_t *owner, uint32_t *group);
 
 /// Whether an open file or folder is on a file system that other machines write to: 1, or 0.
 int is_on_network(int descriptor);

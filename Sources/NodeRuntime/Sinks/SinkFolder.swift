@@ -145,7 +145,10 @@ struct SinkFolder: SinkStorage {
     /// only.
     private static func adoptMode(of folder: String, _ descriptor: CInt, _ mask: mode_t) {
         // What cannot be changed stays closed, which is safe.
-        if let mode = FileStatus(folder)?.permissions { fchmod(descriptor, mode & mask | 0o600) }
+        guard let around = FileStatus(folder) else { return }
+        // Not left to the setgid bit, which `fchmod` takes from a folder and the service may not set.
+        _ = fchown(descriptor, .max, around.group)
+        fchmod(descriptor, around.permissions & mask | 0o600)
     }
 
     private static func synchronise(_ folder: String) throws(SinkError) {
