@@ -10,7 +10,7 @@ package enum AdminProbe {
         do {
             let transport = try HTTP2ClientTransport.Posix(
                 target: .unixDomainSocket(path: dataDirectory + "/node.sock"), transportSecurity: .plaintext)
-            return try await withGRPCClient(transport: transport) { client in
+            return try await GRPCClient(transport: transport).use { client in
                 var options = CallOptions.defaults
                 options.timeout = .seconds(2)
                 options.waitForReady = false

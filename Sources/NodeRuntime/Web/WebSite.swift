@@ -9,7 +9,6 @@ internal import Wire
 
 struct WebSite: Sendable {
     private let dashboard: DashboardServer
-    private let client: GRPCClient<HTTP2ClientTransport.Posix>
     private let connection: Task<Void, Never>
     private let pictures: PictureSource
 
@@ -45,10 +44,9 @@ struct WebSite: Sendable {
         do {
             let dashboard = try await DashboardServer.start(settings, answers, logger: logger)
             logger.info("the web page is at \(dashboard.address)")
-            return WebSite(dashboard: dashboard, client: client, connection: connection, pictures: pictures)
+            return WebSite(dashboard: dashboard, connection: connection, pictures: pictures)
         } catch {
-            client.beginGracefulShutdown()
-            await connection.value
+            connection.cancel()
             throw NodeFailure(error.message, hint: error.hint, exitCode: 78)
         }
     }
@@ -56,7 +54,7 @@ struct WebSite: Sendable {
     func stop() async {
         await pictures.stop()
         await dashboard.stop()
-        client.beginGracefulShutdown()
-        await connection.value
+        // Not gracefully: see `GRPCClient.use`.
+        connection.cancel()
     }
 }

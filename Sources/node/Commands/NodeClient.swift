@@ -4,6 +4,7 @@ internal import ClusterModel
 import GRPCCore
 import GRPCNIOTransportHTTP2
 import Glibc
+internal import NodeRuntime
 internal import Wire
 
 typealias AdminClient = Ocr_V1_Admin.Client<HTTP2ClientTransport.Posix>
@@ -37,7 +38,7 @@ enum NodeClient {
             target: .unixDomainSocket(path: path), transportSecurity: .plaintext,
             config: .defaults { $0.http2.targetWindowSize = 1 << 20 },
             serviceConfig: ServiceConfig(methodConfig: [service]))
-        return try await withGRPCClient(transport: transport) { client in
+        return try await GRPCClient(transport: transport).use { client in
             try await body(AdminClient(wrapping: client))
         }
     }
