@@ -326,6 +326,8 @@ struct StoreFault: Sendable {
                 : ("its TLS handshake is not valid", false)
         case let error as NIOSSLExtraError where error == .failedToValidateHostname:
             return ("its certificate is for another name", false)
+        case is BoringSSLError:
+            return ("TLS fails on this machine: is ca-certificates installed, or AWS_CA_BUNDLE set?", false)
         case is HTTPParserError: return ("the answer breaks off or is not HTTP", false)
         default: return (StoreText.plain("\(error)".utf8), false)
         }
