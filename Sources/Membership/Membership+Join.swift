@@ -17,7 +17,10 @@ extension Membership {
     private static let concurrentSeeds = 3
 
     mutating func join(_ endpoints: [Endpoint], at now: Instant, into effects: inout [MembershipEffect]) {
-        for endpoint in endpoints where endpoint != own.facts.endpoint && !seeds.endpoints.contains(endpoint) {
+        // Those named last come first: an earlier one that answers would end the search before they are asked.
+        let named = endpoints + seeds.endpoints
+        seeds.endpoints = []
+        for endpoint in named where endpoint != own.facts.endpoint && !seeds.endpoints.contains(endpoint) {
             guard seeds.endpoints.count < Limits.seedCount else { break }
             seeds.endpoints.append(endpoint)
         }

@@ -164,6 +164,15 @@ import Testing
         #expect(driver.core.seeds.endpoints.count == Limits.seedCount)
     }
 
+    @Test func `a seed that is named later is asked first, however many were named before`() {
+        var driver = Driver(Make.core(1))
+        driver.give(.join((2...200).map { Make.endpoint($0) }))
+        for exchange in exchanges(driver) { driver.give(.exchanged(exchange.stream, .failed("refused"))) }
+        driver.give(.join([Make.endpoint(201)]))
+        #expect(exchanges(driver).dropFirst(3).first?.to == Make.endpoint(201))
+        #expect(driver.core.seeds.endpoints.count == Limits.seedCount)
+    }
+
     // MARK: Remembering
 
     @Test func `members are given out to be kept, at most every two seconds`() throws {
