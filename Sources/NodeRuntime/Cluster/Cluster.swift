@@ -46,6 +46,7 @@ final class Cluster: Sendable {
     private let options: NodeOptions
     private let logger: Logger
     private let joinState: JoinState
+    private let seedNames: SeedNames
     private let reached: ReachedAddress
     private let keyless = KeylessMembers()
 
@@ -110,7 +111,7 @@ final class Cluster: Sendable {
         let remembered = ClusterFiles.members(directory: options.dataDirectory)
         let work = parts.loop
         let feed = MemberFeed(
-            isAlone: seeds.isEmpty && remembered.isEmpty, costs: parts.commands.own.costs,
+            isAlone: options.seeds.isEmpty && remembered.isEmpty, costs: parts.commands.own.costs,
             departure: parts.commands.departure,
             now: { posting.loop?.now ?? .origin }, tell: { work.post($0) })
         let loop = GossipLoop(
@@ -171,7 +172,8 @@ final class Cluster: Sendable {
         let cluster = Cluster(
             identity: identity, clusterIdentity: clusterIdentity, endpoint: advertised, loop: loop, clients: clients,
             keys: keys, feed: feed, spooling: parts.sources.spooling, server: server,
-            service: service, options: options, logger: logger, joinState: joinState, reached: reached)
+            service: service, options: options, logger: logger, joinState: joinState,
+            seedNames: SeedNames(options.seeds, addresses: seeds), reached: reached)
         cluster.begin(seeds: seeds)
         logger.info("listening at \(bound) (UDP and TCP), known to others as \(advertised)")
         return cluster
@@ -181,7 +183,7 @@ final class Cluster: Sendable {
         identity: MemberIdentity, clusterIdentity: ClusterIdentity, endpoint: Endpoint, loop: GossipLoop,
         clients: PeerClients, keys: KeyringStore, feed: MemberFeed, spooling: any DrainSpooling, server: PeerServer,
         service: PeerService, options: NodeOptions,
-        logger: Logger, joinState: JoinState, reached: ReachedAddress
+        logger: Logger, joinState: JoinState, seedNames: SeedNames, reached: ReachedAddress
     ) {
         self.reached = reached
         self.identity = identity
@@ -197,6 +199,7 @@ final class Cluster: Sendable {
         self.options = options
         self.logger = logger
         self.joinState = joinState
+        self.seedNames = seedNames
     }
 
     private func begin(seeds: [Endpoint]) {
@@ -205,6 +208,11 @@ final class Cluster: Sendable {
         let all = seeds + remembered.filter { !seeds.contains($0) }
         if !all.isEmpty { loop.post(.join(all)) }
         feed.start(loop)
+        seedNames.start { [loop] in
+            await loop.inspect { core, _ in core.members.filter(\.status.isPresent).map(\.facts.endpoint) }
+        } join: { [loop] in
+            loop.post(.join($0))
+        }
         if options.isJoining, let timeout = options.joinTimeout { joinState.giveUp(after: timeout, options.seeds) }
     }
 
@@ -236,7 +244,7 @@ final class Cluster: Sendable {
     // MARK: Figures
 
     /// Why this node is alone although it was told to join others; nil when it is not.
-    var joinTrouble: String? { joinState.trouble }
+    var joinTrouble: String? { joinState.trouble ?? seedNames.trouble }
     /// Why the others do not reach it at the address that it tells them; nil when they do, or nobody has tried.
     var addressTrouble: String? { reached.trouble.flatMap { $0.text(endpoint) } }
     /// Members with which it has no key in common.
@@ -260,6 +268,7 @@ final class Cluster: Sendable {
     ///
     /// - Parameter comesBack: the node keeps its data and will be started again.
     func leave(comesBack: Bool) async {
+        seedNames.stop()
         feed.stop()
         await loop.leave(comesBack: comesBack)
     }

@@ -1,0 +1,64 @@
+// Seeds that are host names get their addresses late, and change them: machines that boot together, a service of Kubernetes.
+
+internal import ClusterModel
+import Synchronization
+internal import Transport
+
+/// Looks the names of seeds up again while the node runs (docs/operations.md#seeds).
+final class SeedNames: Sendable {
+    private struct State {
+        /// Those of the latest look that found any.
+        var addresses: [Endpoint]
+        var isAlone = true
+        var task: Task<Void, Never>?
+    }
+
+    private static let intervalAlone = Duration.seconds(5)
+    private static let intervalJoined = Duration.seconds(60)
+
+    private let names: [HostAddress]
+    private let state: Mutex<State>
+
+    /// - Parameter addresses: what all seeds had at the start.
+    init(_ seeds: [String], addresses: [Endpoint]) {
+        names = seeds.compactMap { try? HostAddress($0) }.filter { HostAddress.numeric($0.host) == nil }
+        state = Mutex(State(addresses: addresses))
+    }
+
+    /// Why a node that is alone has asked nobody; nil where it is not, or has.
+    var trouble: String? {
+        guard !names.isEmpty, state.withLock({ $0.isAlone && $0.addresses.isEmpty }) else { return nil }
+        return "none of its seeds has an address: \(names.map(\.host).joined(separator: ", "))"
+    }
+
+    /// Notes what a look has found, and returns the addresses to join: those that are new and of no member.
+    ///
+    /// - Parameter members: where those are that are present, this node included.
+    func note(_ found: [Endpoint], members: [Endpoint]) -> [Endpoint] {
+        state.withLock { state in
+            let known = Set(state.addresses + members)
+            state.isAlone = members.count <= 1
+            if !found.isEmpty { state.addresses = found }
+            return found.filter { !known.contains($0) }
+        }
+    }
+
+    /// Looks until `stop`, or until `members` is nil. Does nothing where all seeds are numeric.
+    func start(members: @escaping @Sendable () async -> [Endpoint]?, join: @escaping @Sendable ([Endpoint]) -> Void) {
+        guard !names.isEmpty else { return }
+        let task = Task {
+            while (try? await Task.sleep(for: interval)) != nil {
+                var found: [Endpoint] = []
+                for name in names { found += (try? await name.resolve().get()) ?? [] }
+                guard let present = await members() else { return }
+                let strangers = note(found, members: present)
+                if !strangers.isEmpty { join(strangers) }
+            }
+        }
+        state.withLock { $0.task = task }
+    }
+
+    func stop() { state.withLock { $0.task }?.cancel() }
+
+    private var interval: Duration { state.withLock { $0.isAlone } ? Self.intervalAlone : Self.intervalJoined }
+}
