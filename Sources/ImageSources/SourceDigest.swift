@@ -53,12 +53,12 @@ final class RunningDigest: Sendable {
 
 /// Digests that were computed, by path and state of the file; at most `Limits.sourceDigestCount`.
 package final class DigestCache: Sendable {
-    private struct Name: Hashable {
+    private struct FileVersion: Hashable {
         let source: SourceReference
         let facts: FileFacts
     }
 
-    private let kept: Mutex<RecentValues<Name, SourceDigest>>
+    private let kept: Mutex<RecentValues<FileVersion, SourceDigest>>
 
     package init(limit: Int = Limits.sourceDigestCount) { kept = Mutex(RecentValues(limit: limit)) }
 
@@ -66,7 +66,7 @@ package final class DigestCache: Sendable {
 
     /// The digest of a file, from memory or by reading all of it.
     func digest(_ file: OpenFile, of source: SourceReference) throws(Failure) -> SourceDigest {
-        let name = Name(source: source, facts: file.facts)
+        let name = FileVersion(source: source, facts: file.facts)
         if let known = kept.withLock({ $0.value(name) }) { return known }
         let digest = try SourceDigest.compute(file, of: source)
         kept.withLock { $0.set(name, digest) }
@@ -75,8 +75,8 @@ package final class DigestCache: Sendable {
 }
 
 /// The values that were used last, at most `limit`.
-struct RecentValues<Name: Hashable & Sendable, Value: Sendable>: Sendable {
-    private var values: [Name: (value: Value, use: UInt64)] = [:]
+struct RecentValues<Key: Hashable & Sendable, Value: Sendable>: Sendable {
+    private var values: [Key: (value: Value, use: UInt64)] = [:]
     private var useCount: UInt64 = 0
     private let limit: Int
 
@@ -87,20 +87,20 @@ struct RecentValues<Name: Hashable & Sendable, Value: Sendable>: Sendable {
 
     var count: Int { values.count }
 
-    mutating func value(_ name: Name) -> Value? {
-        guard let found = values[name] else { return nil }
+    mutating func value(_ key: Key) -> Value? {
+        guard let found = values[key] else { return nil }
         useCount += 1
-        values[name] = (found.value, useCount)
+        values[key] = (found.value, useCount)
         return found.value
     }
 
     /// Forgets the quarter that was used least recently when there are too many: one pass pays for many entries.
-    mutating func set(_ name: Name, _ value: Value) {
+    mutating func set(_ key: Key, _ value: Value) {
         useCount += 1
-        values[name] = (value, useCount)
+        values[key] = (value, useCount)
         guard values.count > limit else { return }
         let uses = values.values.map(\.use).sorted()
         let oldest = uses[uses.count - 1 - limit * 3 / 4]
-        values = values.filter { $0.value.use > oldest || $0.key == name }
+        values = values.filter { $0.value.use > oldest || $0.key == key }
     }
 }

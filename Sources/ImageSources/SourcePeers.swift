@@ -22,7 +22,7 @@ package struct SourceDescription: Hashable, Sendable {
 
 /// Takes a file as it arrives: `begin` once, then `take` in order. Either answers false to end the call; a call that was
 /// answered so ends as `stopped`. Called by one thread at a time, and must not block on anything but memory.
-package protocol SourceSink: AnyObject, Sendable {
+package protocol SourceConsumer: AnyObject, Sendable {
     func begin(_ description: SourceDescription) -> Bool
     func take(_ bytes: UnsafeRawBufferPointer) -> Bool
 }
@@ -31,7 +31,7 @@ package protocol SourceSink: AnyObject, Sendable {
 package enum SourceReadEnd: Hashable, Sendable {
     /// The other node said that this was all of it.
     case complete
-    /// The sink wanted no more.
+    /// The consumer wanted no more.
     case stopped
     /// The other node cannot read the file, and why.
     case failed(Failure)
@@ -45,19 +45,19 @@ package enum SourceReadEnd: Hashable, Sendable {
 /// Reads files from other nodes.
 package protocol SourcePeers: Sendable {
     func readSource(
-        _ request: SourceRequest, from node: NodeID, cancellation: SourceCancellation, into sink: any SourceSink
+        _ request: SourceRequest, from node: NodeID, cancellation: SourceCancellation, into consumer: any SourceConsumer
     ) -> SourceReadEnd
 }
 
 /// Reads what belongs to no node: objects of stores, files of web servers.
 package protocol RemoteSources: Sendable {
-    /// Gives an object's bytes, blocking; all of them when it returns success. An answer false of the sink ends it as
-    /// success: the sink knows why.
+    /// Gives an object's bytes, blocking; all of them when it returns success. An answer false of the consumer ends it as
+    /// success: the consumer knows why.
     ///
     /// - Parameter fingerprint: the object as it was submitted; another one is a failure (`objectChanged`).
     func readRemote(
         _ source: SourceReference, fingerprint: SourceFingerprint?, cancellation: SourceCancellation,
-        into sink: any SourceSink
+        into consumer: any SourceConsumer
     ) -> Result<Void, Failure>
 }
 

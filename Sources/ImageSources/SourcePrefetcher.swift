@@ -46,17 +46,6 @@ package struct PrefetchStatistics: Hashable, Sendable {
 
 /// `@unchecked Sendable`: everything mutable is touched only between `lock` and `unlock` of `condition`.
 package final class SourcePrefetcher: @unchecked Sendable {
-    /// A job at this node: whoever has fetched its file does not know which attempt it becomes.
-    private struct Name: Hashable {
-        let key: JobKey
-        let epoch: UInt32
-
-        init(_ assignment: Assignment) {
-            key = assignment.key
-            epoch = assignment.epoch
-        }
-    }
-
     private enum Phase {
         case queued
         /// `isAwaited`: a slot stands still for it.
@@ -84,9 +73,9 @@ package final class SourcePrefetcher: @unchecked Sendable {
     private let aheadLimit: Int
     private let prepare: Preparation?
     private let condition = NSCondition()
-    private var entries: [Name: Entry] = [:]
+    private var entries: [JobEpoch: Entry] = [:]
     /// Entries that are queued, by age; those that were taken meanwhile are passed over.
-    private var queue: [Name] = []
+    private var queue: [JobEpoch] = []
     /// Entries that threads fetch or have fetched ahead.
     private var aheadCount = 0
     private var orderCount: UInt64 = 0
@@ -147,7 +136,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
         condition.lock()
         isStopped = true
         let ended = entries.values.sorted { $0.ticket.order < $1.ticket.order }
-        for entry in ended where !entry.phase.isFetching { entries[Name(entry.assignment)] = nil }
+        for entry in ended where !entry.phase.isFetching { entries[JobEpoch(entry.assignment)] = nil }
         queue = []
         kept.removeAll()
         condition.broadcast()
@@ -192,7 +181,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
     ///   after `discard` or `stop`.
     package func expect(_ assignment: Assignment, onEnd: (@Sendable (Failure?) -> Void)? = nil) {
         condition.lock()
-        let name = Name(assignment)
+        let name = JobEpoch(assignment)
         if let known = entries[name], let onEnd {
             // Expected before, by somebody who does not ask any more.
             if case .ready(let result, _) = known.phase {
@@ -213,7 +202,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
     /// a while, as long as nothing else needs the memory: the job may come again, to another slot.
     package func discard(_ assignment: Assignment) {
         condition.lock()
-        let entry = entries.removeValue(forKey: Name(assignment))
+        let entry = entries.removeValue(forKey: JobEpoch(assignment))
         if let entry, !entry.phase.isQueued { aheadCount -= 1 }
         var isKept = false
         if !isStopped, case .ready(.success(let source), _) = entry?.phase, source.memoryByteCount > 0,
@@ -239,7 +228,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
     /// here. Blocks; call it on the slot's thread. Once for each time that the job is taken up.
     package func open(_ assignment: Assignment) -> Result<ResolvedSource, Failure> {
         let start = now()
-        let name = Name(assignment)
+        let name = JobEpoch(assignment)
         condition.lock()
         guard !isStopped else {
             condition.unlock()
@@ -285,7 +274,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
 
     static let stopped = Failure(.sourceUnreachable, "the node stopped before the job's file had arrived")
 
-    private func awaitFetch(_ name: Name, _ ticket: FetchTicket) -> Result<ResolvedSource, Failure> {
+    private func awaitFetch(_ name: JobEpoch, _ ticket: FetchTicket) -> Result<ResolvedSource, Failure> {
         condition.lock()
         defer {
             condition.unlock()
@@ -345,7 +334,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
     }
 
     /// The oldest queued entry, taken; nil when the prefetcher stops.
-    private func takeQueued() -> (Name, Entry)? {
+    private func takeQueued() -> (JobEpoch, Entry)? {
         condition.lock()
         defer { condition.unlock() }
         while !isStopped {
@@ -364,7 +353,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
 
     private func fetch(_ assignment: Assignment, _ ticket: FetchTicket) -> Result<ResolvedSource, Failure> {
         let file = SourceFile(assignment.specification)
-        if let file, let shared = takeTurn(Name(assignment), ticket, at: file) {
+        if let file, let shared = takeTurn(JobEpoch(assignment), ticket, at: file) {
             if case .success(let source) = shared { prepare?(assignment, source, ticket.cancellation) }
             return shared
         }
@@ -382,7 +371,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
 
     /// Waits until nobody else fetches the file. Nil when it is this one's turn to do so, which it is then noted for.
     private func takeTurn(
-        _ name: Name, _ ticket: FetchTicket, at file: SourceFile
+        _ name: JobEpoch, _ ticket: FetchTicket, at file: SourceFile
     ) -> Result<ResolvedSource, Failure>? {
         condition.lock()
         defer { condition.unlock() }
@@ -443,8 +432,8 @@ package final class SourcePrefetcher: @unchecked Sendable {
     }
 
     /// Drops images of so many bytes; answers whose they were, the youngest first.
-    private func giveUp(_ byteCount: Int) -> [Name] {
-        var names: [Name] = []
+    private func giveUp(_ byteCount: Int) -> [JobEpoch] {
+        var names: [JobEpoch] = []
         condition.lock()
         defer { condition.unlock() }
         let youngest = entries.sorted { $0.value.ticket.order > $1.value.ticket.order }

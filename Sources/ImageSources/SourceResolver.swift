@@ -176,10 +176,10 @@ package struct SourceResolver: Sendable {
         case .notShared: return nil
         case .unproven: break
         }
-        let sink = DescriptionSink()
+        let consumer = DescriptionConsumer()
         let request = SourceRequest(key: key, specification, isDigestOnly: true)
-        _ = peers.readSource(request, from: origin, cancellation: cancellation, into: sink)
-        guard let description = sink.description, let theirs = description.digest,
+        _ = peers.readSource(request, from: origin, cancellation: cancellation, into: consumer)
+        guard let description = consumer.description, let theirs = description.digest,
             case .success(let ours) = Result(catching: { () throws(Failure) in try digests.digest(file, of: source) })
         else { return nil }
         let isEqual =
@@ -216,15 +216,15 @@ package struct SourceResolver: Sendable {
         if !(0...maximumBytes).contains(expected) { expected = 0 }
         for _ in 0..<Self.sizeAttemptCount {
             guard let memory = grant(expected) else { return .cancelled }
-            let sink: MemorySink
+            let consumer: MemoryConsumer
             do throws(Failure) {
-                sink = try MemorySink(granted: expected, maximumBytes: maximumBytes)
+                consumer = try MemoryConsumer(granted: expected, maximumBytes: maximumBytes)
             } catch {
                 return .failed(error)
             }
-            let end = peers.readSource(request, from: other, cancellation: cancellation, into: sink)
+            let end = peers.readSource(request, from: other, cancellation: cancellation, into: consumer)
             if cancellation.isCancelled { return .cancelled }
-            switch (end, sink.finish(isComplete: end == .complete)) {
+            switch (end, consumer.finish(isComplete: end == .complete)) {
             case (_, .larger(let byteCount)): expected = byteCount
             case (_, .failed(let failure)): return .failed(failure)
             case (.complete, .file(let file)):
@@ -260,18 +260,18 @@ extension SourceResolver {
         }
         for _ in 0..<Self.sizeAttemptCount {
             guard let memory = grant(expected) else { return .failure(Self.cancelled) }
-            let sink: MemorySink
+            let consumer: MemoryConsumer
             do throws(Failure) {
-                sink = try MemorySink(granted: expected, maximumBytes: maximumBytes)
+                consumer = try MemoryConsumer(granted: expected, maximumBytes: maximumBytes)
             } catch {
                 return .failure(error)
             }
             let end = remotes.readRemote(
-                source, fingerprint: specification.fingerprint, cancellation: cancellation, into: sink)
+                source, fingerprint: specification.fingerprint, cancellation: cancellation, into: consumer)
             if cancellation.isCancelled { return .failure(Self.cancelled) }
             var isComplete = false
             if case .success = end { isComplete = true }
-            switch (sink.finish(isComplete: isComplete), end) {
+            switch (consumer.finish(isComplete: isComplete), end) {
             case (.larger(let byteCount), _): expected = byteCount
             case (.failed(let failure), _), (_, .failure(let failure)): return .failure(failure)
             case (.file(let file), .success):
@@ -285,7 +285,7 @@ extension SourceResolver {
 }
 
 /// Takes a description only.
-private final class DescriptionSink: SourceSink {
+private final class DescriptionConsumer: SourceConsumer {
     private let taken = Mutex<SourceDescription?>(nil)
 
     var description: SourceDescription? { taken.withLock { $0 } }
@@ -299,7 +299,7 @@ private final class DescriptionSink: SourceSink {
 }
 
 /// Takes a file into memory, and no byte more than was granted.
-private final class MemorySink: SourceSink {
+private final class MemoryConsumer: SourceConsumer {
     enum Verdict {
         case file(OpenFile)
         /// The file has so many bytes, more than were granted.

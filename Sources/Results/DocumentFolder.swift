@@ -30,7 +30,7 @@ package final class DocumentFolder {
     ///   - kinds: which documents each source gets.
     ///   - base: the folder of the sources of which the tree is a copy; sources elsewhere keep their whole path.
     package init(_ path: [UInt8], kinds: [TreeKind], base: [UInt8]) throws(ExportError) {
-        let path = TreeSink.withoutSlash(path)
+        let path = TreeWriter.withoutSlash(path)
         let name = SourceReference(bytes: path).text
         self.path = path
         self.base = base.isEmpty ? [] : TreeName.components(of: SourceReference(bytes: base))

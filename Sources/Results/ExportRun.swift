@@ -1,4 +1,4 @@
-// One export from its first row to its last: a sink, what is counted, what failed, and the state from which it can go on.
+// One export from its first row to its last: a writer, what is counted, what failed, and the state from which it can go on.
 
 internal import ClusterModel
 internal import Glibc
@@ -8,7 +8,7 @@ internal import Synchronization
 package final class ExportRun {
     private let plan: ExportPlan
     private let facts: ExportFacts
-    private let sink: any ExportSink
+    private let writer: any ExportWriter
     private let failures: FailureList
     private var state: ExportState
     /// Of the row before.
@@ -34,7 +34,7 @@ package final class ExportRun {
             failures = try FailureList(path: scratch.path + Array("/failures.jsonl".utf8), keeping: 0)
         }
         do throws(ExportError) {
-            sink = try Self.sink(plan, facts, output, resuming)
+            writer = try Self.writer(plan, facts, output, resuming)
         } catch {
             if resuming == nil { failures.abandon() } else { failures.suspend() }
             throw error
@@ -42,9 +42,9 @@ package final class ExportRun {
         if resuming == nil { ExportState.remove(plan) }
     }
 
-    private static func sink(
+    private static func writer(
         _ plan: ExportPlan, _ facts: ExportFacts, _ output: (any ByteOutput)?, _ resuming: ExportState?
-    ) throws(ExportError) -> any ExportSink {
+    ) throws(ExportError) -> any ExportWriter {
         /// The one file.
         func stream() throws(ExportError) -> any ByteOutput {
             let file =
@@ -54,15 +54,15 @@ package final class ExportRun {
             return plan.isCompressed ? try ZstandardOutput(file) : file
         }
         if let format = plan.format.lines(facts, index: plan.index, isForExcel: plan.isForExcel) {
-            return LineSink(try stream(), format: format, isResumed: resuming != nil)
+            return LineWriter(try stream(), format: format, isResumed: resuming != nil)
         }
         if let kind = plan.format.tree {
-            if plan.isPacked { return try TarSink(try stream(), kind: kind, hasParagraphs: plan.hasParagraphs) }
+            if plan.isPacked { return try TarWriter(try stream(), kind: kind, hasParagraphs: plan.hasParagraphs) }
             if let path = plan.path {
-                return try TreeSink(path: path, kind: kind, hasParagraphs: plan.hasParagraphs, resuming: resuming)
+                return try TreeWriter(path: path, kind: kind, hasParagraphs: plan.hasParagraphs, resuming: resuming)
             }
         } else if let path = plan.path {
-            return try SQLiteSink(path: path, resuming: resuming)
+            return try SQLiteWriter(path: path, resuming: resuming)
         }
         throw ExportError("the format \(plan.format.rawValue) cannot go to standard output", hint: "add -o PATH")
     }
@@ -73,8 +73,8 @@ package final class ExportRun {
     /// Adds a row. May make a checkpoint before it.
     package func write(_ record: ExportRecord) throws(ExportError) {
         let isNew = record.source != source
-        if isNew, source != nil, sink.isCheckpointDue { try checkpoint() }
-        try sink.write(record)
+        if isNew, source != nil, writer.isCheckpointDue { try checkpoint() }
+        try writer.write(record)
         try failures.add(record)
         state.tally.add(record, isNewSource: isNew)
         state.source = record.source.bytes
@@ -87,7 +87,7 @@ package final class ExportRun {
     private func checkpoint() throws(ExportError) {
         try failures.synchronise()
         state.failuresByteCount = failures.digest.byteCount
-        try sink.checkpoint(&state)
+        try writer.checkpoint(&state)
         if plan.isResumable, plan.path != nil, !plan.isPacked { try state.save(plan) }
     }
 
@@ -98,7 +98,7 @@ package final class ExportRun {
         let closing = ExportClosing(
             manifest: { ManifestText.json(plan, facts, tally, $0, failures: digest) },
             failures: failures.partialPath)
-        let files = try sink.finish(closing)
+        let files = try writer.finish(closing)
         // A tree has both inside.
         if plan.format.tree != nil, plan.path != nil, !plan.isPacked {
             failures.abandon()
@@ -113,7 +113,7 @@ package final class ExportRun {
 
     /// Removes what was begun.
     package func abandon() {
-        sink.abandon()
+        writer.abandon()
         failures.abandon()
         ExportState.remove(plan)
     }
@@ -121,7 +121,7 @@ package final class ExportRun {
     /// Leaves what was begun where the export can go on; else removes it. Returns whether it can.
     package func suspend() -> Bool {
         // A database tells its state only when it is closed.
-        sink.suspend()
+        writer.suspend()
         failures.suspend()
         guard ExportState.load(plan) != nil else {
             abandon()

@@ -32,7 +32,7 @@ package struct ExportPlan: Sendable {
 
     package init(format: ExportFormat, path: [UInt8]?) {
         self.format = format
-        self.path = path.map(TreeSink.withoutSlash)
+        self.path = path.map(TreeWriter.withoutSlash)
     }
 
     /// The last component of the path.
@@ -119,7 +119,7 @@ package struct ExportState: Codable, Hashable, Sendable {
         guard let state = ExportState(json: Array(bytes[(end + 1)...])) else { return nil }
         guard plan.format == .sqlite else { return state }
         // The database may be ahead of the file.
-        return plan.beside(".partial").flatMap(SQLiteSink.state(in:)).flatMap {
+        return plan.beside(".partial").flatMap(SQLiteWriter.state(in:)).flatMap {
             $0.identity == state.identity ? $0 : nil
         }
     }

@@ -47,7 +47,7 @@ final class FakeNetwork: SourcePeers, SpoolPeers, Sendable {
     var written: [JobKey] { state.withLock { $0.written } }
 
     func readSource(
-        _ request: SourceRequest, from node: NodeID, cancellation: SourceCancellation, into sink: any SourceSink
+        _ request: SourceRequest, from node: NodeID, cancellation: SourceCancellation, into consumer: any SourceConsumer
     ) -> SourceReadEnd {
         let call = Call(key: request.key, node: node, isDigestOnly: request.isDigestOnly)
         let state = self.state.withLock { state in
@@ -65,7 +65,7 @@ final class FakeNetwork: SourcePeers, SpoolPeers, Sendable {
         case .failure(.failed(let failure)): return .failed(failure)
         case .success(let opened): served = opened
         }
-        guard sink.begin(state.describe?(served.description) ?? served.description) else { return .stopped }
+        guard consumer.begin(state.describe?(served.description) ?? served.description) else { return .stopped }
         state.atBytes?(call)
         if request.isDigestOnly { return .complete }
         var sent = 0
@@ -75,7 +75,7 @@ final class FakeNetwork: SourcePeers, SpoolPeers, Sendable {
             case .failure(let failure): return .failed(failure)
             case .success(nil): return .complete
             case .success(let chunk?):
-                guard chunk.withUnsafeBytes({ sink.take($0) }) else { return .stopped }
+                guard chunk.withUnsafeBytes({ consumer.take($0) }) else { return .stopped }
                 sent += chunk.count
                 if let limit = state.breakAfter, sent >= limit { return .unreachable("the connection broke") }
             }

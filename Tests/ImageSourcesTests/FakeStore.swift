@@ -26,7 +26,7 @@ final class FakeStore: RemoteSources {
 
     func readRemote(
         _ source: SourceReference, fingerprint: SourceFingerprint?, cancellation: SourceCancellation,
-        into sink: any SourceSink
+        into consumer: any SourceConsumer
     ) -> Result<Void, Failure> {
         let state = state.withLock { state in
             state.asked.append(source)
@@ -38,13 +38,13 @@ final class FakeStore: RemoteSources {
         case .failure(let failure): return .failure(failure)
         case .success(let bytes):
             let said = state.saidByteCount ?? (state.saysSize ? Int64(bytes.count) : -1)
-            guard sink.begin(SourceDescription(byteCount: said, modifiedNanoseconds: 0, digest: nil)) else {
+            guard consumer.begin(SourceDescription(byteCount: said, modifiedNanoseconds: 0, digest: nil)) else {
                 return .success(())
             }
             var rest = bytes.prefix(state.cutAfter ?? bytes.count)
             while !rest.isEmpty {
                 let piece = rest.prefix(1_000)
-                guard piece.withUnsafeBytes({ sink.take($0) }) else { return .success(()) }
+                guard piece.withUnsafeBytes({ consumer.take($0) }) else { return .success(()) }
                 rest = rest.dropFirst(piece.count)
             }
             return .success(())

@@ -192,7 +192,7 @@ import Wire
 }
 
 /// Wants a description, and no bytes.
-private final class Taker: SourceSink {
+private final class Taker: SourceConsumer {
     func begin(_: SourceDescription) -> Bool { true }
     func take(_: UnsafeRawBufferPointer) -> Bool { false }
 }
@@ -201,7 +201,7 @@ private final class Taker: SourceSink {
 private struct NoStores: RemoteSources {
     func readRemote(
         _ source: SourceReference, fingerprint: SourceFingerprint?, cancellation: SourceCancellation,
-        into sink: any SourceSink
+        into consumer: any SourceConsumer
     ) -> Result<Void, Failure> {
         .failure(Failure(.sourceUnreachable, "no store"))
     }

@@ -13,7 +13,7 @@ import Synchronization
 internal import Wire
 
 final class SecondReaders: Sendable {
-    private struct Name: Hashable {
+    private struct JobAttempt: Hashable {
         let key: JobKey
         let attempt: UInt32
 
@@ -22,7 +22,7 @@ final class SecondReaders: Sendable {
 
     private struct State {
         /// Jobs that are being read again.
-        var running: [Name: SourceCancellation] = [:]
+        var running: [JobAttempt: SourceCancellation] = [:]
         var isStopped = false
     }
 
@@ -109,7 +109,7 @@ final class SecondReaders: Sendable {
         }
         let cancellation = SourceCancellation()
         guard begin(assignment, cancellation) else { return .returned }
-        defer { state.withLock { $0.running[Name(assignment)] = nil } }
+        defer { state.withLock { $0.running[JobAttempt(assignment)] = nil } }
         for index in result.pages.indices {
             guard let doubt = result.pages[index].notes.doubt else { continue }
             result.pages[index].notes.doubt = nil
@@ -186,7 +186,7 @@ final class SecondReaders: Sendable {
     // MARK: The end
 
     /// The slot that has it wants it back.
-    func cancel(_ assignment: Assignment) { state.withLock { $0.running[Name(assignment)] }?.cancel() }
+    func cancel(_ assignment: Assignment) { state.withLock { $0.running[JobAttempt(assignment)] }?.cancel() }
 
     /// Gives back what is being read, after a while; takes nothing any more. Does not wait.
     func stop(after deadline: Duration) {
@@ -202,7 +202,7 @@ final class SecondReaders: Sendable {
     private func begin(_ assignment: Assignment, _ cancellation: SourceCancellation) -> Bool {
         state.withLock { state in
             guard !state.isStopped else { return false }
-            state.running[Name(assignment)] = cancellation
+            state.running[JobAttempt(assignment)] = cancellation
             return true
         }
     }

@@ -63,16 +63,6 @@ final class ResultReuse: @unchecked Sendable {
         case givenBack
     }
 
-    struct Name: Hashable {
-        let key: JobKey
-        let epoch: UInt32
-
-        init(_ assignment: Assignment) {
-            key = assignment.key
-            epoch = assignment.epoch
-        }
-    }
-
     private struct Entry {
         /// Set when its image was looked at.
         var content: ContentKey?
@@ -85,7 +75,7 @@ final class ResultReuse: @unchecked Sendable {
     private let surroundings: ReuseSurroundings
     private let patience: Duration
     private let condition = NSCondition()
-    private var entries: [Name: Entry] = [:]
+    private var entries: [JobEpoch: Entry] = [:]
     /// Contents that a worker is at.
     private var underWay: Set<ContentKey> = []
     private var recent = RecentResults()
@@ -111,7 +101,7 @@ final class ResultReuse: @unchecked Sendable {
     /// An assignment will run here and be answered by `ended`. Told again when a slot gets it.
     func expect(_ assignment: Assignment) {
         guard assignment.epoch == 0 else { return }
-        locked { if entries[Name(assignment)] == nil { entries[Name(assignment)] = Entry() } }
+        locked { if entries[JobEpoch(assignment)] == nil { entries[JobEpoch(assignment)] = Entry() } }
     }
 
     /// The bytes of its image are here. Blocks: hashes them, and looks for a result here and elsewhere.
@@ -137,19 +127,19 @@ final class ResultReuse: @unchecked Sendable {
         // What is here, or will be when the slot comes, is not asked for elsewhere.
         let found = known ? nil : find(content, for: assignment.key, cancellation)
         locked {
-            guard var entry = entries[Name(assignment)] else { return }
+            guard var entry = entries[JobEpoch(assignment)] else { return }
             foundByteCount -= entry.found?.body.count ?? 0
             entry.content = content
             entry.found = found.flatMap { foundByteCount + $0.body.count <= Limits.foundResultByteCount ? $0 : nil }
             foundByteCount += entry.found?.body.count ?? 0
-            entries[Name(assignment)] = entry
+            entries[JobEpoch(assignment)] = entry
         }
     }
 
     /// What a slot that has the image shall do. Blocks while another slot is at the same content. Once for each time that
     /// the job is taken up.
     func answer(_ assignment: Assignment) -> Answer {
-        let name = Name(assignment)
+        let name = JobEpoch(assignment)
         condition.lock()
         defer { condition.unlock() }
         var end: Date?
@@ -191,7 +181,7 @@ final class ResultReuse: @unchecked Sendable {
             if result.reused == nil { surroundings.learn(result.models, language, assignment.profile) }
         }
         locked {
-            if let entry = entries.removeValue(forKey: Name(assignment)) {
+            if let entry = entries.removeValue(forKey: JobEpoch(assignment)) {
                 foundByteCount -= entry.found?.body.count ?? 0
                 if entry.isFirst, let content = entry.content { underWay.remove(content) }
             }
@@ -209,7 +199,7 @@ final class ResultReuse: @unchecked Sendable {
     /// The slot that has it wants it back: it waits for nothing any more.
     func cancel(_ assignment: Assignment) {
         locked {
-            entries[Name(assignment)]?.isCancelled = true
+            entries[JobEpoch(assignment)]?.isCancelled = true
             condition.broadcast()
         }
     }
@@ -265,7 +255,7 @@ final class ResultReuse: @unchecked Sendable {
 
     // MARK: The lock
 
-    private func isExpected(_ assignment: Assignment) -> Bool { locked { entries[Name(assignment)] != nil } }
+    private func isExpected(_ assignment: Assignment) -> Bool { locked { entries[JobEpoch(assignment)] != nil } }
 
     private func locked<Value>(_ body: () -> Value) -> Value {
         condition.lock()

@@ -29,6 +29,6 @@ extension SampleWorkers {
 
 private struct NoPeers: SourcePeers {
     func readSource(
-        _ request: SourceRequest, from node: NodeID, cancellation: SourceCancellation, into sink: any SourceSink
+        _ request: SourceRequest, from node: NodeID, cancellation: SourceCancellation, into consumer: any SourceConsumer
     ) -> SourceReadEnd { .unreachable("there is no node but this one") }
 }

@@ -130,9 +130,10 @@ struct ReferencedSourcePeers: SourcePeers, SpoolPeers {
     private static let starting = "this node is starting"
 
     func readSource(
-        _ request: SourceRequest, from node: NodeID, cancellation: SourceCancellation, into sink: any SourceSink
+        _ request: SourceRequest, from node: NodeID, cancellation: SourceCancellation, into consumer: any SourceConsumer
     ) -> SourceReadEnd {
-        calls?.readSource(request, from: node, cancellation: cancellation, into: sink) ?? .unreachable(Self.starting)
+        calls?.readSource(request, from: node, cancellation: cancellation, into: consumer)
+            ?? .unreachable(Self.starting)
     }
 
     func offerSpool(

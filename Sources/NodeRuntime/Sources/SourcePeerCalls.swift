@@ -32,7 +32,7 @@ final class SourcePeerCalls: SourcePeers, SpoolPeers {
     }
 
     func readSource(
-        _ request: SourceRequest, from node: NodeID, cancellation: SourceCancellation, into sink: any SourceSink
+        _ request: SourceRequest, from node: NodeID, cancellation: SourceCancellation, into consumer: any SourceConsumer
     ) -> SourceReadEnd {
         let endpoint: Endpoint
         switch place(node) {
@@ -46,8 +46,8 @@ final class SourcePeerCalls: SourcePeers, SpoolPeers {
             { chunk in
                 let isWanted: Bool
                 switch chunk.kind {
-                case .header(let header): isWanted = sink.begin(try SourceDescription(header))
-                case .bytes(let bytes): isWanted = bytes.withUnsafeBytes { sink.take($0) }
+                case .header(let header): isWanted = consumer.begin(try SourceDescription(header))
+                case .bytes(let bytes): isWanted = bytes.withUnsafeBytes { consumer.take($0) }
                 case nil: throw SenselessMessage()
                 }
                 guard isWanted else { throw NoMoreWanted() }
@@ -180,7 +180,7 @@ final class SourcePeerCalls: SourcePeers, SpoolPeers {
     }
 }
 
-/// The sink, or the sender, wants no more of a stream.
+/// The consumer, or the sender, wants no more of a stream.
 private struct NoMoreWanted: Error {}
 private struct SenselessMessage: Error {}
 

@@ -9,7 +9,7 @@ struct StoreSources: RemoteSources {
 
     func readRemote(
         _ source: SourceReference, fingerprint: SourceFingerprint?, cancellation: SourceCancellation,
-        into sink: any SourceSink
+        into consumer: any SourceConsumer
     ) -> Result<Void, Failure> {
         let stores = stores
         return BlockingCall.wait(cancellation) {
@@ -18,9 +18,9 @@ struct StoreSources: RemoteSources {
                 let facts = try await transfer.open()
                 let description = SourceDescription(
                     byteCount: facts.byteCount ?? -1, modifiedNanoseconds: facts.modifiedNanoseconds, digest: nil)
-                guard sink.begin(description) else { return .success(()) }
+                guard consumer.begin(description) else { return .success(()) }
                 while let piece = try await transfer.next() {
-                    guard piece.withUnsafeBytes({ sink.take($0) }) else { return .success(()) }
+                    guard piece.withUnsafeBytes({ consumer.take($0) }) else { return .success(()) }
                 }
                 return .success(())
             } catch {

@@ -42,7 +42,7 @@ enum CredentialProcess {
         do { try process.run() } catch {
             return .failure(CredentialError("\(place) cannot be started: \(error.localizedDescription)"))
         }
-        let read = drain(pipe.fileHandleForReading.fileDescriptor, until: .now + patience)
+        let read = readToEnd(pipe.fileHandleForReading.fileDescriptor, until: .now + patience)
         guard case .success(let bytes) = read else {
             end(process)
             return read.mapError { CredentialError("\(place) \($0.text)") }
@@ -61,7 +61,7 @@ enum CredentialProcess {
     }
 
     /// Reads to the end of the output, which is bounded in size and time.
-    private static func drain(
+    private static func readToEnd(
         _ file: CInt, until end: ContinuousClock.Instant
     ) -> Result<[UInt8], CredentialError> {
         var bytes: [UInt8] = []

@@ -22,10 +22,10 @@ extension ExportCommand {
     ///
     /// - Parameters:
     ///   - expected: jobs that there must be; nil where nobody knows.
-    ///   - output, drain: as of `transfer`.
+    ///   - output, afterRow: as of `transfer`.
     func transfer(
         from text: String, _ asked: ExportPlan, expected: Int?, output: (any ByteOutput)?,
-        drain: (() async throws -> Void)?
+        afterRow: (() async throws -> Void)?
     ) async throws -> UInt64 {
         do {
             guard let sink = Sink.normalised(try SinkOption.absolute(text)) else {
@@ -50,7 +50,7 @@ extension ExportCommand {
             var plan = asked
             // The lines would have to be sorted again.
             plan.isResumable = false
-            return try await write(merge, count, plan, label, output, drain)
+            return try await write(merge, count, plan, label, output, afterRow)
         } catch let error as SinkError {
             throw CommandFailure(error.message, hint: error.hint)
         }
@@ -58,7 +58,7 @@ extension ExportCommand {
 
     private func write(
         _ merge: SegmentMerge, _ count: Int, _ plan: ExportPlan, _ label: SinkLabel, _ output: (any ByteOutput)?,
-        _ drain: (() async throws -> Void)?
+        _ afterRow: (() async throws -> Void)?
     ) async throws -> UInt64 {
         let facts = ExportFacts(batch: label.batch, generation: 0, createdSeconds: label.created)
         let run = try ExportRun(plan, facts, output: output)
@@ -66,11 +66,11 @@ extension ExportCommand {
         do {
             while let record = try merge.next() {
                 try run.write(record)
-                try await drain?()
+                try await afterRow?()
                 progress.show(UInt64(run.tally.total), of: UInt64(count))
             }
             try run.finish()
-            try await drain?()
+            try await afterRow?()
         } catch {
             run.abandon()
             throw error

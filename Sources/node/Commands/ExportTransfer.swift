@@ -22,13 +22,13 @@ extension ExportCommand {
     ///
     /// - Parameters:
     ///   - output: where the bytes go of an export without a path.
-    ///   - drain: is called after each row, to take bytes out of `output`.
+    ///   - afterRow: is called after each row, to take bytes out of `output`.
     func transfer(
-        _ plan: ExportPlan, output: (any ByteOutput)? = nil, drain: (() async throws -> Void)? = nil
+        _ plan: ExportPlan, output: (any ByteOutput)? = nil, afterRow: (() async throws -> Void)? = nil
     ) async throws -> UInt64 {
-        if let from { return try await transfer(from: from, plan, expected: nil, output: output, drain: drain) }
+        if let from { return try await transfer(from: from, plan, expected: nil, output: output, afterRow: afterRow) }
         do {
-            return try await transferFromNodes(plan, output, drain)
+            return try await transferFromNodes(plan, output, afterRow)
         } catch let batch as SunkBatch {
             guard batch.unsunk == 0 || partial else {
                 throw CommandFailure(
@@ -38,12 +38,12 @@ extension ExportCommand {
             Output.message("note: the results are read from \(batch.sink)")
             return try await transfer(
                 from: batch.sink, plan, expected: partial ? nil : Int(clamping: batch.total), output: output,
-                drain: drain)
+                afterRow: afterRow)
         }
     }
 
     private func transferFromNodes(
-        _ plan: ExportPlan, _ output: (any ByteOutput)?, _ drain: (() async throws -> Void)?
+        _ plan: ExportPlan, _ output: (any ByteOutput)?, _ afterRow: (() async throws -> Void)?
     ) async throws -> UInt64 {
         var state = ExportState.load(plan)
         if let found = state, found.identity != ExportIdentity(plan, found.identity.facts) {
@@ -51,15 +51,15 @@ extension ExportCommand {
             state = nil
         }
         do {
-            return try await attempt(plan, state, output, drain)
+            return try await attempt(plan, state, output, afterRow)
         } catch is StaleExport {
             Output.message("note: the batch has changed since the export was interrupted; it begins anew")
-            return try await attempt(plan, nil, output, drain)
+            return try await attempt(plan, nil, output, afterRow)
         }
     }
 
     private func attempt(
-        _ plan: ExportPlan, _ state: ExportState?, _ output: (any ByteOutput)?, _ drain: (() async throws -> Void)?
+        _ plan: ExportPlan, _ state: ExportState?, _ output: (any ByteOutput)?, _ afterRow: (() async throws -> Void)?
     ) async throws -> UInt64 {
         var request = Ocr_V1_ExportRequest()
         request.batch = batch ?? ""
@@ -73,7 +73,8 @@ extension ExportCommand {
             Output.message("note: the export resumes after \(HumanText.count(UInt64(state.tally.total))) jobs")
         }
         let reception = ExportReception(
-            batch: batch ?? "", acceptsPartial: partial, plan: plan, resuming: state, output: output, drain: drain)
+            batch: batch ?? "", acceptsPartial: partial, plan: plan, resuming: state, output: output, afterRow: afterRow
+        )
         let sent = request
         return try await client.withNode { admin in
             try await admin.export(sent) { response in try await reception.take(response.messages) }
@@ -91,14 +92,14 @@ private final class ExportReception: @unchecked Sendable {
     private var plan: ExportPlan
     private let resuming: ExportState?
     private let output: (any ByteOutput)?
-    private let drain: (() async throws -> Void)?
+    private let afterRow: (() async throws -> Void)?
     private var run: ExportRun?
     private var counts = Ocr_V1_BatchStatus()
     private var rows: UInt64 = 0
 
     init(
         batch: String, acceptsPartial: Bool, plan: ExportPlan, resuming: ExportState?, output: (any ByteOutput)?,
-        drain: (() async throws -> Void)?
+        afterRow: (() async throws -> Void)?
     ) {
         progress = ExportProgress()
         self.batch = batch
@@ -106,7 +107,7 @@ private final class ExportReception: @unchecked Sendable {
         self.plan = plan
         self.resuming = resuming
         self.output = output
-        self.drain = drain
+        self.afterRow = afterRow
     }
 
     /// Writes the stream; returns how many jobs and pages lack their text.
@@ -124,7 +125,7 @@ private final class ExportReception: @unchecked Sendable {
                         throw CommandFailure("the result of job \(row.job) is damaged: \(error)")
                     }
                     rows += 1
-                    try await drain?()
+                    try await afterRow?()
                     progress.show(UInt64(run.tally.total), of: counts.total)
                 case .summary(let summary):
                     guard summary.rows == rows else {
@@ -139,7 +140,7 @@ private final class ExportReception: @unchecked Sendable {
             }
             try check(run.tally)
             try run.finish()
-            try await drain?()
+            try await afterRow?()
             return progress.finish(run.tally, batch: batch)
         } catch let error as StaleExport {
             run?.abandon()

@@ -10,7 +10,7 @@ internal import ClusterModel
 internal import Glibc
 
 /// Writes a folder of documents. Jobs without one (failed, cancelled, pending) are in the index only.
-final class TreeSink: ExportSink {
+final class TreeWriter: ExportWriter {
     private let path: [UInt8]
     private let kind: TreeKind
     private let temporary: [UInt8]
@@ -88,7 +88,7 @@ final class TreeSink: ExportSink {
     // MARK: Rows
 
     var isCheckpointDue: Bool {
-        waiting.byteCount >= LineSink.checkpointByteCount || waiting.fileCount >= Self.checkpointFileCount
+        waiting.byteCount >= LineWriter.checkpointByteCount || waiting.fileCount >= Self.checkpointFileCount
     }
 
     func checkpoint(_ state: inout ExportState) throws(ExportError) {

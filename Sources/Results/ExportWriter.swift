@@ -16,7 +16,7 @@ extension ExportError {
 
 /// Takes the rows of one export, those of a source one after the other. Call `write` for each, then `finish` once; or
 /// `abandon`, or `suspend`, if the export failed.
-package protocol ExportSink: AnyObject {
+package protocol ExportWriter: AnyObject {
     /// Whether enough was written since the last checkpoint. Depends on the rows only.
     var isCheckpointDue: Bool { get }
     /// Makes durable what was written so far, and adds to the state what is needed to go on behind it. Only between the rows
@@ -39,9 +39,9 @@ package enum ExportFiles: Sendable {
     case archive(TreeFiles, index: StreamDigest, whole: StreamDigest)
 }
 
-/// What a sink is given at the end of an export.
+/// What a writer is given at the end of an export.
 package struct ExportClosing {
-    /// manifest.json, given what the sink wrote.
+    /// manifest.json, given what the writer wrote.
     let manifest: (ExportFiles) -> [UInt8]
     /// The file that holds failures.jsonl.
     let failures: [UInt8]

@@ -14,7 +14,7 @@ internal import SearchWords
 /// when or where it is written.
 ///
 /// Invariant: what is committed is what the state in it says; so an export that goes on does so behind the last commit.
-final class SQLiteSink: ExportSink {
+final class SQLiteWriter: ExportWriter {
     private let path: [UInt8]
     private let temporary: [UInt8]
     private var queue: DatabaseQueue?
@@ -98,7 +98,7 @@ final class SQLiteSink: ExportSink {
         """
 
     var isCheckpointDue: Bool {
-        rowCount >= Self.checkpointRowCount || byteCount >= LineSink.checkpointByteCount
+        rowCount >= Self.checkpointRowCount || byteCount >= LineWriter.checkpointByteCount
     }
 
     func checkpoint(_ state: inout ExportState) throws(ExportError) {

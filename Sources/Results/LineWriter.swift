@@ -17,7 +17,7 @@ extension LineFormat {
 }
 
 /// Writes rows as text.
-final class LineSink: ExportSink {
+final class LineWriter: ExportWriter {
     private let output: any ByteOutput
     private var format: any LineFormat
     private var source: SourceReference?

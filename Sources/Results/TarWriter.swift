@@ -5,7 +5,7 @@ internal import ClusterModel
 internal import Glibc
 
 /// Writes an archive of documents.
-final class TarSink: ExportSink {
+final class TarWriter: ExportWriter {
     private let output: any ByteOutput
     private let kind: TreeKind
     private let scratch: ScratchFolder
