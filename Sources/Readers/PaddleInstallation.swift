@@ -1,15 +1,11 @@
 // Paddle's text recognition (PP-OCRv6 by rapidocr, Apache-2.0), ready to use: a virtual environment of Python with pinned
 // versions below the data directory, and the program that speaks the readers' protocol. The models come with the package.
 
-internal import ClusterModel
+package import ClusterModel
 import Foundation
 
 /// Why a reader was not installed.
-package struct InstallationError: Error, Hashable, Sendable {
-    package let message: String
-    /// What to do.
-    package let hint: String
-}
+package typealias InstallationError = Complaint<PaddleInstallation>
 
 package struct PaddleInstallation: Sendable {
     package static let name = "paddle"
@@ -67,7 +63,7 @@ package struct PaddleInstallation: Sendable {
             }
         } catch {
             throw InstallationError(
-                message: "\(directory) cannot be written: \(error.localizedDescription)",
+                "\(directory) cannot be written: \(error.localizedDescription)",
                 hint: "run it as the node's user, and see how much room the disk has")
         }
         report("making an environment of \(system)")
@@ -83,7 +79,7 @@ package struct PaddleInstallation: Sendable {
         try Self.run(
             [python, "-c", "import rapidocr, onnxruntime, cv2"], otherwise: "the message above says what is missing")
         guard manager.createFile(atPath: "\(directory)/\(Self.mark)", contents: Data()) else {
-            throw InstallationError(message: "\(directory) cannot be written", hint: "see how much room the disk has")
+            throw InstallationError("\(directory) cannot be written", hint: "see how much room the disk has")
         }
     }
 
@@ -112,7 +108,7 @@ package struct PaddleInstallation: Sendable {
             if (try? run([path, "-c", question], otherwise: "")) != nil { return path }
         }
         throw InstallationError(
-            message: "there is no Python \(pythonVersion.0).\(pythonVersion.1) or newer in PATH",
+            "there is no Python \(pythonVersion.0).\(pythonVersion.1) or newer in PATH",
             hint: "on Debian: apt-get install python3-venv")
     }
 
@@ -126,12 +122,12 @@ package struct PaddleInstallation: Sendable {
         do {
             try process.run()
         } catch {
-            throw InstallationError(message: "\(arguments[0]) cannot be run: \(error.localizedDescription)", hint: hint)
+            throw InstallationError("\(arguments[0]) cannot be run: \(error.localizedDescription)", hint: hint)
         }
         process.waitUntilExit()
         guard process.terminationStatus == 0 else {
             let words = arguments.prefix(4).joined(separator: " ")
-            throw InstallationError(message: "`\(words) …` ended with \(process.terminationStatus)", hint: hint)
+            throw InstallationError("`\(words) …` ended with \(process.terminationStatus)", hint: hint)
         }
     }
 }
