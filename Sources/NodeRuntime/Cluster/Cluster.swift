@@ -388,7 +388,7 @@ private struct ListenAddress {
     }
 }
 
-/// Lets the loop's own effects post back to it.
+/// Lets the loop's own effects post back to it. That is a circle: the loop is made with what carries its effects out.
 private final class PostBox: Sendable {
     private let box = Mutex<GossipLoop?>(nil)
     func set(_ loop: GossipLoop) { box.withLock { $0 = loop } }
