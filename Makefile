@@ -30,7 +30,6 @@ demo: toolchain packages-build ## recognise the sample scans (or SCANS=DIR LANGU
 
 test: toolchain packages-test ## build everything and run the tests
 	$(DEBUG)
-	@scripts/test-kernels.sh
 	@scripts/run-tests.sh
 
 test-long: toolchain packages-test ## the tests with the whole corpus and more crashes and random operations

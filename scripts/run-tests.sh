@@ -9,15 +9,18 @@ logs=$(mktemp -d)
 memory=
 declare -A processes
 trap '[ "${#processes[@]}" = 0 ] || kill "${processes[@]}" 2> /dev/null; rm -rf "$logs" "$memory"' EXIT
-status=0
+failed=()
 
-# start NAME [OPTION…]: runs some of the tests in a process of their own; with `niceness` it gives way to the others.
-start() {
+# launch NAME COMMAND…: runs it beside the others; with `niceness` it gives way to them.
+launch() {
     # Whoever shows the log may be faster than the process.
     : > "$logs/$1"
-    nice -n "${niceness-0}" "$bundle" --testing-library swift-testing "${@:2}" > "$logs/$1" 2>&1 &
+    nice -n "${niceness-0}" "${@:2}" > "$logs/$1" 2>&1 &
     processes[$1]=$!
 }
+
+# start NAME [OPTION…]: runs some of the tests in a process of their own.
+start() { launch "$1" "$bundle" --testing-library swift-testing "${@:2}"; }
 
 # finish NAME…: shows what these say, one after the other, and waits for them.
 finish() {
@@ -28,7 +31,7 @@ finish() {
         wait "${processes[$name]}"
         code=$?
         unset "processes[$name]"
-        [ "$code" = 0 ] || status=1
+        [ "$code" = 0 ] || failed+=("$name")
         [ "$code" -le 128 ] || echo "error: $name: the process ended by signal $((code - 128))" | tee -a "$logs/$name"
     done
 }
@@ -54,13 +57,18 @@ clusters='^ClusterTests\.'
 busy='^ClusterTests\.ClusterTests/BusyMachines/'
 images='^(OCRTests|WorkerPoolTests)\.'
 ledgers='^LedgerTests\.'
+cores='^(SimulatorTests|CoordinationTests|MembershipTests)\.'
+
+# These have no clock and wait for nothing: they take the time that all others leave, up to the end.
+niceness=19 start cores --filter "$cores"
+niceness=19 launch kernels scripts/test-kernels.sh
 
 # A process runs as many tests at once as there are cores, and many of them wait, for workers or for the disk: three processes
 # give the cores work all the time. Tests of nodes have threads of their own besides (Tests/NodeTests/WaitingThreads.swift).
 # They take longest, because they wait: what only computes has the time that they leave.
 start nodes --filter '^NodeTests\.' --skip "$services"
 niceness=5 start images --filter "$images"
-niceness=5 start others --skip "^NodeTests\\.|$images|$ledgers|$exchanges|$clusters"
+niceness=5 start others --skip "^NodeTests\\.|$images|$ledgers|$cores|$exchanges|$clusters"
 finish others
 niceness=5 start ledgers --filter "$ledgers"
 finish ledgers images nodes
@@ -76,13 +84,14 @@ fi
 finish clusters
 start services --no-parallel --filter "$services"
 finish services ${processes[exchanges]:+exchanges}
+finish kernels cores
 start busy --filter "$busy"
 finish busy
 
-if [ "$status" != 0 ]; then
-    printf '\n==== What failed\n'
+if [ "${#failed[@]}" != 0 ]; then
+    printf '\n==== What failed: %s\n' "${failed[*]}"
     # An issue and its comment; a process that ended by a signal says so behind "error:".
     grep -hE '^(✘ .* recorded an issue|↳ |error: )' "$logs"/* | grep -vE '^↳ (Testing Library Version|Target Platform): ' |
         cut -c 1-400 | head -n 40
+    exit 1
 fi
-exit "$status"
