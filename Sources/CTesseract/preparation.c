@@ -10,6 +10,8 @@ enum {
     LEAST_LETTER_COUNT = 50,
     LEAST_LETTER_HEIGHT = 5,
     LEAST_LETTER_WIDTH = 2,
+    // Every so many pixels, each way, decide a threshold. Odd, for patterns of dithering are even.
+    THRESHOLD_STEP = 5,
 };
 
 // `pix` in grey of 8 bits, or as it is where it has two values; null if out of memory.
@@ -19,19 +21,45 @@ static PIX *grey(PIX *pix) {
     return pixGetDepth(pix) == 1 ? pixClone(pix) : pixConvertTo8(pix, 0);
 }
 
-// `pix`, which is grey, in black and white by one threshold; null if it is too small for one.
-static PIX *two_valued(PIX *pix) {
-    if (pixGetDepth(pix) == 1) return pixClone(pix);
-    PIX *black = NULL;
+// Otsu's threshold of a sample of the pixels: counting all of them takes a quarter of the time of reading the page.
+static bool find_threshold(PIX *pix, int *threshold) {
+    PIX *sample = pixScaleByIntSampling(pix, THRESHOLD_STEP);
+    PIX *values = sample != NULL ? grey(sample) : NULL;
+    const bool is_found = values != NULL && pixSplitDistributionFgBg(values, 0, 1, threshold, NULL, NULL, NULL) == 0;
+    pixDestroy(&values);
+    pixDestroy(&sample);
+    return is_found;
+}
+
+// The pixels of a colour image that `grey` would make darker than a threshold, without that copy; null if out of memory.
+static PIX *darker_colours(PIX *pix, int threshold) {
     const int width = pixGetWidth(pix), height = pixGetHeight(pix);
-    if (pixOtsuAdaptiveThreshold(pix, width, height, 0, 0, 0, NULL, &black) != 0) pixDestroy(&black);
+    PIX *black = pixCreate(width, height, 1);
+    for (int y = 0; black != NULL && y < height; y++) {
+        const l_uint32 *colours = pixGetData(pix) + (size_t)y * pixGetWpl(pix);
+        l_uint32 *bits = pixGetData(black) + (size_t)y * pixGetWpl(black);
+        for (int x = 0; x < width; x++) {
+            const int tenths = 3 * (colours[x] >> 24) + 5 * (colours[x] >> 16 & 255) + 2 * (colours[x] >> 8 & 255);
+            if (tenths + 5 < 10 * threshold) bits[x / 32] |= 0x80000000u >> x % 32;
+        }
+    }
+    return black;
+}
+
+// `pix` in black and white by one threshold; null if it has none, or out of memory.
+static PIX *two_valued(PIX *pix) {
+    if (pixGetDepth(pix) == 1 && pixGetColormap(pix) == NULL) return pixClone(pix);
+    int threshold = 0;
+    if (!find_threshold(pix, &threshold)) return NULL;
+    if (pixGetDepth(pix) == 32) return darker_colours(pix, threshold);
+    PIX *page = pixGetDepth(pix) == 8 && pixGetColormap(pix) == NULL ? pixClone(pix) : grey(pix);
+    PIX *black = page != NULL ? pixThresholdToBinary(page, threshold) : NULL;
+    pixDestroy(&page);
     return black;
 }
 
 int ocr_image_letter_height(const ocr_image *image) {
-    PIX *page = grey((PIX *)image);
-    PIX *black = page != NULL ? two_valued(page) : NULL;
-    pixDestroy(&page);
+    PIX *black = two_valued((PIX *)image);
     if (black == NULL) return 0;
     const int limit = (pixGetHeight(black) + 9) / 10;
     BOXA *boxes = pixConnCompBB(black, 8);
