@@ -142,9 +142,12 @@ def add_rows(settings: Settings, report: Report) -> None:
                     f"CPU {cpu[name]:.1f} s")
             # Most pages are left as they are: what shrinking saves shows on the others alone.
             large_images = [images[index] for index in large]
-            large_cpu = {name: node_tool.measure_with(node, large_images, scratch, batch=f"large-{name}",
-                                                      options=VARIANTS[name]).cpu_seconds
-                         for name in (PLAIN, SHRINK) if large}
+            # They take a few seconds, less than a machine's pace stays the same: so in turns.
+            large_cpu = {PLAIN: 0.0, SHRINK: 0.0}
+            for turn in range(settings.rounds if large else 0):
+                for name in large_cpu:
+                    large_cpu[name] += node_tool.measure_with(node, large_images, scratch, batch=f"large-{name}-{turn}",
+                                                              options=VARIANTS[name]).cpu_seconds / settings.rounds
     except (Unavailable, Failed, OSError, KeyError, ValueError) as error:
         say(str(error))
         report.rows.append(Row(what, "–", "–", note=str(error)))
