@@ -63,6 +63,8 @@ extension Membership {
         seeds.nextTry = nil
         guard !isJoined else { return }
         isJoined = true
+        // First: whoever hears of the join lets go of the seeds.
+        remember(at: now, into: &effects)
         effects.append(.event(.joined(through: endpoint, members: table.presentCount)))
     }
 

@@ -109,7 +109,6 @@ extension Membership {
 
     /// Gives out the members to keep when they have changed, but not at every change.
     mutating func remember(at now: Instant, into effects: inout [MembershipEffect]) {
-        lookForCluster(at: now)
         if remembered.isStale, remembered.due == nil {
             // At once after a quiet time: a node that is killed soon after it joined must find its way back.
             remembered.due = remembered.lastWrite.map { max(now, $0 + Self.rememberInterval) } ?? now

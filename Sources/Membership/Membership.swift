@@ -118,7 +118,9 @@ package struct Membership: Sendable {
         case .join(let endpoints): join(endpoints, at: now, into: &effects)
         case .load(let figures): noteOwnLoad(figures, at: now)
         case .exchangeRequested(let stream, let state):
-            effects.append(.replyToExchange(stream, answer(state, at: now, into: &effects)))
+            let reply = answer(state, at: now, into: &effects)
+            remember(at: now, into: &effects)
+            effects.append(.replyToExchange(stream, reply))
         case .exchanged(let stream, let outcome): finishExchange(stream, outcome, at: now, into: &effects)
         case .probeRequested(let stream, let packet):
             // A ping is answered on the way it came; what else came with it was taken in.
@@ -159,6 +161,7 @@ package struct Membership: Sendable {
         if now >= nextReconnect { reconnect(at: now, into: &effects) }
         if let due = seeds.nextTry, now >= due { trySeeds(at: now, into: &effects) }
         advanceDoubts(at: now, into: &effects)
+        lookForCluster(at: now)
         remember(at: now, into: &effects)
         if now >= nextForgetting { forget(at: now, into: &effects) }
         if let end = leaveBy, now >= end || hasSaidFarewell { finishLeaving(into: &effects) }

@@ -175,6 +175,24 @@ import Testing
 
     // MARK: Remembering
 
+    @Test func `both sides of a join keep each other before they tell of it`() throws {
+        func keeping(_ number: Int) -> MembershipEffect {
+            .remember([RememberedMember(id: Make.id(number), name: "node-\(number)", endpoint: Make.endpoint(number))])
+        }
+        var (seed, newcomer) = (Driver(Make.core(1)), Driver(Make.core(2)))
+        newcomer.give(.join([Make.endpoint(1)]))
+        let call = try #require(exchanges(newcomer).first)
+        let answered = seed.give(.exchangeRequested(StreamID(5), call.state))
+        guard case .replyToExchange(_, let reply)? = answered.last else {
+            Issue.record("no reply: \(answered)")
+            return
+        }
+        #expect(answered.contains(keeping(2)))
+        let effects = newcomer.give(.exchanged(call.stream, .answered(reply)))
+        let joined = try #require(effects.firstIndex(of: .event(.joined(through: Make.endpoint(1), members: 2))))
+        #expect(effects[..<joined].contains(keeping(1)))
+    }
+
     @Test func `members are given out to be kept, at most every two seconds`() throws {
         var driver = Driver(among: 3)
         driver.respond = { MembershipEffect.answers(to: $0, silent: []) }

@@ -43,6 +43,7 @@ final class Cluster: Sendable {
     let spooling: any DrainSpooling
     private let server: PeerServer
     private let service: PeerService
+    private let calls: PeerCalls
     private let options: NodeOptions
     private let logger: Logger
     private let joinState: JoinState
@@ -124,7 +125,7 @@ final class Cluster: Sendable {
                     if case .joined(let endpoint, _) = event {
                         feed.open()
                         reached.hear(of: endpoint)
-                        calls.keep(seeds: [])
+                        calls.dropSeeds()
                     }
                 },
                 onMembers: { feed.take($0) },
@@ -160,7 +161,7 @@ final class Cluster: Sendable {
                 configuration: configuration, cluster: clusterIdentity, identity: identity, facts: facts,
                 seed: identity.session ^ identity.id.bits.low, at: now)
         }
-        if options.isJoining { calls.keep(seeds: options.seeds) }
+        if options.isJoining { await calls.keep(seeds: options.seeds) }
         reached.set { member in
             await CallBack.ask(
                 member, clients: clients, cluster: clusterIdentity, identity: identity, at: advertised)
@@ -172,7 +173,7 @@ final class Cluster: Sendable {
         let cluster = Cluster(
             identity: identity, clusterIdentity: clusterIdentity, endpoint: advertised, loop: loop, clients: clients,
             keys: keys, feed: feed, spooling: parts.sources.spooling, server: server,
-            service: service, options: options, logger: logger, joinState: joinState,
+            service: service, calls: calls, options: options, logger: logger, joinState: joinState,
             seedNames: SeedNames(options.seeds, addresses: seeds), reached: reached)
         cluster.begin(seeds: seeds)
         logger.info("listening at \(bound) (UDP and TCP), known to others as \(advertised)")
@@ -182,7 +183,7 @@ final class Cluster: Sendable {
     private init(
         identity: MemberIdentity, clusterIdentity: ClusterIdentity, endpoint: Endpoint, loop: GossipLoop,
         clients: PeerClients, keys: KeyringStore, feed: MemberFeed, spooling: any DrainSpooling, server: PeerServer,
-        service: PeerService, options: NodeOptions,
+        service: PeerService, calls: PeerCalls, options: NodeOptions,
         logger: Logger, joinState: JoinState, seedNames: SeedNames, reached: ReachedAddress
     ) {
         self.reached = reached
@@ -196,6 +197,7 @@ final class Cluster: Sendable {
         self.spooling = spooling
         self.server = server
         self.service = service
+        self.calls = calls
         self.options = options
         self.logger = logger
         self.joinState = joinState
@@ -271,6 +273,7 @@ final class Cluster: Sendable {
         seedNames.stop()
         feed.stop()
         await loop.leave(comesBack: comesBack)
+        await calls.finishWriting()
     }
 
     /// Closes the sockets, after the calls that are under way have ended or had their time.
@@ -288,6 +291,7 @@ final class Cluster: Sendable {
             throw AdminError.badUsage("none of the seeds has an address: \(seeds.joined(separator: ", "))")
         }
         let joined = try await joinState.join(within: timeout) { [loop] in loop.post(.join(endpoints)) }
+        await calls.finishWriting()
         if let trouble = await reached.look().flatMap({ $0.text(endpoint) }) {
             throw AdminError(
                 code: "address", message: "joined through \(joined.through), but \(trouble)",

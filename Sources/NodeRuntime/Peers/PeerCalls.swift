@@ -63,9 +63,23 @@ struct PeerCalls: Sendable {
         }
     }
 
-    /// Keeps the seeds that the node was told to join, for `doctor` and another start; none once it has joined.
-    func keep(seeds: [String]) {
+    /// Keeps the seeds that the node was told to join, for `doctor` and another start. Returns when they are on disk.
+    func keep(seeds: [String]) async {
         write("the seeds") { [directory] in try ClusterFiles.write(seeds: seeds, directory: directory) }
+        await finishWriting()
+    }
+
+    /// The node has joined. The seeds go only where members are on disk: one of the two always leads back to the cluster.
+    func dropSeeds() {
+        write("the seeds") { [directory] in
+            guard !ClusterFiles.members(directory: directory).isEmpty else { return }
+            try ClusterFiles.write(seeds: [], directory: directory)
+        }
+    }
+
+    /// Returns when all that was to be kept so far is on disk, or has failed.
+    func finishWriting() async {
+        await withCheckedContinuation { continuation in disk.async { continuation.resume() } }
     }
 
     private static func outcome(_ result: Result<Ocr_V1_ExchangeResponse, PeerFailure>) -> ExchangeOutcome {
