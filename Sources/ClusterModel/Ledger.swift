@@ -14,6 +14,8 @@ package struct LedgerError: Error, Hashable, Sendable, CustomStringConvertible {
     package let kind: Kind
     package let message: String
     package let hint: String
+    /// Of `corrupt`: the damage is in the structure of the file or in a table that every question needs, not in one job's rows.
+    package var isStructural = false
 
     package init(_ kind: Kind, _ message: String, hint: String = "") {
         self.kind = kind

@@ -25,7 +25,7 @@ extension LedgerError {
             return LedgerError(
                 .ioError, message + cause, hint: "check the disk and the permissions of the data directory")
         case SQLITE_CORRUPT, SQLITE_NOTADB:
-            return LedgerError(.corrupt, message, hint: corruptHint)
+            return corrupt(message).structural
         case SQLITE_BUSY, SQLITE_LOCKED:
             return LedgerError(.locked, message, hint: "another process holds ledger.sqlite; find and end it")
         default:
@@ -35,6 +35,13 @@ extension LedgerError {
 
     /// An error about rows that contradict each other or their checksum.
     static func corrupt(_ message: String) -> LedgerError { LedgerError(.corrupt, message, hint: corruptHint) }
+
+    /// The same error; if it is damage, then of the whole file.
+    var structural: LedgerError {
+        var error = self
+        error.isStructural = kind == .corrupt
+        return error
+    }
 
     /// An error about an argument; nothing has changed.
     static func invalid(_ message: String) -> LedgerError { LedgerError(.invalid, message) }

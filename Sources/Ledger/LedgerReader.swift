@@ -49,9 +49,15 @@ package final class LedgerReader: Sendable {
     let directory: String
     let bodies: BodyFiles
     private let pool: DatabasePool
+    private let onDamage: @Sendable (LedgerError) -> Void
 
     /// Opens a ledger that a `SQLiteLedger` has made. Throws `ioError`, `corrupt`.
-    package init(directory: String) throws(LedgerError) {
+    ///
+    /// - Parameter onDamage: takes structural damage that any call meets. The writer may never come to those pages.
+    package init(
+        directory: String, onDamage: @escaping @Sendable (LedgerError) -> Void = { _ in }
+    ) throws(LedgerError) {
+        self.onDamage = onDamage
         self.directory = directory
         bodies = BodyFiles(dataDirectory: directory)
         var configuration = Configuration()
@@ -76,7 +82,12 @@ package final class LedgerReader: Sendable {
             return try readOnce(body)
         } catch {
             guard error.kind == .corrupt else { throw error }
+        }
+        do throws(LedgerError) {
             return try readOnce(body)
+        } catch {
+            if error.isStructural { onDamage(error) }
+            throw error
         }
     }
 
@@ -86,7 +97,8 @@ package final class LedgerReader: Sendable {
         do {
             return try pool.read { database in
                 let snapshot = ReadSnapshot(database: database)
-                return try body(snapshot, ReadNames(snapshot))
+                let names = Result { () throws(LedgerError) in try ReadNames(snapshot) }
+                return try body(snapshot, names.mapError(\.structural).get())
             }
         } catch {
             throw LedgerError(reading: error)

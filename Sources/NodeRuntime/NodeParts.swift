@@ -115,7 +115,7 @@ struct NodeParts: Sendable {
     /// the end: what stands above the ledger reads it after it was closed for writing, what stands below gives the workers work.
     func background(_ options: NodeOptions, _ logger: Logger) -> [BackgroundWork] {
         let parts = self
-        let (loop, reader, executor) = (engine.loop, engine.reader, engine.executor)
+        let (loop, executor) = (engine.loop, engine.executor)
         let seed = engine.facts.id.bits.low ^ engine.facts.boot.rawValue
         let load = LoadReporter(loop: loop, departure: ending.departure, gossip: cluster.loop, costs: costs) {
             parts.costs.keep(isLast: false, logger)
@@ -124,8 +124,7 @@ struct NodeParts: Sendable {
         let sweeper = engine.sources.sweeper(logger: logger)
         return indexes.background(
             indexesResults: options.indexesResults,
-            mayWork: { loop.failing == nil && !parts.ending.departure.isUnderWay },
-            onDamage: { parts.ending.sawDamage(reader) }, logger) + [
+            mayWork: { loop.failing == nil && !parts.ending.departure.isUnderWay }, logger) + [
                 // After the workers, so that an open page shows how they end.
                 BackgroundWork(stop: { await parts.site?.stop() }),
                 BackgroundWork(start: { sweeper.start() }, stop: { sweeper.stop() }),

@@ -1,6 +1,7 @@
 import ClusterModel
 import Glibc
 import LedgerWorkload
+import Synchronization
 import Testing
 
 @testable import Ledger
@@ -21,6 +22,28 @@ struct ReaderTests {
             try ledger.commit()
         }
         return ledger
+    }
+
+    @Test("tells of a broken file though its counters can be read, and not of one bad result")
+    func damage() throws {
+        try filled().close()
+        let path = DataDirectory.ledgerPath(in: directory.path)
+        func told() throws -> Int {
+            let count = Atomic(0)
+            let reader = try LedgerReader(directory: directory.path) { _ in count.add(1, ordering: .relaxed) }
+            #expect(try !reader.totals().batches.isEmpty)
+            #expect(errorKind { _ = try reader.resultsAfter(id: 0, limit: 10) } == .corrupt)
+            return count.load(ordering: .relaxed)
+        }
+        try SQLConnection(path: path).execute("UPDATE results SET body = x'00'")
+        let root = try SQLConnection(path: path).integer(
+            "SELECT (rootpage - 1) * page_size FROM sqlite_master, pragma_page_size WHERE name = 'results'")
+        #expect(try told() == 0)
+        let descriptor = open(path, O_RDWR)
+        let offset = Int(try #require(root))
+        #expect(pwrite(descriptor, [UInt8](repeating: 0xA5, count: 64), 64, offset) == 64)
+        close(descriptor)
+        #expect(try told() == 1)
     }
 
     @Test("sees what the writer committed, and nothing of an open transaction")

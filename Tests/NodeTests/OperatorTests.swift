@@ -219,8 +219,6 @@ struct OperatorTests {
         try b.wait("both are there") { RunningCluster.states(b) == ["a": "alive", "b": "alive"] }
         #expect(a.command("submit", Self.samples, "--batch", "first").exitCode == 0)
         #expect(a.command("wait", "--timeout", "300s").exitCode == 0)
-        // Damage is found when something new is read.
-        #expect(a.command("submit", Self.samples + "/fra_typed_journal_1914.jpg", "--batch", "second").exitCode == 0)
         let process = b.processID
         let path = b.dataDirectory + "/ledger.sqlite"
         for suffix in ["", "-wal"] {
@@ -229,6 +227,8 @@ struct OperatorTests {
             try file.write(contentsOf: Data(repeating: 0xA5, count: size))
             try file.close()
         }
+        // Damage is found when something new is read.
+        #expect(a.command("submit", Self.samples + "/fra_typed_journal_1914.jpg", "--batch", "second").exitCode == 0)
         try b.wait("it has begun anew") { b.log.contains("the ledger was set aside in") }
         try b.wait("it answers, as the same process") {
             !b.status().isEmpty && b.processID == process

@@ -40,15 +40,11 @@ final class NodeEnding: Sendable {
         departure.request(within: .zero)
     }
 
-    /// Something that reads beside the loop has seen damage that the loop has not met yet: in an index, or in the ledger.
-    func sawDamage(_ reader: LedgerReader) {
-        do throws(LedgerError) {
-            _ = try reader.totals()
-        } catch {
-            guard error.kind == .corrupt, LedgerRenewal.isPossible(options) else { return }
-            renewal.want(error.message)
-            departure.request(within: .zero)
-        }
+    /// Something that reads beside the loop has seen that the ledger's file is damaged.
+    func sawDamage(_ error: LedgerError) {
+        guard LedgerRenewal.isPossible(options) else { return }
+        renewal.want(error.message)
+        departure.request(within: .zero)
     }
 
     /// Once everything has stopped: why the node starts again with a new ledger, nil when it does not. Throws what ended it.

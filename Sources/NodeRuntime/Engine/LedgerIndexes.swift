@@ -24,24 +24,15 @@ struct LedgerIndexes: Sendable {
     /// - Parameters:
     ///   - indexesResults: whether the text is indexed before anybody searches.
     ///   - mayWork: false while the node has better things to do with its disk.
-    ///   - onDamage: called when an index, or the ledger under it, is damaged.
     func background(
-        indexesResults: Bool, mayWork: @escaping @Sendable () -> Bool, onDamage: @escaping @Sendable () -> Void,
-        _ logger: Logger
+        indexesResults: Bool, mayWork: @escaping @Sendable () -> Bool, _ logger: Logger
     ) -> [BackgroundWork] {
         let (search, confidence) = (search, confidence)
         let rater = SearchIndexer(
             of: "confidence", update: { limit throws(LedgerError) in try confidence.update(limit: limit) },
             mayWork: mayWork, warn: { logger.warning("\($0)") })
         let indexer = SearchIndexer(
-            update: { limit throws(LedgerError) in
-                do throws(LedgerError) {
-                    return try search.update(limit: limit)
-                } catch {
-                    if error.kind == .corrupt { onDamage() }
-                    throw error
-                }
-            },
+            update: { limit throws(LedgerError) in try search.update(limit: limit) },
             // An index that an earlier program made is made anew also where results wait for a search otherwise.
             mayWork: { mayWork() && (indexesResults || search.isBeingRenewed) }, warn: { logger.warning("\($0)") })
         return [

@@ -85,7 +85,7 @@ struct NodeEngine: Sendable {
         let options = parts.options
         self.loop = loop
         directory = ledger.dataDirectory
-        reader = try LedgerReader(directory: options.dataDirectory)
+        reader = try LedgerReader(directory: options.dataDirectory) { [ending = parts.ending] in ending.sawDamage($0) }
         workerNote = WorkerNote(parts.logger)
         gauges = MachineGauges(directory: options.dataDirectory) { loop.commits.value }
         sources = try NodeSources(
