@@ -173,8 +173,8 @@ extension Coordinator {
 
     /// Files that are wanted here ahead of the slots, those on their way included.
     private var wantedFetchCount: Int {
-        let typical = slots.typicalDuration ?? .zero
-        let more = typical > .zero ? 1 + (configuration.fetchAhead.nanoseconds - 1) / typical.nanoseconds : 0
+        let typical = slots.typicalDuration?.nanoseconds ?? 0
+        let more = typical > 0 ? 1 + (configuration.fetchAhead.nanoseconds - 1) / typical : 0
         return min(slots.count * (Limits.slotDepth + Int(clamping: more)), Limits.prefetchedSourceCount)
     }
 

@@ -25,7 +25,7 @@ struct KnownLoad: Hashable, Sendable {
         guard figures.backlog > 0, let seconds = figures.secondsToDrain else { return figures.backlog }
         let whole = Double(seconds) + 1
         let left = whole - (now - since).inSeconds
-        return left > 0 ? UInt64(Double(figures.backlog) * min(1, left / whole)) + 1 : 0
+        return left > 0 ? UInt64(Double(Int64(clamping: figures.backlog)) * min(1, left / whole)) + 1 : 0
     }
 
     /// Seconds that this backlog takes there; those of a job are taken for one where they are not known.

@@ -278,10 +278,13 @@ package enum ResultCodec {
             milliseconds: Int(clamping: message.milliseconds))
     }
 
+    /// No page is enlarged more than that.
+    private static let greatestScale: Float = 64
+
     /// Figures that cannot be are left out: nothing depends on them.
     private static func decode(_ message: Ocr_V1_CareMessage) -> PageCare {
         PageCare(
-            scale: message.scale > 0 && message.scale.isFinite ? message.scale : 1,
+            scale: message.scale > 0 && message.scale <= greatestScale ? message.scale : 1,
             readings: max(Int(message.readings), 1), droppedLines: Int(message.droppedLines))
     }
 

@@ -44,6 +44,15 @@ import Testing
         #expect(world.fetching.count == count)
     }
 
+    @Test func `hundreds of jobs in a row that take no time are done like others`() throws {
+        var world = try Self.world(slots: 1)
+        try world.step(.submit(world.request(), (0..<400).map { Self.submission($0, "/scans/\($0)") }))
+        // From here the typical time sinks through all that is less than a nanosecond.
+        try world.advance(.milliseconds(1))
+        while !world.running.isEmpty { try world.end() }
+        #expect(try world.counts().done == 400)
+    }
+
     @Test func `a host that says nothing holds no slot and only its share of the connections`() throws {
         var world = try Self.world()
         try world.step(.submit(world.request(), (0..<30).map { Self.submission($0, "http://silent/\($0)") }))

@@ -10,6 +10,11 @@ struct PeerStatesTests {
     private let first = NodeID(Bits128(high: 1, low: 1))
     private let second = NodeID(Bits128(high: 2, low: 2))
 
+    @Test func `the greatest backlog that gossip can tell is a backlog`() {
+        let load = KnownLoad(figures: LoadFigures(workers: 1, backlog: .max, secondsToDrain: 5), since: now)
+        #expect(load.expectedBacklog(at: now) > 1 << 62)
+    }
+
     /// Who is not waiting for anybody any more.
     private func settled() -> PeerStates {
         var peers = PeerStates()

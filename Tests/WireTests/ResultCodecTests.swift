@@ -178,6 +178,13 @@ import Wire
         #expect(stored.digest == ResultCodec.digest(of: Self.result))
     }
 
+    @Test(arguments: [0, -2, .nan, .greatestFiniteMagnitude] as [Float])
+    func `a scale that cannot be is none`(scale: Float) throws {
+        var noted = Self.result
+        noted.pages[0].notes.care = PageCare(scale: scale, readings: 2, droppedLines: 0)
+        #expect(try ResultCodec.decode(ResultCodec.encode(noted).body).pages[0].notes.care?.scale == 1)
+    }
+
     private static var resultWithFindings: JobResult {
         var result = result
         result.pages[0].findings = PageFindings(
