@@ -66,6 +66,16 @@ import Testing
         #expect(waits.map(\.need) == [.place(.host("http://silent"))] && (waits.first?.count ?? 0) > 20)
     }
 
+    @Test func `jobs that were not tried are shown with the reason of their place`() throws {
+        var world = try Self.world()
+        try world.step(.submit(world.request(), (0..<30).map { Self.submission($0, "http://down/\($0)") }))
+        try world.step(.fetched(world.fetching.removeFirst(), Failure(.sourceUnreachable, "refused")))
+        try world.step(.submit(world.request(), [Self.submission(30, "http://other/30")]))
+        let places = FailingPlaces(world.coordinator.snapshot.waits, at: world.coordinator.configuration.node)
+        let reasons = try [0, 29, 30].map { try world.record($0).flatMap { places.explaining($0).reason?.detail } }
+        #expect(reasons == ["refused", "waits behind another job: refused", nil])
+    }
+
     @Test func `a cancelled job's transfer ends at once, and its file is not asked for again`() throws {
         var world = try Self.world()
         try world.step(.submit(world.request(), (0..<6).map { Self.submission($0, "http://silent/\($0)") }))

@@ -88,6 +88,7 @@ struct FaultyStoreTests {
         try node.wait("every job has come to what it comes to") {
             for line in node.command("jobs", "--batch", "b", "--json").lines {
                 let name = String((line["source"] as? String ?? "").dropFirst("s3://scans/".count).prefix { $0 != "." })
+                if (line["reason"] as? String)?.contains("waits behind another job") == true { continue }
                 // Of one that waits the first reason counts: later the store is not asked three times any more.
                 if jobs[name]?["reason"] is String, line["outcome"] as? String == "pending" { continue }
                 jobs[name] = line

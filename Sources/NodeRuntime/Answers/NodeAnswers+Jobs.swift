@@ -25,6 +25,7 @@ extension NodeAnswers {
         if let form = JobPrinter.Form(request.form) {
             return try await printHere(wanted, outcome, shards, request, form, write)
         }
+        let places = failingPlaces
         var sent: UInt64 = 0
         for batch in wanted {
             var after: Int64 = 0
@@ -40,12 +41,14 @@ extension NodeAnswers {
                 after = last.sequence
                 for record in page.map(\.record) {
                     if request.limit > 0, sent >= request.limit { return }
-                    try await write(Self.line(record))
+                    try await write(Self.line(places.explaining(record)))
                     sent += 1
                 }
             }
         }
     }
+
+    private var failingPlaces: FailingPlaces { FailingPlaces(loop.snapshot?.waits ?? [], at: facts.id) }
 
     /// What a request names as the outcome to get the done jobs that have a damaged page.
     static let damagedOutcome = "damaged"
@@ -94,6 +97,7 @@ extension NodeAnswers {
                     limit: min(count, Limits.printedPageCount), shards: shards)
             }
         }
+        let places = failingPlaces
         var left = request.limit == 0 ? Int.max : Int(clamping: request.limit)
         for batch in batches {
             var current = try await page(of: batch, after: 0, left)
@@ -102,7 +106,8 @@ extension NodeAnswers {
                 // The next page is read while this one is printed and sent.
                 let rest = left
                 async let next = page(of: batch, after: last, rest)
-                for message in printer.messages(current.map(\.record)) { try await write(message) }
+                let records = current.map { places.explaining($0.record) }
+                for message in printer.messages(records) { try await write(message) }
                 current = try await next
             }
         }
@@ -139,12 +144,12 @@ extension NodeAnswers {
         guard keys.count <= Limits.lookUpCount else {
             throw AdminError.badUsage("at most \(Limits.lookUpCount) jobs can be looked up at once")
         }
-        let reader = reader
+        let (reader, places) = (reader, failingPlaces)
         let entries = try await reads.run { try reader.records(keys) }
         return entries.map { entry in
             let record = entry.record
             var detail = Ocr_V1_JobDetail()
-            detail.line = Self.line(record)
+            detail.line = Self.line(places.explaining(record))
             detail.shard = UInt64(facts.layout.shard(of: record.key).rawValue)
             if let fingerprint = record.specification.fingerprint {
                 detail.byteCount = fingerprint.byteCount
