@@ -60,8 +60,9 @@ bench-membership: toolchain packages-bench-membership ## measure crash detection
 build: toolchain packages-build ## the release binary, .build/release/node
 	$(RELEASE) --product node
 
+# With the runtime inside, Swift exports every symbol of the program: 9 MB of tables that nobody reads.
 package: toolchain packages-package ## packages for machines without Swift, in dist/
-	$(RELEASE) --static-swift-stdlib --product node
+	$(RELEASE) --static-swift-stdlib -Xlinker --no-export-dynamic --product node
 	@packaging/build-package.sh
 
 test-package: packages-package ## use the package of dist/ in a fresh Debian; needs root
