@@ -10,11 +10,13 @@ ifneq ($(SWIFT),)
 export PATH := $(PATH):$(patsubst %/,%,$(dir $(SWIFT)))
 endif
 
+# SwiftPM passes the traits of a package in the order of a set: in another order each time, it would build them again each time.
+BUILD = SWIFT_DETERMINISTIC_HASHING=1 $(SWIFT) build
 # Products by name: without one Swift builds the tools of all packages as well, Google's protoc among them, twice the work.
-RELEASE = $(SWIFT) build -c release $(RELEASE_FLAGS)
+RELEASE = $(BUILD) -c release $(RELEASE_FLAGS)
 # Tests and checks share one debug build: the same command, so that nothing is built twice. Every program that a test
 # starts comes with it.
-DEBUG = $(SWIFT) build --product ocr-clusterPackageTests
+DEBUG = $(BUILD) --product ocr-clusterPackageTests
 
 .PHONY: help demo test test-long fuzz check bench bench-membership build package test-package install clean toolchain \
     packages-build packages-check packages-test packages-bench packages-bench-membership packages-package
@@ -43,8 +45,8 @@ check: toolchain packages-build packages-check ## format, linters, warnings (err
 	$(SWIFT) format lint -s -r Sources Tests Benchmarks Fuzz Package.swift
 	@scripts/check-languages.sh
 	$(DEBUG) --explicit-target-dependency-import-check error
-	$(SWIFT) build --product bench-engine
-	$(SWIFT) build --product ledger-bench
+	$(BUILD) --product bench-engine
+	$(BUILD) --product ledger-bench
 	@scripts/check-docs.sh
 
 bench: toolchain packages-bench ## measure against other ways to do the same work
