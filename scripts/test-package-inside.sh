@@ -91,6 +91,7 @@ if as stranger ocr-node status >/dev/null 2>&1; then fail "everybody is answered
     fail "run of the group ocr ended with $?"
 [ "$(find /home/member/text -name 'eng_test*' -user member -size +0 | wc -l)" -eq 2 ] || fail "the group ocr has no documents"
 [ "$(total "done")" -gt 0 ] || fail "the service has read nothing"
+[[ "$(ocr-node status --json | value engine_mode)" == fast* ]] || fail "the packaged program has not the fast engine"
 has address 127.0.0.1:7400 || fail "the lone node is not on loopback"
 sandbox() { ocr-node status --json "$@" | grep -o '"sandbox":"[^"]*"'; }
 ocr-node start --detach --data-dir /srv/free --listen 127.0.0.1:7401 >/dev/null
