@@ -5,6 +5,7 @@ internal import Coordination
 internal import Ledger
 import Foundation
 package import GRPCCore
+import Synchronization
 package import Wire
 
 extension AdminService {
@@ -14,14 +15,22 @@ extension AdminService {
     ) async throws {
         // Chunks are read while earlier ones wait for their commit: one commit then holds several of them.
         let answers = Conduit<SubmissionAnswer>(limit: Limits.submissionFlightCount)
+        let pace = SubmissionPace(loop)
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask {
-                defer { answers.close() }
-                while let answer = try await answers.next() { try await response.write(try await answer.progress()) }
+                defer {
+                    answers.close()
+                    pace.close()
+                }
+                while let answer = try await answers.next() {
+                    let progress = try await answer.progress()
+                    if let flight = answer.flight { pace.end(flight) }
+                    try await response.write(progress)
+                }
             }
             group.addTask {
                 do {
-                    try await take(request, answers)
+                    try await take(request, answers, pace)
                     answers.finish(.success(()))
                 } catch {
                     // Who waits for an answer hears of it after those before it.
@@ -34,7 +43,7 @@ extension AdminService {
 
     private func take(
         _ request: GRPCCore.RPCAsyncSequence<Ocr_V1_SubmitMessage, any Swift.Error>,
-        _ answers: Conduit<SubmissionAnswer>
+        _ answers: Conduit<SubmissionAnswer>, _ pace: SubmissionPace
     ) async throws {
         var opened: (batch: Batch, header: Ocr_V1_SubmitHeader)?
         var chunkNumber: UInt64 = 0
@@ -54,8 +63,10 @@ extension AdminService {
                     throw AdminError.badUsage("a submission begins with a header")
                 }
                 chunkNumber += 1
+                let flight = try await pace.begin()
                 if !header.dryRun { try await requireSameProfile(batch) }
                 var answer = try await begin(chunk, to: batch, header)
+                answer.flight = flight
                 answer.told.chunk = chunkNumber
                 answer.told.batch = batch.id.name
                 try await answers.send(answer)
@@ -235,11 +246,38 @@ extension AdminService {
     }
 }
 
+/// Holds the reader of one submission back while its window is full.
+private final class SubmissionPace: Sendable {
+    private let loop: StepLoop
+    private let window = Mutex(SubmissionWindow())
+    private let answered = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
+
+    init(_ loop: StepLoop) { self.loop = loop }
+
+    /// Returns when there is room for a chunk. Throws when nobody takes answers any more.
+    func begin() async throws(CancellationError) -> SubmissionWindow.Flight {
+        var answers = answered.stream.makeAsyncIterator()
+        repeat {
+            let isAlone = loop.snapshot?.placement.alive.count == 1
+            if let flight = window.withLock({ $0.begin(at: loop.now, isAlone: isAlone) }) { return flight }
+        } while await answers.next() != nil
+        throw CancellationError()
+    }
+
+    func end(_ flight: SubmissionWindow.Flight) {
+        window.withLock { $0.end(flight, at: loop.now) }
+        answered.continuation.yield()
+    }
+
+    func close() { answered.continuation.finish() }
+}
+
 /// What a client will be told of a part of its submission.
 private struct SubmissionAnswer: Sendable {
     var told: Ocr_V1_SubmitProgress
     /// Comes after the commit; nil where nothing is committed.
     var reply: StepLoop.Reply?
+    var flight: SubmissionWindow.Flight?
 
     func progress() async throws -> Ocr_V1_SubmitProgress {
         guard let reply else { return told }

@@ -1,0 +1,45 @@
+// How many chunks of a submission are under way at once (docs/coordination.md#submitting).
+//
+// Many share a commit, which is fast. But other nodes have fixed times to answer in: chunks that spend those in a queue end
+// with too few copies, or unanswered. So there are as many as the cluster takes in about a second.
+
+import ClusterModel
+
+/// The chunks of one submission that were handed to the core and have no answer yet.
+package struct SubmissionWindow: Sendable {
+    /// A chunk under way.
+    package struct Flight: Sendable {
+        fileprivate let since: Instant
+        /// Chunks that were under way then, with this one.
+        fileprivate let count: Int
+    }
+
+    /// What an answer should take: a fraction of the time for which a primary waits for copies.
+    private static let aim = Duration.seconds(1)
+
+    private var size = 1
+    private var count = 0
+
+    package init() {}
+
+    /// Counts one more chunk; nil while an answer has to come first.
+    ///
+    /// - Parameter isAlone: no other node is alive, and so no time runs out.
+    package mutating func begin(at now: Instant, isAlone: Bool) -> Flight? {
+        guard count < (isAlone ? Limits.submissionFlightCount : size) else { return nil }
+        count += 1
+        return Flight(since: now, count: count)
+    }
+
+    /// Its answer has come.
+    package mutating func end(_ flight: Flight, at now: Instant) {
+        count -= 1
+        let took = now - flight.since
+        if took > Self.aim {
+            size = max(1, min(size, Int(Double(flight.count) * (Self.aim / took))))
+        } else if size < min(2 * flight.count, Limits.submissionFlightCount) {
+            // Only room that was used says that more would do.
+            size += 1
+        }
+    }
+}
