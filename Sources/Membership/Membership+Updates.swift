@@ -49,6 +49,10 @@ extension Membership {
             // Its own word that it ends for a restart: this process (boot and session) will not refute it.
             if update.isOwnVerdict { return bury(member, update, at: now, into: &effects) }
             if isFullState {
+                // Gone on both sides, and so is the judge: no suspicion would ever bring the two views together.
+                if !member.status.isPresent, !isCredibleVerdict(update) {
+                    return bury(member, update, at: now, into: &effects)
+                }
                 // The other half of a healed partition buried this half: its verdict is a suspicion here, and the member
                 // has its time to answer.
                 var accusation = update

@@ -18,6 +18,12 @@ import Testing
                 endpoint: Endpoint(ipv4: UInt32(number + 1), port: 7_400), zone: "", version: ""))
     }
 
+    /// Two nodes had buried a member at different incarnations, and the judge of the later one had gone too. They sent each
+    /// other their whole views at every comparison.
+    @Test func `views agree on a dead member whose accuser has gone`() {
+        #expect(FaultPlan(seed: 2_004).run().violations.isEmpty)
+    }
+
     /// After 24 hours under load at 100 nodes a packet was two bytes too long: both loads at its end had been measured
     /// against the same room.
     @Test func `a packet fits into a datagram whatever is to be told`() {
