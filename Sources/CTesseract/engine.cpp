@@ -133,7 +133,7 @@ void read_cleaned(
     tesseract::TessBaseAPI &api, tesseract::ETEXT_DESC &monitor, bool needs_state, bool mends_fraktur, ocr_page &page) {
     const float credible = 60;
     const PixOwner grey(pixConvertTo8(api.GetInputImage(), 0));
-    if (grey == nullptr || grey->w < 100 || grey->h < 100) return;
+    if (grey == nullptr || pixGetWidth(grey.get()) < 100 || pixGetHeight(grey.get()) < 100) return;
     page.has_ink = ink_share(grey.get()) > 0.001;
     if (!page.has_ink) return;
     const PixOwner cleaned = without_specks(grey.get());
