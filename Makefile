@@ -11,9 +11,11 @@ export PATH := $(PATH):$(patsubst %/,%,$(dir $(SWIFT)))
 endif
 
 # SwiftPM passes the traits of a package in the order of a set: in another order each time, it would build them again each time.
-BUILD = SWIFT_DETERMINISTIC_HASHING=1 $(SWIFT) build
+# Swift 6.4 defaults to another build system, which builds no single test bundle and cannot link Foundation statically.
+BUILD = SWIFT_DETERMINISTIC_HASHING=1 $(SWIFT) build --build-system native
 # Products by name: without one Swift builds the tools of all packages as well, Google's protoc among them, twice the work.
-RELEASE = $(BUILD) -c release $(RELEASE_FLAGS)
+# The commit for --version enters at link time, so a new commit recompiles nothing.
+RELEASE = $(BUILD) -c release -Xlinker "$$(scripts/commit-object.sh)" $(RELEASE_FLAGS)
 # Tests and checks share one debug build: the same command, so that nothing is built twice. Every program that a test
 # starts comes with it.
 DEBUG = $(BUILD) --product ocr-clusterPackageTests

@@ -2,11 +2,11 @@
 import PackageDescription
 
 /// Settings of every Swift target: Swift 6 language mode comes with the tools version. Warnings are errors in our own
-/// targets only; those of dependencies are not ours to mend.
+/// targets, and only in debug builds: a newer compiler's warnings must not fail a user's release build.
 let strict: [SwiftSetting] = [
     .enableUpcomingFeature("ExistentialAny"),
     .enableUpcomingFeature("MemberImportVisibility"),
-    .treatAllWarnings(as: .error),
+    .treatAllWarnings(as: .error, .when(configuration: .debug)),
 ]
 
 /// Optimised in debug builds, too: what tests give much to do, and tests that do much themselves. They would take some ten
@@ -15,6 +15,9 @@ let optimised = strict + [.unsafeFlags(["-O"], .when(configuration: .debug))]
 
 /// The HTTP client of the machine's cloud and of object storage.
 let httpClient = Target.Dependency.product(name: "AsyncHTTPClient", package: "async-http-client")
+
+/// Leptonica 1.83 renamed its library from `lept`. Earlier versions install it under both names.
+let leptonica: LinkerSetting = .linkedLibrary("leptonica")
 
 /// What browsers load from a node; Sources/Dashboard/Serving/StaticFile.swift gives them out.
 let webFiles = [
@@ -55,11 +58,11 @@ let package = Package(
         // Optimised in debug builds, too: what it replaces is.
         .target(
             name: "CFastEngine", cxxSettings: [.unsafeFlags(["-O2"], .when(configuration: .debug))],
-            linkerSettings: [.linkedLibrary("tesseract"), .linkedLibrary("lept"), .linkedLibrary("m")]),
+            linkerSettings: [.linkedLibrary("tesseract"), leptonica, .linkedLibrary("m")]),
         .target(
             name: "CTesseract", dependencies: ["CFastEngine"],
             linkerSettings: [
-                .linkedLibrary("tesseract"), .linkedLibrary("lept"), .linkedLibrary("tiff"), .linkedLibrary("jpeg"),
+                .linkedLibrary("tesseract"), leptonica, .linkedLibrary("tiff"), .linkedLibrary("jpeg"),
                 .linkedLibrary("webp"), .linkedLibrary("z"),
             ]),
         .target(
@@ -124,6 +127,7 @@ let package = Package(
                 .product(name: "X509", package: "swift-certificates"),
             ],
             swiftSettings: strict),
+        .target(name: "CBuildCommit"),
         .target(name: "CHeap"),
         .target(name: "CMemoryFile"),
         .target(
@@ -180,6 +184,7 @@ let package = Package(
         .target(
             name: "NodeRuntime",
             dependencies: [
+                "CBuildCommit",
                 "CFolderFacts", "CHeap", "CloudMetadata", "ClusterModel", "Coordination", "Dashboard", "ImageSources",
                 "Ledger", "Membership", "NodeCore", "OCR", "ObjectStorage", "Readers", "Results", "Submission",
                 "Transport",
@@ -245,19 +250,19 @@ let package = Package(
 
         .executableTarget(
             name: "compare-engine", dependencies: ["CFastEngine"], path: "Benchmarks/compare-engine",
-            linkerSettings: [.linkedLibrary("tesseract"), .linkedLibrary("lept")]),
-        .executableTarget(name: "bare-loop", linkerSettings: [.linkedLibrary("tesseract"), .linkedLibrary("lept")]),
+            linkerSettings: [.linkedLibrary("tesseract"), leptonica]),
+        .executableTarget(name: "bare-loop", linkerSettings: [.linkedLibrary("tesseract"), leptonica]),
 
         // Tests and the programs that they start.
         .target(name: "CHostileProbe", path: "Tests/CHostileProbe"),
         .executableTarget(
             name: "engine-faults", dependencies: ["CFastEngine"], path: "Tests/engine-faults",
             cxxSettings: [.headerSearchPath("../../Sources/CFastEngine")],
-            linkerSettings: [.linkedLibrary("tesseract"), .linkedLibrary("lept")]),
+            linkerSettings: [.linkedLibrary("tesseract"), leptonica]),
         .executableTarget(
             name: "engine-probes", dependencies: ["CFastEngine"], path: "Tests/engine-probes",
             cxxSettings: [.headerSearchPath("../../Sources/CFastEngine")],
-            linkerSettings: [.linkedLibrary("tesseract"), .linkedLibrary("lept")]),
+            linkerSettings: [.linkedLibrary("tesseract"), leptonica]),
         .executableTarget(
             name: "worker-fixture", dependencies: ["CHostileProbe", "ClusterModel", "WorkerPool"],
             path: "Tests/worker-fixture", swiftSettings: strict),

@@ -11,7 +11,7 @@ seconds=${FUZZ_SECONDS:-600}
 build=.build-fuzz
 # Only this product: libFuzzer brings its own `main`, which no other program could be linked with.
 # The compiler takes the last -sanitize only, and the package manager writes one for each: both again, in one.
-OCR_FUZZ=1 swift build -c release --sanitize=fuzzer --sanitize=address -Xswiftc -sanitize=fuzzer,address \
+OCR_FUZZ=1 swift build --build-system native -c release --sanitize=fuzzer --sanitize=address -Xswiftc -sanitize=fuzzer,address \
     --scratch-path "$build" --product fuzz-wire
 # Not grep -q: it would close the pipe early, which is an error of readelf here.
 if ! readelf -SW "$build"/release/Wire.build/*.o | grep sancov_cntrs >/dev/null; then

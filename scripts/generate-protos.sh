@@ -12,9 +12,9 @@ command -v protoc >/dev/null || {
     exit 1
 }
 if [ -z "${PLUGIN_DIR:-}" ]; then
-    swift build --product protoc-gen-swift
-    swift build --product protoc-gen-grpc-swift-2
-    PLUGIN_DIR=$(swift build --show-bin-path)
+    swift build --build-system native --product protoc-gen-swift
+    swift build --build-system native --product protoc-gen-grpc-swift-2
+    PLUGIN_DIR=$(swift build --build-system native --show-bin-path)
 fi
 
 output=Sources/Wire/Generated

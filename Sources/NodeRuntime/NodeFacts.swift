@@ -26,7 +26,7 @@ package struct NodeFacts: Sendable {
     /// Where its web page is; nil where it has none.
     package var webAddress: String?
 
-    package static let version = "0.1.0"
+    package static let version = BuildVersion.text
     package static let protocolVersion = 1
 
     package init(

@@ -37,7 +37,9 @@ import Testing
         for name in Set(names).subtracting(used).sorted() { Issue.record("Limits.\(name) is used nowhere") }
     }
 
-    @Test func `the changelog has a section for what is not released`() throws {
-        #expect(try SourceTree.text("CHANGELOG.md").contains("\n## Unreleased\n"))
+    @Test func `the changelog begins with the current version`() throws {
+        let heading = try SourceTree.text("CHANGELOG.md").split(separator: "\n").first { $0.hasPrefix("## ") }
+        let version = try #require(heading).split(separator: " ")[1]
+        #expect(try SourceTree.text("Sources/NodeRuntime/BuildVersion.swift").contains("String = \"\(version)\"\n"))
     }
 }

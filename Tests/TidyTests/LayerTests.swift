@@ -32,7 +32,7 @@ import Testing
         "NodeRuntime": [
             "ClusterModel", "Wire", "Membership", "Coordination", "NodeCore", "Ledger", "OCR",
             "WorkerPool", "ImageSources", "ObjectStorage", "Readers", "Submission", "Results", "ClusterConfiguration",
-            "Transport", "CloudMetadata", "CHeap", "CFolderFacts", "Dashboard",
+            "Transport", "CloudMetadata", "CHeap", "CFolderFacts", "Dashboard", "CBuildCommit",
         ],
         "node": [
             "ClusterModel", "Wire", "Membership", "Transport", "Coordination", "Ledger", "OCR", "WorkerPool",
