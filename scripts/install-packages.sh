@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Installs the system packages of a group that are missing: scripts/install-packages.sh build|check|test|bench|bench-membership|package
+# Installs the system packages of a group that are missing: scripts/install-packages.sh build|check|test|bench|bench-membership|package|samples
 #
-# Debian and Ubuntu only; says what it installs. Where it may not install, it prints the command and ends with 1; with 0 for
-# the group check, since `make check` leaves out what cannot be had.
+# Debian and Ubuntu only; says what it installs. Where it may not install, it prints the command and exits with status 1.
 set -euo pipefail
+root=$(cd "$(dirname "$0")/.." && pwd)
 
 build=(libtesseract-dev libleptonica-dev libsqlite3-dev libtiff-dev libjpeg-dev libwebp-dev libpoppler-cpp-dev
     zlib1g-dev libzstd-dev libqpdf-dev tesseract-ocr-eng tesseract-ocr-deu tesseract-ocr-fra
@@ -13,7 +13,7 @@ build) wanted=("${build[@]}") ;;
 check) wanted=(python3 python3-venv shellcheck) ;;
 test)
     wanted=("${build[@]}" chromium curl g++-aarch64-linux-gnu gzip iproute2 jq libxml2-utils nftables poppler-utils python3
-        python3-venv qemu-user-static qpdf sqlite3 zstd)
+        python3-venv python3-yaml qemu-user-static qpdf sqlite3 systemd zstd)
     for language in spa frk ita nld lat heb ara hin jpn chi-sim por script-frak; do
         wanted+=("tesseract-ocr-$language")
     done
@@ -21,8 +21,12 @@ test)
 bench) wanted=("${build[@]}" chromium parallel tesseract-ocr postgresql python3 python3-tesserocr) ;;
 package) wanted=("${build[@]}" binutils dpkg-dev iproute2 lintian mmdebstrap procps python3 zstd) ;;
 bench-membership) wanted=("${build[@]}" iproute2 nftables python3) ;;
+samples)
+    wanted=(fonts-blankenburg fonts-freefont-ttf fonts-liberation2 fonts-noto-core fonts-wqy-microhei python3-numpy
+        python3-pil)
+    ;;
 *)
-    echo "usage: scripts/install-packages.sh build|check|test|bench|bench-membership|package" >&2
+    echo "usage: scripts/install-packages.sh build|check|test|bench|bench-membership|package|samples" >&2
     exit 64
     ;;
 esac
@@ -31,14 +35,17 @@ esac
 # wanted: unpack PACKAGE PROGRAM CONSEQUENCE puts it into .build/PACKAGE and installs nothing.
 unpack() {
     local package=$1 program=$2 consequence=$3 target scratch
-    target="$(cd "$(dirname "$0")/.." && pwd)/.build/$package"
+    target=$root/.build/$package
     if [ -x "$target/usr/bin/$program" ] || command -v "$program" >/dev/null; then return 0; fi
     if ! command -v apt-get >/dev/null; then
         echo "install-packages: no apt-get to get $package with; $consequence" >&2
         return 0
     fi
     scratch=$(mktemp -d)
-    if (cd "$scratch" && apt-get -qq download "$package" 2>/dev/null) &&
+    mkdir -p "$target"
+    # The package lists may be missing or out of date if nothing else had to be installed.
+    if (cd "$scratch" && { apt-get -qq download "$package" || { apt-get -qq update && apt-get -qq download "$package"; }; }) \
+        2>/dev/null &&
         dpkg-deb -x "$scratch/$package"_*.deb "$target" &&
         dpkg-deb -f "$scratch/$package"_*.deb Version >"$target/version"; then
         echo "install-packages: $package $(cat "$target/version") is in $target" >&2
@@ -49,36 +56,31 @@ unpack() {
     rm -rf "$scratch"
 }
 
-# Programs of others that tests and checks ask: install_from_pypi NAME CHECK PACKAGE…, in .build/NAME unless the check, which
-# is given the packages, finds them elsewhere. Without them what asks them is left out, and says so.
+# install_from_pypi NAME installs the versions pinned in scripts/requirements/NAME.txt into the virtual environment .build/NAME.
+# If that fails, `make check` fails and `make test` reports the tests that it had to skip.
 install_from_pypi() {
-    local name=$1 check=$2 target
-    shift 2
-    target="$(cd "$(dirname "$0")/.." && pwd)/.build/$name"
-    if PATH="$target/bin:$PATH" bash -c "$check" "$name" "$@" >/dev/null 2>&1; then return 0; fi
-    if ! python3 -m venv "$target" || ! "$target/bin/pip" install --quiet "$@"; then
+    local pins=$root/scripts/requirements/$1.txt target=$root/.build/$1
+    if cmp -s "$pins" "$target/requirements.txt"; then return 0; fi
+    echo "install-packages: installing $1 from PyPI into $target" >&2
+    if python3 -m venv --clear "$target" && "$target/bin/pip" install --quiet --disable-pip-version-check -r "$pins"; then
+        cp "$pins" "$target/requirements.txt"
+    else
         rm -rf "$target"
-        echo "install-packages: $* cannot be had here; what asks $name is left out" >&2
+        echo "install-packages: cannot install $pins (pip's messages are above)" >&2
     fi
 }
 group=$1
 finish() {
-    if [ "$group" = check ]; then
-        # New versions find more: fixed ones, so that a change fails by what is in it.
-        # shellcheck disable=SC2016  # The packages are the arguments of the check.
-        install_from_pypi linters 'for pin; do "${pin%==*}" --version | grep -qwF "${pin#*==}" || exit 1; done' \
-            ruff==0.17.8 mypy==2.5.0 deno==2.9.8
-    fi
+    if [ "$group" = check ]; then install_from_pypi linters; fi
     if [ "$group" = bench-membership ]; then unpack serf serf "its side is not measured"; fi
     if [ "$group" = test ]; then
-        unpack prometheus promtool "metrics and alerts are not checked by it"
-        install_from_pypi moto 'command -v moto_server && command -v aws' 'moto[s3,iam,server]' awscli
-        install_from_pypi hocr-tools 'command -v hocr-check' hocr-tools
-        install_from_pypi parquet 'command -v duckdb && python3 -c "import pyarrow"' duckdb-cli pyarrow
+        unpack prometheus promtool "the tests of metrics and alerts cannot run"
+        for tool in moto hocr-tools parquet; do install_from_pypi "$tool"; done
     fi
     exit 0
 }
 give_up() {
+    # The linters may be installed under other package names; scripts/check-languages.sh fails if one is missing.
     if [ "$group" = check ]; then finish; fi
     exit 1
 }
