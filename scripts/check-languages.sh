@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Linters and type checkers for what is not Swift: shell scripts, Python, and the modules of the web page. Ends with 1 when
-# one has found something. scripts/install-packages.sh check brings them; a check whose program is missing is left out.
+# one has found something. scripts/install-packages.sh check installs them; a missing one is an error.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 PATH="$PWD/.build/linters/bin:$PATH"
@@ -16,7 +16,8 @@ files() { find . \( -name '.build*' -o -name .git -o -name dist -o -name demo-da
 
 is_there() { # PROGRAM WHAT
     command -v "$1" >/dev/null && return
-    echo "check-languages: $1 is not here: $2 not checked" >&2
+    echo "check-languages: $1 is not installed, so $2 not checked: run scripts/install-packages.sh check" >&2
+    status=1
     return 1
 }
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs the tests that `make test` has built, and names at the very end what failed: a thousand tests run side by side, and
-# what one of them said is far up in the log.
+# Runs the tests that `make test` has built, and lists at the very end what was skipped and what failed: a thousand tests
+# run side by side, and what one of them said is far up in the log. With CI=true an unexpected skip fails the run.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
 
@@ -38,6 +38,10 @@ finish() {
 
 # Tesseract's own threads cost more than they give; workers get this from the node.
 export OMP_THREAD_LIMIT=1
+# The user's cloud credentials and node settings must not reach a test, including one that runs a node in its own process.
+for variable in "${!AWS_@}" "${!NODE_@}"; do
+    [ "$variable" = NODE_UNDER_TEST ] || unset "$variable"
+done
 # Ledgers wait for the disk at every commit. No test takes the power away: memory does as well where there is plenty, and where
 # programs may be started from it.
 has_memory() {
@@ -85,13 +89,17 @@ finish clusters
 start services --no-parallel --filter "$services"
 finish services ${processes[exchanges]:+exchanges}
 finish kernels cores
+launch benchmarks python3 -B -m unittest discover -v -s Benchmarks/tests
+finish benchmarks
 start busy --filter "$busy"
 finish busy
+
+scripts/check-skips.sh "$logs"/* || failed+=(skips)
 
 if [ "${#failed[@]}" != 0 ]; then
     printf '\n==== What failed: %s\n' "${failed[*]}"
     # An issue and its comment; a process that ended by a signal says so behind "error:".
-    grep -hE '^(✘ .* recorded an issue|↳ |error: )' "$logs"/* | grep -vE '^↳ (Testing Library Version|Target Platform): ' |
+    grep -hE '^(✘ .* recorded an issue|↳ |error: |FAIL: |ERROR: )' "$logs"/* | grep -vE '^↳ (Testing Library Version|Target Platform): ' |
         cut -c 1-400 | head -n 40
     exit 1
 fi

@@ -25,6 +25,7 @@ if command == "start":
     spinner = subprocess.Popen([sys.executable, "-c", "while True:\n if __import__('os').getppid() == 1: break"])
     def leave(*_): spinner.kill(); spinner.wait(); sys.exit(0)
     signal.signal(signal.SIGTERM, leave)
+    open(os.path.join(data, "worker"), "w").write(str(spinner.pid))
     open(os.path.join(data, "pid"), "w").write(str(os.getpid()))
     while True: time.sleep(1)
 if not alive(): sys.exit(69)
@@ -39,7 +40,12 @@ elif command == "submit":
 elif command == "jobs":
     for row in rows(): print(json.dumps(row))
 elif command == "wait":
-    time.sleep(0.5)
+    # Half a second of the worker's CPU time, however busy the machine is.
+    def ticks():
+        with open(f"/proc/{open(os.path.join(data, 'worker')).read()}/stat") as file:
+            return sum(map(int, file.read().rpartition(")")[2].split()[11:13]))
+    end = ticks() + os.sysconf("SC_CLK_TCK") // 2
+    while ticks() < end: time.sleep(0.02)
 elif command == "status":
     print(json.dumps({"work": {"total": len(rows())}}))
 elif command == "export":

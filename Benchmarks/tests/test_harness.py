@@ -56,7 +56,7 @@ class ImagesThroughTheProduct(WithProduct):
     def test_a_complete_run_is_measured_with_the_workers_apart_from_the_node(self) -> None:
         found = OurNode(self.settings, "/").measure(self.images, self.folder)
         self.assertEqual(found.pages, 5)
-        self.assertGreaterEqual(found.seconds, 0.5)
+        self.assertGreaterEqual(found.seconds, 0.4)
         self.assertGreater(found.worker_cpu_seconds, 0.2)
         self.assertLess(found.node_cpu_seconds, 0.2)
 
@@ -102,7 +102,8 @@ class SubmittingLines(WithProduct):
 
     def test_memory_of_the_node_and_the_client_is_followed(self) -> None:
         report = harness.Report()
-        submit_lines.add_rows(self.settings, report)
+        with mock.patch.object(submit_lines, "tessdata_folder", return_value="/"):
+            submit_lines.add_rows(self.settings, report)
         self.assertEqual(report.rows[0].verdict, "met", report.rows[0].note)
         self.assertRegex(report.notes[0], r"client's memory [1-9]")
 
