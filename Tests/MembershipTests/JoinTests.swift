@@ -39,10 +39,10 @@ import Testing
         #expect(other.mismatch(with: ours) == mismatch.reversed)
         switch mismatch {
         case .name:
-            #expect(mismatch.description == #"the names of the clusters differ: "library" here, "archive" there"#)
-        case .shards: #expect(mismatch.description == "the numbers of shards differ: 1024 here, 64 there")
+            #expect(mismatch.description == #"the cluster names differ: "library" here, "archive" there"#)
+        case .shards: #expect(mismatch.description == "the shard counts differ: 1024 here, 64 there")
         case .protocolVersions:
-            #expect(mismatch.description == "no common version of the protocol: 1 here, 2 to 3 there")
+            #expect(mismatch.description == "no common protocol version: 1 here, 2 to 3 there")
         }
     }
 

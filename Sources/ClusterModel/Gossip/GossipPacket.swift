@@ -70,11 +70,11 @@ package enum ClusterMismatch: Hashable, Sendable, CustomStringConvertible {
     package var description: String {
         switch self {
         case .name(let ours, let theirs):
-            "the names of the clusters differ: \"\(ours)\" here, \"\(theirs)\" there"
+            "the cluster names differ: \"\(ours)\" here, \"\(theirs)\" there"
         case .shards(let ours, let theirs):
-            "the numbers of shards differ: \(ours) here, \(theirs) there"
+            "the shard counts differ: \(ours) here, \(theirs) there"
         case .protocolVersions(let ours, let theirs):
-            "no common version of the protocol: \(Self.text(ours)) here, \(Self.text(theirs)) there"
+            "no common protocol version: \(Self.text(ours)) here, \(Self.text(theirs)) there"
         }
     }
 
