@@ -12,7 +12,7 @@ struct NodeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "node", abstract: "Run a node whose jobs take a fixed time.")
 
-    @Option(help: "Where the node keeps its ledger.") var dataDir: String
+    @Option(help: "The node's data directory.") var dataDir: String
     @Option(help: "The node's name.") var name: String
     @Option(help: "ADDRESS:PORT on loopback.") var listen: String
     @Option(help: "The cluster's key.") var key: String

@@ -74,11 +74,11 @@ class Pieces(unittest.TestCase):
         serf, ours = SerfCluster.victim_of_death, NodeCluster.victim_of_death
         self.assertEqual(serf("  2026/11/25 09:42:59 [INFO] serf: EventMemberFailed: n3 127.0.0.3"), "n3")
         self.assertIsNone(serf("[INFO] memberlist: Suspect n3 has failed, no acks received"))
-        self.assertEqual(ours("warning node: member n10 (127.0.0.10:7400) is dead: found by n2"), "n10")
-        self.assertIsNone(ours("notice node: member n10 is suspect: n2 has no answer from it"))
+        self.assertEqual(ours("warning node: member n10 (127.0.0.10:7400) is dead: detected by n2"), "n10")
+        self.assertIsNone(ours("notice node: member n10 is suspect: n2 got no response from it"))
 
     def test_a_suspicion_counts_where_it_was_raised_and_not_where_it_was_heard_of(self) -> None:
-        line = "notice node: member n10 is suspect: n2 has no answer from it"
+        line = "notice node: member n10 is suspect: n2 got no response from it"
         self.assertEqual([number for number in range(1, 11) if NodeCluster.raises_suspicion(number, line)],
                          [2])
         line = "    2026/11/25 09:42:59 [INFO] memberlist: Suspect n3 has failed, no acks received"

@@ -80,12 +80,12 @@ package final class MetadataService: Sendable {
         guard answer.status == 200 else {
             throw MetadataError(
                 "\(url) answered \(answer.status) instead of a token"
-                    + (answer.status == 403 ? ": the metadata service is switched off for this instance" : ""))
+                    + (answer.status == 403 ? ": the metadata service is disabled for this instance" : ""))
         }
         let text = answer.text
         // It goes into a header: nothing but printable characters.
         guard (1...Self.tokenByteCount).contains(text.utf8.count), text.utf8.allSatisfy({ (0x21...0x7E).contains($0) })
-        else { throw MetadataError("\(url) gave no token") }
+        else { throw MetadataError("\(url) returned no token") }
         token.withLock { $0.take(text, asked: asked) }
         return text
     }

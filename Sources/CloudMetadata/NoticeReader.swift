@@ -152,7 +152,7 @@ package struct NoticeReader: Sendable {
         case .ownName:
             let name = answer.text
             guard !name.isEmpty, name.utf8.count <= Limits.memberLabelByteCount * 4 else {
-                throw MetadataError("the metadata service gave no name of this machine")
+                throw MetadataError("the metadata service returned no name for this machine")
             }
             ownName = name
         case .scheduledEvents: try readEvents(answer, at: now, into: &found)

@@ -78,7 +78,7 @@ package final class SmallExchange: Sendable {
         } catch let error as HTTPClientError {
             throw MetadataError("\(place): \(error.shortDescription)")
         } catch is CancellationError {
-            throw MetadataError("\(place): given up")
+            throw MetadataError("\(place): cancelled")
         } catch {
             throw MetadataError("\(place): no connection")
         }

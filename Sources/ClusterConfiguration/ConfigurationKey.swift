@@ -112,68 +112,71 @@ extension ConfigurationKey {
         [
             ConfigurationKey(
                 nil, "data_dir", .text(\.dataDirectory, .path(mayBeEmpty: false)),
-                "the directory in which the node keeps its ledger, its key and its socket"),
-            ConfigurationKey(nil, "name", .text(\.name, .label(mayBeEmpty: true)), "label of this node"),
+                "directory for the node's ledger, key and socket"),
+            ConfigurationKey(nil, "name", .text(\.name, .label(mayBeEmpty: true)), "name of this node"),
             ConfigurationKey(
                 nil, "zone", .text(\.zone, .label(mayBeEmpty: true)), "failure domain of this node, such as a rack"),
             ConfigurationKey(
                 nil, "cost_per_hour", .decimal(\.costPerHour, 0...Limits.costPerHour),
-                "what this machine costs, in dollars an hour"),
+                "cost of this machine in dollars per hour"),
 
             ConfigurationKey(
-                "cluster", "name", .text(\.cluster.name, .label(mayBeEmpty: false)), "label of the cluster"),
+                "cluster", "name", .text(\.cluster.name, .label(mayBeEmpty: false)), "name of the cluster"),
             ConfigurationKey(
-                "cluster", "shards", .powerOfTwo(\.cluster.shardCount, 1...65_536), "parts into which the jobs are cut"),
+                "cluster", "shards", .powerOfTwo(\.cluster.shardCount, 1...65_536),
+                "number of shards that jobs are partitioned into"),
             ConfigurationKey(
-                "cluster", "replicas", .integer(\.cluster.replicaCount, 1...7), "nodes that hold a copy of each record"),
+                "cluster", "replicas", .integer(\.cluster.replicaCount, 1...7),
+                "replication factor: the number of nodes that store each record"),
             ConfigurationKey(
                 "cluster", "seeds", .texts(\.cluster.seeds, .seed, atMost: Limits.seedCount),
-                "nodes through which the cluster is found"),
+                "nodes to contact when joining the cluster"),
             ConfigurationKey(
-                "cluster", "key", .text(\.cluster.keyFile, .path(mayBeEmpty: true)), "file with the key of the cluster"),
+                "cluster", "key", .text(\.cluster.keyFile, .path(mayBeEmpty: true)), "cluster key file"),
 
             ConfigurationKey(
                 "work", "workers", .integer(\.work.workerCount, 0...Limits.workerCount),
-                "images recognised at the same time; 0 is one per core that may be used"),
+                "number of worker processes; 0 means one per available core"),
             ConfigurationKey(
                 "work", "max_attempts", .integer(\.work.maxAttempts, 1...100),
-                "attempts of a job that may fail for a transient reason before it is failed"),
+                "maximum attempts for a job with transient failures"),
             ConfigurationKey(
                 "work", "retry_backoff", .duration(\.work.retryBackoff, .milliseconds(10) ... .seconds(3_600)),
-                "wait before the second attempt, doubled for each further one"),
+                "delay before the first retry, doubled for each further retry"),
             ConfigurationKey(
                 "work", "retry_backoff_max", .duration(\.work.retryBackoffMax, .milliseconds(10) ... .seconds(86_400)),
-                "longest wait between two attempts"),
+                "maximum delay between retries"),
             ConfigurationKey(
                 "work", "max_interruptions", .integer(\.work.maxInterruptions, 1...1_000),
-                "starts of a job that ended with the death of the node before it is failed"),
+                "number of node crashes during a job after which the job fails"),
             ConfigurationKey(
                 "work", "stop_deadline", .duration(\.work.stopDeadline, .seconds(0) ... .seconds(86_400)),
-                "time for running jobs after SIGTERM before they are given back"),
+                "grace period for running jobs after SIGTERM"),
             ConfigurationKey(
                 "work", "source_patience",
                 .duration(\.work.sourcePatience, .seconds(3_600) ... .seconds(366 * 86_400)),
-                "time without an answer after which the jobs of a place are failed"),
+                "how long a source may be unreachable before its jobs fail"),
             ConfigurationKey(
-                "work", "reuse", .reuse(\.work.reuse), "whether the same image gets the result that it had before"),
+                "work", "reuse", .reuse(\.work.reuse), "whether identical images are deduplicated"),
 
             ConfigurationKey(
                 "limits", "max_pixels", .integer(\.limits.maxPixels, 10_000...2_000_000_000),
-                "largest page, width x height"
+                "maximum pixels per page (width x height)"
             ),
             ConfigurationKey(
-                "limits", "max_bytes", .byteCount(\.limits.maxByteCount, (1 << 10)...(4 << 30)), "largest file"),
+                "limits", "max_bytes", .byteCount(\.limits.maxByteCount, (1 << 10)...(4 << 30)), "maximum file size"),
             ConfigurationKey(
-                "limits", "max_pages", .integer(\.limits.maxPages, 1...Limits.filePageCount), "most pages of one file"),
+                "limits", "max_pages", .integer(\.limits.maxPages, 1...Limits.filePageCount), "maximum pages per file"),
             ConfigurationKey(
                 "limits", "page_timeout", .duration(\.limits.pageTimeout, .seconds(1) ... .seconds(86_400)),
-                "processor time for one page, after which its worker is killed"),
+                "CPU time per page after which the worker is killed"),
 
             ConfigurationKey(
-                "worker", "sandbox", .sandbox(\.worker.sandbox), "whether workers give up files, network and processes"),
+                "worker", "sandbox", .sandbox(\.worker.sandbox),
+                "whether workers are sandboxed from files, network and processes"),
             ConfigurationKey(
                 "worker", "memory", .byteCount(\.worker.memoryByteCount, (256 << 20)...(1 << 40)),
-                "address space of one worker"),
+                "address space limit per worker"),
             ConfigurationKey("worker", "nice", .integer(\.worker.nice, 0...19), "niceness of workers"),
             ConfigurationKey(
                 "worker", "recycle_jobs", .integer(\.worker.recycleJobs, 1...1_000_000_000),
@@ -186,7 +189,7 @@ extension ConfigurationKey {
                 "CPU time that one page may use"),
             ConfigurationKey(
                 "worker", "prefetch_bytes", .byteCount(\.worker.prefetchByteCount, (1 << 20)...(1 << 40)),
-                "memory for images from other nodes that wait for a worker"),
+                "memory for prefetched images"),
 
             ConfigurationKey(
                 "storage", "spool_bytes", .byteCount(\.storage.spoolByteCount, 0...(1 << 50)),
@@ -194,49 +197,50 @@ extension ConfigurationKey {
 
             ConfigurationKey(
                 "search", "index", .flag(\.search.index),
-                "whether results are taken into the full-text index as they come"),
+                "whether new results are added to the full-text index as they arrive"),
 
             ConfigurationKey(
                 "ocr", "tessdata", .text(\.ocr.tessdata, .path(mayBeEmpty: true)), "directory of the language models"),
             ConfigurationKey(
                 "ocr", "tessdata_best", .text(\.ocr.bestTessdata, .path(mayBeEmpty: true)),
-                "directory of the slower, better models"),
+                "directory of the slower, more accurate models"),
             ConfigurationKey(
                 "ocr", "engine", .engine(\.ocr.engine),
-                "whether the node's own fast functions take the place of Tesseract's"),
+                "whether optimised routines replace Tesseract's own"),
             ConfigurationKey(
-                "ocr", "language", .text(\.ocr.language, .language), "language of jobs that are submitted without one"),
+                "ocr", "language", .text(\.ocr.language, .language), "default language of submitted jobs"),
             ConfigurationKey(
                 "ocr", "psm",
                 .oneOf(\.ocr.profile.pageSegmentationMode, Profile.pageSegmentationModes, expected: "1 or 3...13"),
-                "page segmentation mode of submissions that name none"),
+                "default page segmentation mode"),
             ConfigurationKey(
                 "ocr", "dpi", .oneOf(\.ocr.dpi, Set(Profile.resolutions).union([0]), expected: "0 or 70...2400"),
-                "resolution that submissions assume when they name none; 0 is that of the image"),
+                "default resolution; 0 uses the resolution stored in the image"),
             ConfigurationKey(
-                "ocr", "rotate_pages", .flag(\.ocr.profile.rotatesPages), "whether pages are turned upright first"),
+                "ocr", "rotate_pages", .flag(\.ocr.profile.rotatesPages), "whether pages are automatically rotated"),
             ConfigurationKey(
-                "ocr", "deskew", .flag(\.ocr.profile.deskews), "whether pages that are askew are straightened"),
+                "ocr", "deskew", .flag(\.ocr.profile.deskews), "whether skewed pages are straightened"),
 
-            ConfigurationKey("log", "level", .level(\.log.level), "least severe message that is logged"),
+            ConfigurationKey("log", "level", .level(\.log.level), "minimum log level"),
             ConfigurationKey(
                 "log", "file", .text(\.log.file, .path(mayBeEmpty: true)), "file that the log is appended to"),
 
-            ConfigurationKey("listen", "address", .text(\.listen.address, .address), "address for other nodes"),
             ConfigurationKey(
-                "listen", "advertise", .text(\.listen.advertise, .address), "address that other nodes are told"),
+                "listen", "address", .text(\.listen.address, .address), "address to listen on for other nodes"),
+            ConfigurationKey(
+                "listen", "advertise", .text(\.listen.advertise, .address), "address advertised to other nodes"),
 
             ConfigurationKey(
                 "cloud", "provider", .provider(\.cloud.provider),
-                "cloud whose notices are heeded; auto asks the firmware"),
+                "cloud provider to poll for interruption notices; auto detects it from the firmware"),
             ConfigurationKey(
                 "cloud", "metadata_endpoint", .text(\.cloud.metadataEndpoint, .origin),
-                "where the cloud's metadata service is, if not at its own address"),
+                "custom endpoint of the cloud metadata service"),
             ConfigurationKey(
                 "cloud", "poll", .duration(\.cloud.poll, .milliseconds(100) ... .seconds(60)),
-                "time between two looks for a notice"),
+                "interval between polls for an interruption notice"),
             ConfigurationKey(
                 "cloud", "margin", .duration(\.cloud.margin, .seconds(0) ... .seconds(3_600)),
-                "what a drain leaves of the time that a notice gives"),
+                "safety margin between the end of a drain and the announced interruption"),
         ] + membership + stores
 }

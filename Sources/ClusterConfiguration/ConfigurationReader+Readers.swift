@@ -17,8 +17,8 @@ extension ConfigurationReader {
             let key = "[readers.\(Suggestion.cut(name))]"
             guard ReaderName.isValid(name) else {
                 throw refusal(
-                    ["readers", name], key, "is not a valid name for a reader",
-                    "1 to \(ReaderName.byteCount) small letters, digits, '_' and '-'")
+                    ["readers", name], key, "is not a valid reader name",
+                    "1 to \(ReaderName.byteCount) lowercase letters, digits, '_' and '-'")
             }
             guard let table = readers[name]?.table else {
                 throw refusal(["readers", name], key, "is not a table", "keys below [readers.\(name)]")
@@ -43,7 +43,7 @@ extension ConfigurationReader {
             refusal(["readers", name, key], "[readers.\(name)] \(key)", problem, expected)
         }
         if !reader.command.isEmpty, !reader.url.isEmpty {
-            throw wrong("url", "is set together with command", "one of them: a reader is a program or an endpoint")
+            throw wrong("url", "is set together with command", "only one of them: a reader is a program or an endpoint")
         }
         if reader.command.isEmpty, reader.url.isEmpty, name != NodeConfiguration.installableReader {
             throw wrong("command", "is missing", "command for a program, or url for an endpoint")
@@ -52,13 +52,13 @@ extension ConfigurationReader {
             throw wrong("command", "begins with \"\(Suggestion.cut(program))\"", "the program's absolute path first")
         }
         if !reader.url.isEmpty, reader.model.isEmpty {
-            throw wrong("model", "is missing", "the model that reads there")
+            throw wrong("model", "is missing", "the model name at the endpoint")
         }
         if reader.url.isEmpty, !reader.keyFile.isEmpty {
-            throw wrong("key_file", "is in a table without url", "a key for an endpoint only")
+            throw wrong("key_file", "is in a table without url", "this key only for an endpoint")
         }
         if reader.spendingLimit > 0, reader.pagePrice + reader.inputPrice + reader.outputPrice == 0 {
-            throw wrong("spending_limit", "is in a table without a price", "price_per_page, or those of tokens")
+            throw wrong("spending_limit", "is in a table without a price", "price_per_page, or token prices")
         }
     }
 }

@@ -20,7 +20,7 @@ extension ConfigurationReader {
         if configuration.http.certificateFile.isEmpty != configuration.http.certificateKeyFile.isEmpty {
             let (there, missing) =
                 configuration.http.certificateFile.isEmpty ? ("key", "certificate") : ("certificate", "key")
-            throw refusal(["http", there], "[http] \(there)", "stands alone", "\(missing) beside it")
+            throw refusal(["http", there], "[http] \(there)", "is set on its own", "\(missing) to be set as well")
         }
         try checkMembership()
     }
@@ -42,7 +42,7 @@ extension ConfigurationReader {
             "more than reconnect_interval (\(text(membership.reconnectInterval)))", other: "reconnect_interval")
         try require(
             membership.forgetAfter > membership.exchangeInterval, "forget_after", text(membership.forgetAfter),
-            "more than exchange_interval (\(text(membership.exchangeInterval))): who is forgotten earlier comes back",
+            "more than exchange_interval (\(text(membership.exchangeInterval))): a member that is forgotten sooner reappears",
             other: "exchange_interval")
     }
 

@@ -137,7 +137,7 @@ struct ConfigurationReader {
     private func texts(
         _ value: any TOMLValueConvertible, _ key: ConfigurationKey, _ kind: ConfigurationKey.Text, atMost limit: Int
     ) throws(ConfigurationError) -> [String] {
-        let expected = "an array of at most \(limit) texts, each \(kind.expected)"
+        let expected = "an array of at most \(limit) strings, each \(kind.expected)"
         guard let array = value.array else { throw wrongType(value, key, expected) }
         guard array.count <= limit else { throw refusal(key, "has \(array.count) elements", expected) }
         var texts: [String] = []

@@ -12,7 +12,7 @@ extension ConfigurationKey.Text {
         case .words: "a text"
         case .language: "names of language models such as \"eng\" or \"deu+eng\""
         case .address: "\"ADDRESS:PORT\" (an IPv6 address in brackets), or \"\""
-        case .storeURL: "\"http://HOST\" or \"https://HOST\", perhaps with :PORT and /PATH, or an empty text"
+        case .storeURL: "\"http://HOST\" or \"https://HOST\", optionally with :PORT and /PATH, or an empty string"
         case .seed: "\"HOST\" or \"HOST:PORT\" (an IPv6 address in brackets)"
         case .origin: "\"http://HOST\" or \"http://HOST:PORT\" without a path, or \"\""
         }

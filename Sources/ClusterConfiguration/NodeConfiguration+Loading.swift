@@ -5,7 +5,7 @@ import Glibc
 import TOMLKit
 
 extension NodeConfiguration {
-    private static let syntaxHint = "the syntax is TOML: key = value, texts in quotes; see cluster.conf.example"
+    private static let syntaxHint = "the syntax is TOML: key = value, strings in quotes; see cluster.conf.example"
 
     /// Where a configuration is looked for when nobody names one.
     package static let standardPaths = ["./cluster.conf", "/etc/ocr-cluster/cluster.conf"]
@@ -54,7 +54,7 @@ extension NodeConfiguration {
         var line = 1
         var lineStart = 0
         for (position, byte) in bytes.enumerated() {
-            if byte == 0 { throw ConfigurationError(path: path, line: line, problem: "holds a NUL byte") }
+            if byte == 0 { throw ConfigurationError(path: path, line: line, problem: "contains a NUL byte") }
             if byte == UInt8(ascii: "\n") {
                 line += 1
                 lineStart = position + 1

@@ -52,45 +52,46 @@ extension ConfigurationKey {
         return [
             ConfigurationKey(
                 table, "command", .texts(\.draftReader.command, .words, atMost: 64),
-                "a program that speaks the readers' protocol, and its arguments"),
+                "a program that implements the reader protocol, and its arguments"),
             ConfigurationKey(
                 table, "url", .text(\.draftReader.url, .storeURL), "an OpenAI-compatible endpoint, with /v1"),
-            ConfigurationKey(table, "model", .text(\.draftReader.model, .words), "the model that reads there"),
+            ConfigurationKey(table, "model", .text(\.draftReader.model, .words), "model name at the endpoint"),
             ConfigurationKey(
                 table, "key_file", .text(\.draftReader.keyFile, .path(mayBeEmpty: true)),
-                "file with the key for the endpoint"),
-            ConfigurationKey(table, "prompt", .text(\.draftReader.prompt, .words), "what the model is told"),
+                "file containing the endpoint's API key"),
+            ConfigurationKey(table, "prompt", .text(\.draftReader.prompt, .words), "prompt sent to the model"),
             ConfigurationKey(
                 table, "answer_tokens", .integer(\.draftReader.answerTokenCount, 256...1_000_000),
-                "tokens of the longest answer"),
+                "maximum tokens per response"),
             ConfigurationKey(
-                table, "languages", .texts(\.draftReader.languages, .language, atMost: 200), "languages that it reads"),
+                table, "languages", .texts(\.draftReader.languages, .language, atMost: 200),
+                "languages that the reader supports"),
             ConfigurationKey(
                 table, "parallel", .integer(\.draftReader.parallelCount, 0...256),
-                "pages that it reads at the same time; 0 lets the node choose"),
+                "pages processed concurrently; 0 lets the node choose"),
             ConfigurationKey(
                 table, "page_timeout", .duration(\.draftReader.pageTimeout, .seconds(1) ... .seconds(3_600)),
-                "time for one page, waits included"),
+                "timeout per page, including waits"),
             ConfigurationKey(
-                table, "price_per_page", .decimal(\.draftReader.pagePrice, 0...1_000), "dollars for a page"),
+                table, "price_per_page", .decimal(\.draftReader.pagePrice, 0...1_000), "price per page in dollars"),
             ConfigurationKey(
                 table, "price_per_million_input_tokens", .decimal(\.draftReader.inputPrice, 0...100_000),
-                "dollars for a million tokens that are sent"),
+                "price per million input tokens in dollars"),
             ConfigurationKey(
                 table, "price_per_million_output_tokens", .decimal(\.draftReader.outputPrice, 0...100_000),
-                "dollars for a million tokens that are answered"),
+                "price per million output tokens in dollars"),
             ConfigurationKey(
                 table, "spending_limit", .decimal(\.draftReader.spendingLimit, 0...1_000_000),
-                "dollars after which this node gives it no more pages; 0: none"),
+                "spending limit in dollars for this node; 0 means no limit"),
             ConfigurationKey(
                 table, "memory", .byteCount(\.draftReader.memoryByteCount, (64 << 20)...(1 << 40)),
-                "memory of one process of the program"),
+                "memory limit per process of the program"),
             ConfigurationKey(
                 table, "sandbox", .sandbox(\.draftReader.sandbox),
-                "whether the program gives up network, writing and other processes"),
+                "whether the program is sandboxed from the network, writing and other processes"),
             ConfigurationKey(
                 table, "readable", .texts(\.draftReader.readable, .path(mayBeEmpty: false), atMost: 64),
-                "files and directories that the program may read besides the system's"),
+                "additional files and directories that the program may read"),
         ]
     }
 }

@@ -39,41 +39,44 @@ extension NodeConfiguration {
 extension ConfigurationKey {
     static let stores: [ConfigurationKey] = [
         ConfigurationKey(
-            "s3", "endpoint", .text(\.s3.endpoint, .storeURL), "address of a store other than Amazon's"),
-        ConfigurationKey("s3", "region", .text(\.s3.region, .label(mayBeEmpty: true)), "where the buckets are"),
+            "s3", "endpoint", .text(\.s3.endpoint, .storeURL), "endpoint of an S3-compatible object store"),
+        ConfigurationKey("s3", "region", .text(\.s3.region, .label(mayBeEmpty: true)), "region of the buckets"),
         ConfigurationKey(
             "s3", "path_style", .flag(\.s3.usesPathStyle),
-            "whether the bucket goes in the path, not in the host's name"
+            "whether to use path-style instead of virtual-hosted-style URLs"
         ),
         ConfigurationKey(
-            "s3", "requester_pays", .flag(\.s3.isRequesterPays), "whether buckets whose reader pays are read"),
-        ConfigurationKey("s3", "anonymous", .flag(\.s3.isAnonymous), "whether requests go unsigned"),
+            "s3", "requester_pays", .flag(\.s3.isRequesterPays),
+            "whether to accept the charges of Requester Pays buckets"),
+        ConfigurationKey("s3", "anonymous", .flag(\.s3.isAnonymous), "whether requests are sent unsigned"),
         ConfigurationKey(
             "s3", "max_connections", .integer(\.s3.connectionCount, 1...1_024),
-            "requests to one endpoint at the same time"),
+            "maximum concurrent requests per endpoint"),
 
         ConfigurationKey(
-            "http", "per_host", .integer(\.http.perHostCount, 1...256), "requests to one web server at the same time"),
+            "http", "per_host", .integer(\.http.perHostCount, 1...256), "maximum concurrent requests per web server"),
         ConfigurationKey(
             "http", "connect_timeout", .duration(\.http.connectTimeout, .milliseconds(100) ... .seconds(300)),
-            "wait for a connection"),
+            "connection timeout"),
         ConfigurationKey(
             "http", "stall_timeout", .duration(\.http.stallTimeout, .milliseconds(100) ... .seconds(3_600)),
-            "silence after which a transfer is broken off and resumed"),
-        ConfigurationKey("http", "max_redirects", .integer(\.http.maxRedirects, 0...20), "redirects of one request"),
+            "idle time after which a transfer is aborted and resumed"),
+        ConfigurationKey(
+            "http", "max_redirects", .integer(\.http.maxRedirects, 0...20), "maximum redirects per request"),
         ConfigurationKey(
             "http", "attempts", .integer(\.http.attempts, 1...20),
-            "requests for one object without a byte of progress between them"),
-        ConfigurationKey("http", "listen", .text(\.http.listen, .address), "address of this node's own web page"),
+            "maximum consecutive attempts for an object without progress"),
+        ConfigurationKey("http", "listen", .text(\.http.listen, .address), "address of this node's dashboard"),
         ConfigurationKey(
             "http", "names",
             .texts(\.http.names, .label(mayBeEmpty: false), atMost: NodeConfiguration.Web.nameCount),
-            "names that lead to the web page"),
+            "host names under which the dashboard may be reached"),
         ConfigurationKey(
-            "http", "token_file", .text(\.http.tokenFile, .path(mayBeEmpty: true)), "file with the web page's tokens"),
+            "http", "token_file", .text(\.http.tokenFile, .path(mayBeEmpty: true)),
+            "file containing the dashboard's access tokens"),
         ConfigurationKey(
             "http", "certificate", .text(\.http.certificateFile, .path(mayBeEmpty: true)),
-            "certificate of the web page"),
+            "TLS certificate of the dashboard"),
         ConfigurationKey(
             "http", "key", .text(\.http.certificateKeyFile, .path(mayBeEmpty: true)),
             "private key of that certificate"),

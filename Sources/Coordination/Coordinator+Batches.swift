@@ -59,17 +59,17 @@ package enum BatchName {
     package static func complaint(about name: String) -> String? {
         let bytes = name.utf8
         guard (1...Limits.batchNameByteCount).contains(bytes.count) else {
-            return "a batch name has 1 to \(Limits.batchNameByteCount) bytes, and this one \(bytes.count)"
+            return "a batch name must have 1 to \(Limits.batchNameByteCount) bytes, not \(bytes.count)"
         }
         guard !bytes.contains(UInt8(ascii: "/")), name.unicodeScalars.allSatisfy(isVisible) else {
-            return "a batch name has no '/', no line end and no invisible character"
+            return "a batch name must not contain '/', line breaks or invisible characters"
         }
         // What nobody sees when he reads it would have to be typed.
         guard bytes.first != 0x20, bytes.last != 0x20, !name.contains("  ") else {
-            return "a batch name neither begins nor ends with a blank, and has no two of them in a row"
+            return "a batch name must not have leading, trailing or consecutive spaces"
         }
         guard let first = bytes.first, first != UInt8(ascii: "-"), first != UInt8(ascii: ".") else {
-            return "a batch name does not begin with '-' or '.'"
+            return "a batch name must not begin with '-' or '.'"
         }
         return nil
     }

@@ -249,7 +249,7 @@ extension Coordinator {
         if isReturned, job.record.hasOpenAttempt {
             // Its end is noted, so that it does not count as one in which a node died.
             marked.record.lastFailure = AttemptFailure(
-                attempt: job.record.attempts, failure: Failure(.interrupted, "given back before it had ended"))
+                attempt: job.record.attempts, failure: Failure(.interrupted, "released before it finished"))
         }
         marked.record.attempts += 1
         marked.record.runner = runner
@@ -288,7 +288,7 @@ extension Coordinator {
     private mutating func giveUpInterrupted(_ record: Record, in step: inout Step<some Ledger>) throws(LedgerError) {
         let failure = Failure(
             .interrupted,
-            "started \(record.attempts) times and never ended: its node died or was stopped each time")
+            "started \(record.attempts) times and never finished: its node died or was stopped each time")
         try giveUp(record, AttemptFailure(attempt: record.attempts, failure: failure), in: &step)
     }
 

@@ -138,7 +138,7 @@ extension Coordinator {
         guard step.now - since >= limit else { return }
         let failure = Failure(
             .sourceUnreachable,
-            "given up after \(limit.nanoseconds / 3_600_000_000_000) h ([work] source_patience): \(reason.detail)")
+            "gave up after \(limit.nanoseconds / 3_600_000_000_000) h ([work] source_patience): \(reason.detail)")
         let (entries, isCut) = setAside.release(.place(place))
         for entry in entries {
             guard let record = try step.ledger.record(entry.key), record.outcome == .pending else { continue }

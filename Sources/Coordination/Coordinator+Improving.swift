@@ -62,7 +62,7 @@ extension Coordinator {
     private mutating func lookForFirst(_ number: UInt64, in step: inout Step<some Ledger>) throws(LedgerError) {
         guard let improvement = improvements.byNumber[number] else { return }
         guard step.now < improvement.patience else {
-            return try putOff(number, "the first result is not to be had yet", in: &step)
+            return try putOff(number, "the first result is not available yet", in: &step)
         }
         let request = improvement.request
         let next = step.now + timing.resend
@@ -73,7 +73,7 @@ extension Coordinator {
             send(.improve(request), to: primary, in: &step)
             if isBroken(by: .forgetBetterResult) { try endImprovement(number, in: &step) }
         case nil:
-            try putOff(number, "the nodes that have the first result are away", in: &step)
+            try putOff(number, "the nodes that have the first result are unavailable", in: &step)
         }
     }
 

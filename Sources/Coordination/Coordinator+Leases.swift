@@ -193,7 +193,7 @@ extension Coordinator {
             takeOut(job.key, of: [.queue, .lease])
             if isSuspect(record) {
                 // The next primary does not know which marks were never used, and would take the job for one that kills nodes.
-                try endAttempt(of: record, because: "given back before it had begun", in: &step)
+                try endAttempt(of: record, because: "released before it started", in: &step)
             } else {
                 unusedMarks[job.key] = UnusedMark(epoch: job.epoch, attempt: job.attempt)
             }
@@ -242,7 +242,7 @@ extension Coordinator {
         guard let record = try step.ledger.record(key), record.outcome == .pending, record.epoch == lease.epoch,
             record.attempts == lease.attempt, isSuspect(record), record.attempts < configuration.maximumInterruptions
         else { return }
-        try endAttempt(of: record, because: "its node had gone before it was seen to begin", in: &step)
+        try endAttempt(of: record, because: "its node went away before the job was seen to start", in: &step)
     }
 
     /// Notes an end of a job's latest attempt, so that it does not count as one in which its node died.

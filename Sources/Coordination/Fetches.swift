@@ -177,7 +177,7 @@ struct Fetches: Sendable {
 
     /// A file from there was given up because nothing came: the place stays quiet until something does.
     mutating func noteSilence(of place: SourcePlace, at now: Instant) {
-        places[place]?.fail(Failure(.sourceUnreachable, "nothing comes from there"), at: now)
+        places[place]?.fail(Failure(.sourceUnreachable, "the source is not responding"), at: now)
     }
 
     /// The jobs of a place were given up: for those that come later its silence counts from their first try on.

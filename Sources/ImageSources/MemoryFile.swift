@@ -12,7 +12,8 @@ struct MemoryFile: ~Copyable {
     init() throws(Failure) {
         descriptor = memory_file_create("image")
         guard descriptor >= 0 else {
-            throw Failure(.outOfMemory, "no file in memory for an image: \(String(cString: strerror(errno)))")
+            throw Failure(
+                .outOfMemory, "cannot create an in-memory file for an image: \(String(cString: strerror(errno)))")
         }
     }
 
@@ -42,7 +43,7 @@ struct MemoryFile: ~Copyable {
         guard own >= 0, let facts = FileFacts(of: own) else {
             let cause = String(cString: strerror(errno))
             if own >= 0 { close(own) }
-            throw Failure(.outOfMemory, "no descriptor for an image: \(cause)")
+            throw Failure(.outOfMemory, "no file descriptor for an image: \(cause)")
         }
         return OpenFile(descriptor: own, facts: facts)
     }

@@ -127,7 +127,7 @@ package struct SourceResolver: Sendable {
         case .file(let source): return .success(source)
         case .failed(let failure): return .failure(Self.failure(failure, on: neighbourhood.name(origin)))
         case .cancelled: return .failure(Self.cancelled)
-        case .notHere(let why): reason = "which does not give it: \(why)"
+        case .notHere(let why): reason = "which cannot serve it: \(why)"
         case .unreachable(let why): reason = "which cannot be reached" + (why.isEmpty ? "" : " (\(why))")
         }
         for replica in neighbourhood.replicas(key) where replica != node && replica != origin {
@@ -143,7 +143,7 @@ package struct SourceResolver: Sendable {
     }
 
     /// Nobody asked for it any more; no attempt's fault.
-    static let cancelled = Failure(.sourceUnreachable, "the job was given back before its file had arrived")
+    static let cancelled = Failure(.sourceUnreachable, "the job was released before its file had arrived")
 
     /// What a node said about its file. A code that has nothing to do with files is not believed.
     private static func failure(_ failure: Failure, on name: String) -> Failure {
@@ -280,7 +280,7 @@ extension SourceResolver {
                 return .failure(Failure(.sourceUnreadable, "\(source.text): \(why)"))
             }
         }
-        return .failure(Failure(.sourceUnreadable, "\(source.text) has another size each time that it is read"))
+        return .failure(Failure(.sourceUnreadable, "\(source.text) changes size every time it is read"))
     }
 }
 
@@ -366,7 +366,7 @@ private final class MemoryConsumer: SourceConsumer {
     func finish(isComplete: Bool) -> Verdict {
         state.withLock { state in
             if let verdict = state.verdict { return verdict }
-            guard let file = state.file.take() else { return .partial("the transfer was taken twice") }
+            guard let file = state.file.take() else { return .partial("the transfer was consumed twice") }
             let byteCount = file.byteCount
             if isComplete, byteCount == 0, state.announced ?? 0 < 0 {
                 return .failed(Failure(.emptyFile, "the file is empty"))

@@ -105,7 +105,7 @@ package struct SourceServer: Sendable {
             return serve(file, request)
         }
         return .failure(
-            .notHere(specification == nil ? "it knows no such job" : "it has no copy of the file"))
+            .notHere(specification == nil ? "it has no such job" : "it has no copy of the file"))
     }
 
     private func serve(_ file: OpenFile, _ request: SourceRequest) -> Result<ServedSource, Refusal> {

@@ -197,12 +197,12 @@ package final class Spool: Sendable {
             return SpoolRefusal(.full, "the spool holds \(state.byteCount) of \(limits.byteCount) bytes (spool_bytes)")
         }
         var disk = statvfs()
-        guard statvfs(directory, &disk) == 0 else { return Self.systemError("look at the disk of \(directory)") }
+        guard statvfs(directory, &disk) == 0 else { return Self.systemError("check the free space of \(directory)") }
         let block = Double(disk.f_frsize)
         let free = Double(disk.f_bavail) * block
         let floor = max(Double(disk.f_blocks) * block * limits.freePart, Double(limits.freeBytes))
         guard free - Double(byteCount) >= floor else {
-            return SpoolRefusal(.full, "the disk has \(Int64(free)) bytes free, and \(Int64(floor)) have to stay so")
+            return SpoolRefusal(.full, "the disk has \(Int64(free)) bytes free, and \(Int64(floor)) must stay free")
         }
         return nil
     }

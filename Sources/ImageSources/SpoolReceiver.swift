@@ -30,7 +30,7 @@ package struct SpoolReceiver: Sendable {
             if spool.contains(offer.key, offer.specification.fingerprint) { return .present }
             if canRead(offer, cancellation) { return .readable }
             guard offer.byteCount > 0, offer.byteCount <= resolver.maximumBytes else {
-                return .refused("\(offer.byteCount) bytes, at most \(resolver.maximumBytes) are taken")
+                return .refused("\(offer.byteCount) bytes, at most \(resolver.maximumBytes) are accepted")
             }
             let (sum, overflow) = wanted.addingReportingOverflow(offer.byteCount)
             if overflow { return .refused("too many bytes in one offer") }
@@ -43,7 +43,7 @@ package struct SpoolReceiver: Sendable {
     /// Begins to take a copy.
     package func begin(_ offer: SpoolOffer) throws(SpoolRefusal) -> SpoolWriter {
         guard offer.byteCount <= resolver.maximumBytes else {
-            throw SpoolRefusal(.full, "\(offer.byteCount) bytes, at most \(resolver.maximumBytes) are taken")
+            throw SpoolRefusal(.full, "\(offer.byteCount) bytes, at most \(resolver.maximumBytes) are accepted")
         }
         return try spool.begin(offer.key, offer.specification.fingerprint, byteCount: offer.byteCount)
     }

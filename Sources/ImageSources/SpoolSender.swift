@@ -129,7 +129,7 @@ package struct SpoolSender: Sendable {
         let candidate: SpoolCandidate
         let offer: SpoolOffer
         var targets: [NodeID]
-        var why = "no other node is there to take it"
+        var why = "no other node is available to take it"
 
         func refused(_ why: String) -> Parcel {
             var parcel = self
@@ -190,7 +190,7 @@ package struct SpoolSender: Sendable {
         let answers: [SpoolAnswer]
         switch peers.offerSpool(parcels.map(\.offer), to: target, cancellation: cancellation) {
         case .success(let given) where given.count == parcels.count: answers = given
-        case .success: return refuse(parcels, "\(name(target)) gave a wrong number of answers", target, run)
+        case .success: return refuse(parcels, "\(name(target)) returned the wrong number of responses", target, run)
         case .failure(let error):
             return refuse(parcels, "\(name(target)) cannot be reached: \(error.detail)", target, run)
         }
@@ -248,7 +248,7 @@ package struct SpoolSender: Sendable {
         }
         switch end {
         case .stored(let digest):
-            guard digest == sent.digest else { return parcel.refused("\(name(target)) stored other bytes") }
+            guard digest == sent.digest else { return parcel.refused("\(name(target)) stored different content") }
             run.change { report in
                 report.stored += 1
                 report.storedBytes += parcel.offer.byteCount

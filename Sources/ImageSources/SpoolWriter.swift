@@ -90,7 +90,7 @@ package final class SpoolWriter: Sendable {
     /// Appends bytes, blocking. After an error the copy is given up.
     package func write(_ bytes: UnsafeRawBufferPointer) throws(SpoolRefusal) {
         let refusal: SpoolRefusal? = state.withLock { state in
-            guard let descriptor = state.descriptor else { return SpoolRefusal(.ioError, "the copy was given up") }
+            guard let descriptor = state.descriptor else { return SpoolRefusal(.ioError, "the copy was aborted") }
             guard Int64(bytes.count) <= byteCount - state.written else {
                 return SpoolRefusal(.ioError, "more than the \(byteCount) bytes that were announced")
             }
@@ -117,7 +117,7 @@ package final class SpoolWriter: Sendable {
     @discardableResult
     package func commit() throws(SpoolRefusal) -> SourceDigest {
         let refusal: SpoolRefusal? = state.withLock { state in
-            guard let descriptor = state.descriptor else { return SpoolRefusal(.ioError, "the copy was given up") }
+            guard let descriptor = state.descriptor else { return SpoolRefusal(.ioError, "the copy was aborted") }
             guard state.written == byteCount else {
                 return SpoolRefusal(.ioError, "\(state.written) of the \(byteCount) bytes that were announced")
             }

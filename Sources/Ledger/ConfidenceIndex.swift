@@ -96,7 +96,7 @@ package final class ConfidenceIndex: Sendable {
             return State(connection: connection)
         }
         guard try connection.integer("PRAGMA user_version") == Int64(version) else {
-            throw .invalid("the index of confidence has another shape")
+            throw .invalid("the index of confidence has a different schema")
         }
         let query = try connection.prepare("SELECT node, last_result FROM source")
         // Behind the ledger's end: a backup of the ledger was put in its place.

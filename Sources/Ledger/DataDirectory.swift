@@ -58,7 +58,7 @@ package final class DataDirectory: Sendable {
             guard cause == EWOULDBLOCK else { throw systemError("lock \(path)", cause) }
             throw LedgerError(
                 .locked, "the data directory is in use by process \(holder(descriptor)) (lock file \(path))",
-                hint: "end that process, or use another data directory")
+                hint: "stop that process, or use another data directory")
         }
         let text = Array("\(getpid())\n".utf8)
         guard ftruncate(descriptor, 0) == 0, pwrite(descriptor, text, text.count, 0) == text.count else {

@@ -27,7 +27,7 @@ extension LedgerError {
         case SQLITE_CORRUPT, SQLITE_NOTADB:
             return corrupt(message).structural
         case SQLITE_BUSY, SQLITE_LOCKED:
-            return LedgerError(.locked, message, hint: "another process holds ledger.sqlite; find and end it")
+            return LedgerError(.locked, message, hint: "another process holds ledger.sqlite; find and stop it")
         default:
             return LedgerError(.other, message)
         }
@@ -46,7 +46,8 @@ extension LedgerError {
     /// An error about an argument; nothing has changed.
     static func invalid(_ message: String) -> LedgerError { LedgerError(.invalid, message) }
 
-    private static let diskFullHint = "free space on the disk of the data directory: a running node goes on by itself"
+    private static let diskFullHint =
+        "free space on the disk of the data directory: a running node resumes automatically"
     private static let corruptHint =
         "stop the node, keep a copy of the data directory, and start with an empty one: "
         + "the other nodes hold copies of what was replicated"

@@ -13,7 +13,7 @@ extension LedgerReader {
                 let batch = Int(query.integer(0)) - 1
                 let shard = Int(query.integer(1))
                 guard counts.indices.contains(batch), (0..<shards.layout.count).contains(shard) else {
-                    throw LedgerError.corrupt("a row of counts names a batch or shard that is not there")
+                    throw LedgerError.corrupt("a row of counts names a batch or shard that does not exist")
                 }
                 guard shards.contains(ShardIndex(shard)) else { continue }
                 for (outcome, column) in zip(Outcome.allCases, Int32(2)...) {
@@ -53,7 +53,7 @@ extension LedgerReader {
             var counts: [BatchID: Int] = [:]
             while try query.step() {
                 guard let batch = names.batchID(query.integer(0)), let key = query.bits(1) else {
-                    throw LedgerError.corrupt("a record names a batch that is not there")
+                    throw LedgerError.corrupt("a record names a batch that does not exist")
                 }
                 if shards.contains(JobKey(key)) { counts[batch, default: 0] += 1 }
             }
@@ -83,7 +83,7 @@ extension LedgerReader {
                 query.bind(1, target)
                 while try query.step() {
                     guard let batch = names.batchID(query.integer(0)) else {
-                        throw LedgerError.corrupt("a record names a batch that is not there")
+                        throw LedgerError.corrupt("a record names a batch that does not exist")
                     }
                     owed[batch, default: 0] += Int(query.integer(1))
                 }

@@ -20,7 +20,7 @@ extension LedgerReader {
             while try query.step() {
                 let (batch, shard) = (Int(query.integer(0)) - 1, Int(query.integer(1)))
                 guard names.books.indices.contains(batch), (0..<shards.layout.count).contains(shard) else {
-                    throw LedgerError.corrupt("a row of unsunk names a batch or shard that is not there")
+                    throw LedgerError.corrupt("a row of unsunk names a batch or shard that does not exist")
                 }
                 if shards.contains(ShardIndex(shard)) { counts[batch, default: 0] += Int(query.integer(2)) }
             }

@@ -138,7 +138,7 @@ package final class SQLiteLedger: Ledger {
         guard identity.layout == layout else {
             throw LedgerError(
                 .invalid, "the ledger was made with \(identity.layout.count) shards, not \(layout.count)",
-                hint: "the number of shards is fixed when a cluster is made: set it back")
+                hint: "the number of shards is fixed when a cluster is created: restore the original value")
         }
         opening.wasClosedCleanly = identity.wasClosedCleanly
         (books, shards) = try LedgerIntegrity.load(connection, layout, options, &opening)

@@ -44,7 +44,7 @@ struct SearchFile {
             return
         }
         guard let version = Version(rawValue: try connection.integer("PRAGMA user_version") ?? 0) else {
-            throw .invalid("the search index has another shape")
+            throw .invalid("the search index has a different schema")
         }
         self.version = version
         let query = try connection.prepare("SELECT node FROM source")

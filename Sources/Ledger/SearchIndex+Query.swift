@@ -70,8 +70,8 @@ extension SearchIndex {
                 guard error.kind == .other, .now >= deadline else { throw error }
                 throw LedgerError(
                     .invalid,
-                    "the search was given up after \(Int(patience / .seconds(1))) s: too many words match",
-                    hint: "write more letters before each *")
+                    "the search timed out after \(Int(patience / .seconds(1))) s: too many words match",
+                    hint: "use more letters before each *")
             }
             return try hits(connection, pattern, candidates, limit)
         }

@@ -30,7 +30,7 @@ package enum FileLimit {
         let needed = needed(slots: slots)
         guard allowed < needed else { return nil }
         return (
-            "the process may have \(allowed) files open, and \(slots) workers need \(needed)",
+            "the open file limit is \(allowed), but \(slots) workers need \(needed)",
             "raise the hard limit: `ulimit -Hn \(needed)`, LimitNOFILE= of the systemd unit, or --ulimit nofile= of the container"
         )
     }

@@ -87,7 +87,7 @@ package struct Node: Sendable {
         let signals = parts.watchSignals(options, logger)
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await server.serve() }
-            guard try await server.listeningAddress != nil else { throw NodeFailure("the admin socket is not there") }
+            guard try await server.listeningAddress != nil else { throw NodeFailure("the admin socket does not exist") }
             chmod(socketPath, Self.socketMode(in: options.dataDirectory))
             logger.info(
                 "node \(facts.name) (\(facts.id)) is ready: \(facts.slotCount) workers, \(options.dataDirectory)"
@@ -115,7 +115,7 @@ package struct Node: Sendable {
         if let reason = try ending.outcome() { return reason }
         if let left = departure.leftBehind {
             logger.warning(
-                "node \(facts.name) has stopped, and no node that runs has \(left) of \(options.dataDirectory): start it again there"
+                "node \(facts.name) has stopped, and no running node has \(left) of \(options.dataDirectory): restart it there"
             )
         } else {
             logger.info("node \(facts.name) has stopped")

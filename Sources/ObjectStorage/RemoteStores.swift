@@ -24,11 +24,11 @@ package struct RemoteStores: Sendable {
         switch source.remoteScheme {
         case .s3:
             guard let location = S3Location(source), !location.key.isEmpty else {
-                throw StoreError(.unusable, "\(source.text) names no object (s3://bucket/key)")
+                throw StoreError(.unusable, "\(source.text) has no object key (s3://bucket/key)")
             }
             return s3.object(location, expected: expected)
         case .http, .https: return try client.file(source, expected: expected)
-        case nil: throw StoreError(.unusable, "\(source.text) is not the URL of a store or a web server")
+        case nil: throw StoreError(.unusable, "\(source.text) is not an object store or web server URL")
         }
     }
 

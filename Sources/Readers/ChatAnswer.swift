@@ -28,13 +28,14 @@ enum ChatAnswer {
         if choice.finishReason == "length" {
             throw ReaderFailure(
                 .cut,
-                "the answer breaks off after \(text.count) characters: raise answer_tokens, or the server's context")
+                "the response is truncated after \(text.count) characters: raise answer_tokens, or the server's context"
+            )
         }
         guard !text.isEmpty else { throw ReaderFailure(.badAnswer, "an empty answer") }
         guard text.utf8.count <= ReaderLimits.textByteCount else {
             throw ReaderFailure(.badAnswer, "the text has more than \(ReaderLimits.textByteCount >> 20) MiB")
         }
-        if isOfPrompt(text, prompt) { throw ReaderFailure(.foreign, "the model repeats what it was told") }
+        if isOfPrompt(text, prompt) { throw ReaderFailure(.foreign, "the model repeats the prompt") }
         guard text != blank else { return "" }
         return text.split(whereSeparator: \.isNewline).map { $0.trimmingCharacters(in: .whitespaces) }
             .filter { !$0.isEmpty }.joined(separator: "\n")

@@ -186,11 +186,11 @@ final class EndpointReader: Sendable {
         switch reply.status {
         case 300...399:
             let place = reply.hidden(reply.headers.first(name: "Location") ?? "another place")
-            return ReaderFailure(.unusable, "\(said): it points to \(place); name that as url", isOfReader: true)
+            return ReaderFailure(.unusable, "\(said): it points to \(place); set url to that", isOfReader: true)
         case 401, 403:
             return ReaderFailure(
                 .unusable,
-                "\(said): \(endpoint.keyFile == nil ? "it wants a key; name its file, key_file" : "it refuses the key of key_file")",
+                "\(said): \(endpoint.keyFile == nil ? "it requires an API key; set key_file" : "it rejects the key in key_file")",
                 isOfReader: true)
         case 402, 404, 405:
             return ReaderFailure(.unusable, "\(said): \(reply.problem)", isOfReader: true)
@@ -283,7 +283,8 @@ final class EndpointReader: Sendable {
             bytes.map { String(decoding: $0, as: UTF8.self).trimmingCharacters(in: .whitespacesAndNewlines) } ?? ""
         guard !key.isEmpty, key.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
             throw ReaderFailure(
-                .unusable, "key_file \(file) cannot be read, or holds no key in one line", isOfReader: true)
+                .unusable, "key_file \(file) cannot be read, or does not contain a key on a single line",
+                isOfReader: true)
         }
         return key
     }

@@ -64,22 +64,22 @@ package struct PaddleInstallation: Sendable {
         } catch {
             throw InstallationError(
                 "\(directory) cannot be written: \(error.localizedDescription)",
-                hint: "run it as the node's user, and see how much room the disk has")
+                hint: "run it as the node's user, and check the free disk space")
         }
-        report("making an environment of \(system)")
+        report("creating a virtual environment with \(system)")
         try Self.run(
             [system, "-m", "venv", directory], otherwise: "on Debian: apt-get install python3-venv")
-        report("fetching rapidocr, onnxruntime and what they need")
+        report("downloading rapidocr, onnxruntime and their dependencies")
         try Self.run(
             [
                 python, "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--no-deps",
                 "--only-binary", ":all:", "-r", "\(directory)/program/requirements.txt",
             ], otherwise: "it needs PyPI, or a mirror (PIP_INDEX_URL), and wheels for this processor")
-        report("trying it")
+        report("testing the installation")
         try Self.run(
             [python, "-c", "import rapidocr, onnxruntime, cv2"], otherwise: "the message above says what is missing")
         guard manager.createFile(atPath: "\(directory)/\(Self.mark)", contents: Data()) else {
-            throw InstallationError("\(directory) cannot be written", hint: "see how much room the disk has")
+            throw InstallationError("\(directory) cannot be written", hint: "check the free disk space")
         }
     }
 
@@ -127,7 +127,7 @@ package struct PaddleInstallation: Sendable {
         process.waitUntilExit()
         guard process.terminationStatus == 0 else {
             let words = arguments.prefix(4).joined(separator: " ")
-            throw InstallationError("`\(words) …` ended with \(process.terminationStatus)", hint: hint)
+            throw InstallationError("`\(words) …` exited with status \(process.terminationStatus)", hint: hint)
         }
     }
 }

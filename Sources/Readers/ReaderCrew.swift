@@ -223,7 +223,8 @@ final class ReaderCrew: @unchecked Sendable {
             _ = process.bury()
             return ReaderFailure(.badAnswer, "an answer of more than \(ReaderLimits.answerByteCount >> 20) MiB")
         case .ended:
-            return ReaderFailure(.crashed, "the reader ended at the page (\(process.bury(patience: .seconds(2))))")
+            return ReaderFailure(
+                .crashed, "the reader exited while processing the page (\(process.bury(patience: .seconds(2))))")
         }
     }
 

@@ -49,7 +49,7 @@ enum ReaderProtocol {
             let start = String(decoding: line.prefix(80), as: UTF8.self)
             throw ReaderFailure(.badAnswer, "the reader's line is not an answer: \(start)")
         }
-        guard answer.id == number else { throw ReaderFailure(.badAnswer, "the reader answered to another page") }
+        guard answer.id == number else { throw ReaderFailure(.badAnswer, "the reader responded for a different page") }
         guard answer.ok else {
             let kind = answer.error?.kind ?? "error"
             throw ReaderFailure(

@@ -75,7 +75,7 @@ package final class SecondReader: Sendable {
         switch definition.access {
         case .command where definition.parallelCount < 1:
             source = .unusable(
-                ReaderFailure(.unusable, "there is no memory for it beside the workers", isOfReader: true))
+                ReaderFailure(.unusable, "there is not enough memory for it alongside the workers", isOfReader: true))
         case .command(let command): source = .crew(Self.crew(ReaderStart(command), definition, emptyPage))
         case .endpoint(let endpoint):
             source =
@@ -130,7 +130,7 @@ package final class SecondReader: Sendable {
     }
 
     private static let atLimit = ReaderFailure(
-        .spent, "the limit of spending is reached ([readers] spending_limit)", isOfReader: true)
+        .spent, "the spending limit is reached ([readers] spending_limit)", isOfReader: true)
 
     /// The text of a page. Ends early when its task is cancelled.
     package func read(_ page: ReaderPage) async throws(ReaderFailure) -> PageReading {
@@ -154,7 +154,7 @@ package final class SecondReader: Sendable {
             outcome = .success(reading)
         case .failure(var failure):
             if failure.isOfReader, let name, await isOfPage(failure, name) {
-                failure = ReaderFailure(failure.kind, "time and again at this page alone: \(failure.message)")
+                failure = ReaderFailure(failure.kind, "repeated failures on this page only: \(failure.message)")
             }
             failure.milliseconds = milliseconds
             outcome = .failure(failure)
@@ -191,7 +191,9 @@ package final class SecondReader: Sendable {
             // Whether it starts is found out with the first page.
             guard case .command(let command) = definition.access, let program = command.arguments.first,
                 access(program, X_OK) == 0
-            else { throw ReaderFailure(.unusable, "its program is not there, or may not be run", isOfReader: true) }
+            else {
+                throw ReaderFailure(.unusable, "its program does not exist, or is not executable", isOfReader: true)
+            }
         }
     }
 

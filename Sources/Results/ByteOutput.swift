@@ -73,7 +73,7 @@ final class ZstandardOutput: ByteOutput {
 
     init(_ output: any ByteOutput) throws(ExportError) {
         self.output = output
-        guard let stream = ZSTD_createCCtx() else { throw ExportError("there is no memory to compress with") }
+        guard let stream = ZSTD_createCCtx() else { throw ExportError("not enough memory to compress") }
         self.stream = stream
         room = [UInt8](repeating: 0, count: ZSTD_CStreamOutSize())
         _ = ZSTD_CCtx_setParameter(stream, ZSTD_c_compressionLevel, Self.level)
@@ -103,7 +103,7 @@ final class ZstandardOutput: ByteOutput {
                 }
             }
             guard !zstandard_failed(rest) else {
-                throw ExportError("compressing failed: \(String(cString: ZSTD_getErrorName(rest)))")
+                throw ExportError("compression failed: \(String(cString: ZSTD_getErrorName(rest)))")
             }
             try output.write(Array(room[..<given]))
             if directive == ZSTD_e_end ? rest == 0 : position == bytes.count { return }

@@ -40,7 +40,8 @@ package final class DocumentFolder {
         guard root >= 0 else { throw .system("the folder \(name) cannot be written") }
         do throws(ExportError) {
             guard flock(root, LOCK_EX | LOCK_NB) == 0 else {
-                throw ExportError("another command writes to \(name)", hint: "wait for it, or name another folder")
+                throw ExportError(
+                    "\(name) is locked by another run", hint: "wait for it to finish, or choose another folder")
             }
             // What a writer left that was killed.
             TemporaryTree.remove(work)
@@ -64,7 +65,7 @@ package final class DocumentFolder {
             try make(Array(path[..<slash]))
             if isMade() { return }
         }
-        throw .system("the folder \(SourceReference(bytes: path).text) cannot be made")
+        throw .system("the folder \(SourceReference(bytes: path).text) cannot be created")
     }
 
     deinit {
@@ -143,11 +144,11 @@ package final class DocumentFolder {
             let code = errno
             close(current)
             guard next >= 0 else {
-                throw .system("the folder \(String(decoding: component, as: UTF8.self)) cannot be made", code)
+                throw .system("the folder \(String(decoding: component, as: UTF8.self)) cannot be created", code)
             }
             current = next
         }
-        guard current >= 0 else { throw .system("the folder of documents cannot be opened") }
+        guard current >= 0 else { throw .system("the output folder cannot be opened") }
         cached = (components, current)
         return current
     }

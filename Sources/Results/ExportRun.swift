@@ -64,7 +64,8 @@ package final class ExportRun {
         } else if let path = plan.path {
             return try SQLiteWriter(path: path, resuming: resuming)
         }
-        throw ExportError("the format \(plan.format.rawValue) cannot go to standard output", hint: "add -o PATH")
+        throw ExportError(
+            "the format \(plan.format.rawValue) cannot be written to standard output", hint: "add -o PATH")
     }
 
     /// Rows so far, those included that were there before.
@@ -141,7 +142,7 @@ package final class ScratchFolder {
     package init() throws(ExportError) {
         let place = getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp"
         var template = Array("\(place)/\(Self.prefix)XXXXXX".utf8CString)
-        guard mkdtemp(&template) != nil else { throw .system("no temporary folder can be made in \(place)") }
+        guard mkdtemp(&template) != nil else { throw .system("cannot create a temporary folder in \(place)") }
         let made = template.dropLast().map { UInt8(bitPattern: $0) }
         path = made
         Self.own.withLock { _ = $0.insert(made) }

@@ -30,7 +30,8 @@ final class OutputFile: ByteOutput {
         if descriptor < 0 { throw .system("\(name) cannot be written") }
         do throws(ExportError) {
             guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else {
-                throw ExportError("another export writes to \(name)", hint: "wait for it, or name another path")
+                throw ExportError(
+                    "\(name) is locked by another export", hint: "wait for it to finish, or choose another path")
             }
             try readKept(kept, name)
             guard ftruncate(descriptor, off_t(kept)) == 0 else { throw .system("\(name) cannot be written") }
@@ -48,7 +49,7 @@ final class OutputFile: ByteOutput {
         while digest.byteCount < count {
             let given = read(descriptor, &piece, min(piece.count, count - digest.byteCount))
             if given < 0, errno == EINTR { continue }
-            guard given > 0 else { throw ExportError("\(name): its beginning is not there any more") }
+            guard given > 0 else { throw ExportError("\(name): the partial output no longer exists") }
             digest.update(piece[..<given])
         }
     }

@@ -12,7 +12,7 @@ enum PDFMerge {
         let code = withPointers(arguments) { qpdf_run($0, &message, message.count) }
         guard code == 0 else {
             let text = String(decoding: message.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
-            throw ExportError("the parts of a PDF cannot be joined: \(text)")
+            throw ExportError("the parts of a PDF cannot be merged: \(text)")
         }
     }
 

@@ -15,7 +15,8 @@ package enum PoorPages {
         guard count > 0 else { return nil }
         let limit = Int(Limits.poorConfidence)
         let pages = "\(HumanText.count(count)) page\(count == 1 ? "" : "s")"
-        let note = "\(isComplete ? "" : "at least ")\(pages) below confidence \(limit) (turned? another language?)"
+        let note =
+            "\(isComplete ? "" : "at least ")\(pages) below confidence \(limit) (try --rotate-pages or another --language)"
         guard isListed else { return note }
         return note + ": node jobs" + (batch.map { " --batch \(ShellWord.quoted($0))" } ?? "") + " --below \(limit)"
     }

@@ -62,7 +62,7 @@ package struct RunSummary: Sendable {
     package var counts: String {
         var parts = ["\(HumanText.count(done)) done", "\(HumanText.count(failed)) failed"]
         if cancelled > 0 { parts.append("\(HumanText.count(cancelled)) cancelled") }
-        if pending > 0 { parts.append("\(HumanText.count(pending)) to do") }
+        if pending > 0 { parts.append("\(HumanText.count(pending)) remaining") }
         if let pages = damage.counts { parts.append(pages) }
         return parts.joined(separator: ", ")
     }
@@ -78,7 +78,7 @@ package struct RunSummary: Sendable {
         }
         lines += damage.notes
         if let note = PoorPages.note(poorPages, isListed: false) {
-            lines.append("to look at: \(note)")
+            lines.append("to review: \(note)")
             lines += worst.map { "  \(HumanText.printable($0.source)) page \($0.page): \(Int($0.confidence))" }
             let more = poorPages - UInt64(worst.count)
             if more > 0 { lines.append("  … and \(HumanText.count(more)) more") }
@@ -120,21 +120,21 @@ extension Failure.Code {
         case .tooManyPixels: "raise [limits] max_pixels, or scale it down"
         case .tooManyBytes: "raise [limits] max_bytes, or split the file"
         case .tooManyPages: "raise [limits] max_pages, or split the file"
-        case .emptyFile: "copy it again: it has no bytes"
-        case .notARegularFile: "name a file"
-        case .languageUnavailable: "install what is named"
+        case .emptyFile: "copy it again: the file is empty"
+        case .notARegularFile: "specify a regular file"
+        case .languageUnavailable: "install the missing model"
         case .objectMissing: "upload it again"
-        case .objectChanged, .sourceChanged: "repeat the command: the file was changed meanwhile"
+        case .objectChanged, .sourceChanged: "rerun the command: the file changed during processing"
         case .sourceMissing: "mount it or move it back"
         case .sourceUnreadable: "check its permissions and the disk"
-        case .sourceUnreachable: "see whether the store, server or machine that has it is there"
-        case .timeout: "raise [limits] page_timeout; a page of noise may never end"
+        case .sourceUnreachable: "check that its object store, server or machine is reachable"
+        case .timeout: "raise [limits] page_timeout; a very noisy page may never finish"
         case .cpuLimit: "raise [worker] cpu_seconds_per_page"
         case .outOfMemory: "raise [worker] memory, or use fewer --workers"
-        case .workerKilled: "use fewer --workers: the machine may lack memory"
-        case .workerCrashed, .workerProtocol: "a defect: please report it with the file"
+        case .workerKilled: "use fewer --workers: the machine may be out of memory"
+        case .workerCrashed, .workerProtocol: "this is a bug: please report it with the file"
         case .engineError: "check --psm, --dpi and the language models"
-        case .interrupted: "repeat the command, and see what kills the node"
+        case .interrupted: "rerun the command, and check what is killing the node"
         }
     }
 }

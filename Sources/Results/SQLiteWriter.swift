@@ -49,7 +49,7 @@ final class SQLiteWriter: ExportWriter {
     private static func open(_ path: [UInt8]) throws(ExportError) -> DatabaseQueue {
         // SQLite takes paths as text.
         guard let name = String(validating: path, as: UTF8.self) else {
-            throw ExportError("\(SourceReference(bytes: path).text): a database needs a name that is UTF-8")
+            throw ExportError("\(SourceReference(bytes: path).text): a database path must be valid UTF-8")
         }
         var configuration = Configuration()
         // A transaction is open between two calls.

@@ -114,7 +114,7 @@ package final class DocumentStream {
             guard kind == .text else {
                 throw ExportError(
                     "standard output takes one \(kind.rawValue) document, and there are more",
-                    hint: "name a folder: --to DIR")
+                    hint: "specify a folder: --to DIR")
             }
             try OutputFile.writeAll(kind.separator, to: STDOUT_FILENO, name: nil)
         }

@@ -81,7 +81,7 @@ package struct StatusReport: Sendable {
     package static func sinkLines(of batches: [Ocr_V1_BatchStatus]) -> [String] {
         batches.filter(\.hasSink).map { batch in
             var line = "\(HumanText.printable(batch.name)): results go to \(HumanText.printable(batch.sink))"
-            if batch.unsunk > 0 { line += "; \(HumanText.count(batch.unsunk)) are not there yet" }
+            if batch.unsunk > 0 { line += "; \(HumanText.count(batch.unsunk)) not yet delivered" }
             if !batch.sinkTrouble.isEmpty { line += ": \(HumanText.printable(batch.sinkTrouble))" }
             return line
         }

@@ -30,7 +30,7 @@ extension StatusReport {
             ("version", node.version.isEmpty ? dash : HumanText.printable(node.version)),
             ("boot", node.hasBoot ? String(node.boot) : dash),
             ("incarnation", node.hasIncarnation ? String(node.incarnation) : dash),
-            ("latest news", time(node.hasAgeSeconds, node.ageSeconds) + " ago"),
+            ("last update", time(node.hasAgeSeconds, node.ageSeconds) + " ago"),
             ("zone", node.hasZone && !node.zone.isEmpty ? HumanText.printable(node.zone) : dash),
             ("work", "\(busy), \(rate) jobs/s"),
             (
@@ -45,7 +45,7 @@ extension StatusReport {
                 "\(count(node.hasFetchedImages, node.fetchedImages)), "
                     + HumanText.bytes(node.hasFetchedBytes ? node.fetchedBytes : nil)
             ),
-            ("worked off in", time(node.hasSecondsToDrain, node.secondsToDrain)),
+            ("queue ETA", time(node.hasSecondsToDrain, node.secondsToDrain)),
             (
                 "shards",
                 "\(count(node.hasShardsPrimary, node.shardsPrimary)) as primary, "
@@ -60,13 +60,13 @@ extension StatusReport {
             ("suspicions refuted", count(node.hasSuspicionsRefuted, node.suspicionsRefuted)),
         ]
         if node.hasWaitingSeconds { facts.append(("waiting for images", waitingText(node))) }
-        if node.hasDrainDeadline { facts.append(("ends within", HumanText.duration(node.drainDeadline))) }
-        if node.hasDrainReason { facts.append(("because", HumanText.printable(node.drainReason))) }
+        if node.hasDrainDeadline { facts.append(("stops within", HumanText.duration(node.drainDeadline))) }
+        if node.hasDrainReason { facts.append(("reason", HumanText.printable(node.drainReason))) }
         if node.hasCloudNotice { facts.append(("cloud", HumanText.printable(node.cloudNotice))) }
-        if node.hasStealing, !node.stealing { facts.append(("stealing", "off: it works off what it has")) }
+        if node.hasStealing, !node.stealing { facts.append(("stealing", "off: finishing its own queue")) }
         if !node.ledger.isEmpty { facts.append(("ledger", HumanText.printable(node.ledger))) }
         if node.hasDatagramsBlocked {
-            facts.append(("datagrams", node.datagramsBlocked ? "blocked: TCP answers, UDP does not" : "arrive"))
+            facts.append(("datagrams", node.datagramsBlocked ? "blocked: reachable over TCP but not UDP" : "arrive"))
         }
         if let dropped = droppedText(node) { facts.append(("dropped", dropped)) }
         if let refused = refusedText(node) { facts.append(("refused connections", refused)) }
@@ -87,11 +87,11 @@ extension StatusReport {
         }
         for reader in node.readers {
             let spent = reader.spent > 0 ? ", \(HumanText.amount(reader.spent)) dollars" : ""
-            let trouble = reader.trouble.isEmpty ? "" : "; rests: \(HumanText.printable(reader.trouble))"
+            let trouble = reader.trouble.isEmpty ? "" : "; unavailable: \(HumanText.printable(reader.trouble))"
             facts.append(
                 (
                     "reader \(HumanText.printable(reader.name))",
-                    "\(HumanText.count(reader.pages)) pages, \(HumanText.count(reader.running)) now\(spent)\(trouble)"
+                    "\(HumanText.count(reader.pages)) pages, \(HumanText.count(reader.running)) running\(spent)\(trouble)"
                 ))
         }
         if node.hasDataDir { facts.append(("data directory", HumanText.printable(node.dataDir))) }
@@ -103,8 +103,8 @@ extension StatusReport {
     /// "1.2 % of the slots' time in the last minute, 14 s since the start"; a dash for what is not known.
     private static func waitingText(_ node: Ocr_V1_NodeStatus) -> String {
         let share = HumanText.percent(node.hasWaitingShare ? node.waitingShare : nil)
-        return "\(share) of the slots' time in the last minute, "
-            + "\(HumanText.duration(node.hasWaitingSeconds ? node.waitingSeconds : nil)) since the start"
+        return "\(share) of worker time in the last minute, "
+            + "\(HumanText.duration(node.hasWaitingSeconds ? node.waitingSeconds : nil)) since startup"
     }
 
     /// "memory 91 MiB, up 1 h 1 min, sandbox seccomp+landlock, engine fast (AVX2)"; empty when nothing of it is known.
@@ -117,7 +117,7 @@ extension StatusReport {
         if node.hasWaitingShare {
             parts.append("waiting for images \(HumanText.percent(node.waitingShare))")
         }
-        let web = node.hasWebAddress ? ["web page \(HumanText.printable(node.webAddress))"] : []
+        let web = node.hasWebAddress ? ["dashboard \(HumanText.printable(node.webAddress))"] : []
         return (parts.isEmpty ? [] : [parts.joined(separator: ", ")]) + web
     }
 

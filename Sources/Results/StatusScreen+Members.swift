@@ -155,14 +155,14 @@ struct MemberTable {
         if !node.ledger.isEmpty { notes.append("LEDGER CANNOT BE WRITTEN") }
         if node.hasDatagramsBlocked, node.datagramsBlocked { notes.append("udp blocked") }
         // Its pages cost several times as much.
-        if node.engineMode.hasPrefix("library") { notes.append("library's own engine") }
+        if node.engineMode.hasPrefix("library") { notes.append("standard Tesseract engine") }
         if node.hasWaitingShare, node.waitingShare >= worthwhileWaiting {
             notes.append("\(HumanText.percent(node.waitingShare)) waiting for images")
         }
         let lacked = node.waits.filter { $0.kind == "language" }.map { HumanText.printable($0.what) }
-        if !lacked.isEmpty { notes.append("lacks \(lacked.prefix(3).joined(separator: ", "))") }
+        if !lacked.isEmpty { notes.append("missing \(lacked.prefix(3).joined(separator: ", "))") }
         if node.hasPaused, node.paused { notes.append("paused") }
-        if node.hasDrainDeadline { notes.append("ends within \(HumanText.duration(node.drainDeadline))") }
+        if node.hasDrainDeadline { notes.append("stops within \(HumanText.duration(node.drainDeadline))") }
         if node.hasCloudNotice { notes.append(HumanText.printable(node.cloudNotice)) }
         return notes.joined(separator: ", ")
     }

@@ -84,7 +84,7 @@ extension StatusReport {
             line += ", \(HumanText.count(cluster.shards)) shards × \(cluster.replicas)"
         }
         if cluster.hasUnderReplicatedShards, cluster.underReplicatedShards > 0 {
-            line += ", \(HumanText.count(cluster.underReplicatedShards)) shards lack copies"
+            line += ", \(HumanText.count(cluster.underReplicatedShards)) shards under-replicated"
         }
         return [line]
     }
@@ -99,8 +99,8 @@ extension StatusReport {
             + "\(count(work.hasDone, work.done)) done"
             + (notes.isEmpty ? "" : " (\(notes))")
             + ", \(count(work.hasFailed, work.failed)) failed, "
-            + "\(count(work.hasCancelled, work.cancelled)) cancelled, \(count(work.hasTotal, work.total)) in all"
-        if !work.complete { line += " (\(work.unknownShards) shards did not answer)" }
+            + "\(count(work.hasCancelled, work.cancelled)) cancelled, \(count(work.hasTotal, work.total)) total"
+        if !work.complete { line += " (\(work.unknownShards) shards did not respond)" }
         var lines = [line]
         if work.hasTotal, work.total > 0 {
             let finished = work.done + work.failed + work.cancelled
@@ -109,17 +109,17 @@ extension StatusReport {
             let rate = HumanText.rate(work.hasJobsPerSecond ? work.jobsPerSecond : nil)
             lines.append(
                 isMoving
-                    ? "\(bar)  \(rate) jobs/s  \(HumanText.duration(work.hasEtaSeconds ? work.etaSeconds : nil)) left"
+                    ? "\(bar)  \(rate) jobs/s  ETA \(HumanText.duration(work.hasEtaSeconds ? work.etaSeconds : nil))"
                     : bar)
         }
         if work.hasCostSoFar {
             var line = "$\(HumanText.amount(work.costSoFar)) so far"
-            if work.hasCostPerHour { line += ", $\(HumanText.amount(work.costPerHour)) an hour" }
+            if work.hasCostPerHour { line += ", $\(HumanText.amount(work.costPerHour)) per hour" }
             if work.hasCostToFinish, work.pending + work.running > 0 {
                 line += ", $\(HumanText.amount(work.costToFinish)) to finish"
             }
             if work.hasImagesPerDollar {
-                line += ", \(HumanText.count(UInt64(work.imagesPerDollar))) images for a dollar"
+                line += ", \(HumanText.count(UInt64(work.imagesPerDollar))) images per dollar"
             }
             lines.append(line)
         }
@@ -131,7 +131,7 @@ extension StatusReport {
         let paused = members.filter { $0.paused && $0.state != "dead" }
         if !paused.isEmpty {
             let who = members.count == 1 ? "" : " \(paused.count) of \(members.count) nodes:"
-            lines.append("PAUSED:\(who) no work is taken until `node resume`")
+            lines.append("PAUSED:\(who) no jobs start until `node resume`")
         }
         return lines
     }
@@ -199,7 +199,7 @@ extension StatusReport {
         let own = response.nodes.first { $0.id == response.answeredBy && $0.hasWebAddress }
         guard let node = own ?? response.nodes.first(where: \.hasWebAddress) else { return [] }
         let place = own == nil ? " on \(HumanText.printable(node.name))" : ""
-        return ["web page \(HumanText.printable(node.webAddress))\(place)"]
+        return ["dashboard \(HumanText.printable(node.webAddress))\(place)"]
     }
 
     // MARK: Datagrams

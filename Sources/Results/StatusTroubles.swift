@@ -56,7 +56,7 @@ extension StatusReport {
         present.filter { !$0.ledger.isEmpty }.map { node in
             Trouble(
                 text: "\(HumanText.printable(node.name)) cannot write its ledger: \(HumanText.printable(node.ledger))",
-                cure: "free space there: it goes on by itself, others do its work meanwhile",
+                cure: "free up disk space there: it resumes automatically, and other nodes do its work meanwhile",
                 nodes: Self.names([node]))
         }
     }
@@ -67,8 +67,8 @@ extension StatusReport {
             node in
             let name = HumanText.printable(node.name)
             return Trouble(
-                text: "the disk of \(name) fills up: \(HumanText.bytes(node.diskFreeBytes)) are free",
-                cure: "free space there, or `node drain \(name)`", nodes: [name])
+                text: "\(name) is low on disk space: \(HumanText.bytes(node.diskFreeBytes)) free",
+                cure: "free up disk space there, or run `node drain \(name)`", nodes: [name])
         }
     }
 
@@ -79,10 +79,10 @@ extension StatusReport {
         return [
             Trouble(
                 text: "\(Self.list(dead)) \(dead.count == 1 ? "is" : "are") DEAD"
-                    + (isSafe ? ": nothing is lost, the others do the work" : ""),
+                    + (isSafe ? ": nothing is lost, other nodes have taken over" : ""),
                 cure: isSafe
-                    ? "start it there again, or let the machine go"
-                    : "start the node there again: it may have the only copy of something", nodes: dead)
+                    ? "restart the node, or terminate the machine"
+                    : "restart the node: it may hold the only replica of some data", nodes: dead)
         ]
     }
 
@@ -93,8 +93,8 @@ extension StatusReport {
         }
         return [
             Trouble(
-                text: "\(HumanText.count(work.unknownShards)) shards did not answer: the figures lack their jobs",
-                cure: "wait: copies are being compared. If it lasts, `node doctor` on the nodes with notes")
+                text: "\(HumanText.count(work.unknownShards)) shards did not respond: their jobs are not counted",
+                cure: "wait for replicas to synchronise; if this persists, run `node doctor` on the nodes with notes")
         ]
     }
 
@@ -135,7 +135,7 @@ extension StatusReport {
             return Trouble(
                 text: "\(Self.count(found.jobs, hasMore: found.hasMore)): no node has the language "
                     + "\(HumanText.printable(found.wait.what))\(models)",
-                cure: "install it on any of them (`node doctor` names the package): the jobs go on by themselves")
+                cure: "install it on any node (`node doctor` shows the package): the jobs resume automatically")
         }
     }
 
@@ -154,19 +154,20 @@ extension StatusReport {
             return Trouble(
                 text: "\(Self.count(found.jobs, hasMore: found.hasMore)) for the reader \(name): \(trouble)",
                 cure: known.isEmpty
-                    ? "`node readers install`, or [readers.\(name)], on any of them; their first texts are there meanwhile"
-                    : "they go on when it reads again; `node cancel --batch NAME` gives them up")
+                    ? "run `node readers install` or configure [readers.\(name)] on any node; Tesseract's text is available meanwhile"
+                    : "they resume when the reader recovers; `node cancel --batch NAME` cancels them")
         }
     }
 
     private var places: [Trouble] {
         waits("place").compactMap { found in
             guard found.longest.seconds >= Self.shortWait else { return nil }
-            let reason = found.longest.reason.isEmpty ? "it does not answer" : HumanText.printable(found.longest.reason)
+            let reason =
+                found.longest.reason.isEmpty ? "it is not responding" : HumanText.printable(found.longest.reason)
             return Trouble(
                 text: "\(Self.count(found.jobs, hasMore: found.hasMore)) for files from "
                     + "\(HumanText.printable(found.wait.what)): \(reason)",
-                cure: "they go on when it answers; `node cancel --batch NAME` gives them up")
+                cure: "they resume when it responds; `node cancel --batch NAME` cancels them")
         }
     }
 
@@ -179,22 +180,24 @@ extension StatusReport {
             if !node.joinTrouble.isEmpty {
                 troubles.append(
                     Trouble(
-                        text: "\(name) is not in the cluster that it was told to join: "
+                        text: "\(name) has not joined its cluster: "
                             + HumanText.printable(node.joinTrouble),
-                        cure: "`node doctor` there; what is submitted there is done by that node alone", nodes: [name]))
+                        cure: "run `node doctor` there; until it joins, that node processes its submissions alone",
+                        nodes: [name]))
             }
             if !node.addressTrouble.isEmpty {
                 troubles.append(
                     Trouble(
                         text: "\(name): \(HumanText.printable(node.addressTrouble))",
-                        cure: "start it with --advertise HOST:PORT, the address that leads to it", nodes: [name]))
+                        cure: "start it with --advertise HOST:PORT, an address that other nodes can reach",
+                        nodes: [name]))
             }
             if !node.keylessMembers.isEmpty {
                 let others = node.keylessMembers.map { HumanText.printable($0) }
                 troubles.append(
                     Trouble(
                         text: "\(name) and \(Self.list(others)) have no key in common",
-                        cure: "copy the key file that the others use there, and start that node again",
+                        cure: "copy the other nodes' key file to that node and restart it",
                         nodes: [name] + others))
             }
             return troubles
@@ -213,9 +216,10 @@ extension StatusReport {
         return [
             Trouble(
                 text:
-                    "\(Self.list(Self.names(others))) \(others.count == 1 ? "keeps" : "keep") other numbers of copies "
-                    + "than the \(usual) of the others",
-                cure: "set [cluster] replicas alike on all nodes, and start these again", nodes: Self.names(others))
+                    "\(Self.list(Self.names(others))) \(others.count == 1 ? "keeps" : "keep") a different number of replicas "
+                    + "than the other nodes (\(usual))",
+                cure: "set [cluster] replicas to the same value on all nodes, and restart these",
+                nodes: Self.names(others))
         ]
     }
 
@@ -224,8 +228,8 @@ extension StatusReport {
         let count = response.work.failed
         return [
             Trouble(
-                text: "\(HumanText.count(count)) \(count == 1 ? "job has" : "jobs have") failed for good",
-                cure: "`node jobs --outcome failed` says why, `node retry` tries them again")
+                text: "\(HumanText.count(count)) \(count == 1 ? "job has" : "jobs have") failed permanently",
+                cure: "`node jobs --outcome failed` shows why; `node retry` requeues them")
         ]
     }
 

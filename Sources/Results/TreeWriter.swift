@@ -35,7 +35,7 @@ final class TreeWriter: ExportWriter {
         // rmdir on the wanted folder tells an empty one from a used one without a race with its rename.
         if CPath.with(self.path, { rmdir($0) }) != 0, errno != ENOENT {
             guard errno == ENOTEMPTY || errno == EEXIST else { throw .system("\(name) cannot be written") }
-            throw ExportError("\(name) exists and is not empty", hint: "name a new folder with -o")
+            throw ExportError("\(name) exists and is not empty", hint: "specify a new folder with -o")
         }
         root = try Self.openRoot(temporary, name: name, isKept: resuming != nil)
         let tree = resuming?.tree
@@ -73,7 +73,8 @@ final class TreeWriter: ExportWriter {
             guard root >= 0 else { throw .system("\(name) cannot be written") }
             guard flock(root, LOCK_EX | LOCK_NB) == 0 else {
                 close(root)
-                throw ExportError("another export writes to \(name)", hint: "wait for it, or name another folder")
+                throw ExportError(
+                    "\(name) is locked by another export", hint: "wait for it to finish, or choose another folder")
             }
             return root
         }
@@ -158,10 +159,10 @@ final class TreeWriter: ExportWriter {
             if current >= 0 { close(current) }
             current = next
             guard current >= 0 else {
-                throw .system("the folder \(String(decoding: component, as: UTF8.self)) cannot be made", code)
+                throw .system("the folder \(String(decoding: component, as: UTF8.self)) cannot be created", code)
             }
         }
-        guard current >= 0 else { throw .system("the folder of documents cannot be opened") }
+        guard current >= 0 else { throw .system("the output folder cannot be opened") }
         cached = (components, current)
         return (components, current)
     }

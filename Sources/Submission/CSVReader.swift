@@ -66,7 +66,7 @@ package struct CSVReader {
         }
         if state == .quoted {
             state = .broken
-            complaint = "a quoted field does not end"
+            complaint = "unterminated quoted field"
         }
         return isRowEmpty ? true : try endRow(body)
     }

@@ -98,7 +98,7 @@ package struct DirectoryWalk {
         var facts = own
         if own.kind == .symbolicLink {
             guard let target = FileFacts.look(at: name, in: directory, followLinks: true) else {
-                return skip(errno == ENOENT ? "a symbolic link to nothing" : FileSystem.reason(errno))
+                return skip(errno == ENOENT ? "a broken symbolic link" : FileSystem.reason(errno))
             }
             if target.kind == .directory { return skip("a symbolic link to a directory is not followed") }
             facts = target

@@ -98,7 +98,7 @@ package final class FolderWatch: @unchecked Sendable {
         self.listens = listens
         self.target = target
         var ends: [CInt] = [-1, -1]
-        guard pipe(&ends) == 0 else { throw SubmissionError("no pipe can be made: \(FileSystem.reason(errno))") }
+        guard pipe(&ends) == 0 else { throw SubmissionError("cannot create a pipe: \(FileSystem.reason(errno))") }
         for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
         wakeUp = ends[0]
         stopper = StopPipe(ends[1])
@@ -323,7 +323,7 @@ package final class FolderWatch: @unchecked Sendable {
         state.unsettled = unsettled.count
         var notes: [String] = []
         if !deafness.isEmpty {
-            notes.append("found by looks only, every \(interval / Self.second) s: \(deafness)")
+            notes.append("polling only, every \(interval / Self.second) s: \(deafness)")
         }
         if unreadable > 0 { notes.append("\(unreadable) could not be read, the last one \(unreadableExample)") }
         state.note = notes.joined(separator: "; ")

@@ -19,6 +19,6 @@ enum ForeignFile {
         ]
         if let found = kinds.first(where: { bytes.starts(with: $0.magic) }) { return found.kind }
         guard bytes.withUnsafeBytes(ImageFormat.sniff) != nil else { return nil }
-        return Kind(name: "an image", cure: "name images and folders as SOURCE, without --manifest")
+        return Kind(name: "an image", cure: "pass images and folders as SOURCE, without --manifest")
     }
 }

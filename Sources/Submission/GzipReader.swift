@@ -18,7 +18,7 @@ extension ByteSource {
                     position = 0
                     if input.isEmpty {
                         guard !isInside, hasBegun else {
-                            throw SubmissionError("\(name) breaks off inside of its gzip")
+                            throw SubmissionError("\(name) is a truncated gzip file")
                         }
                         return []
                     }

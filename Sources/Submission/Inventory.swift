@@ -40,7 +40,7 @@ package struct Inventory: Hashable, Sendable {
             throw SubmissionError(
                 "the S3 Inventory \(name) is in the format \(document.fileFormat)",
                 hint:
-                    "make an inventory in the format CSV, or list the bucket: node submit s3://\(document.sourceBucket)/"
+                    "create an inventory in CSV format, or list the bucket: node submit s3://\(document.sourceBucket)/"
             )
         }
         columns = document.fileSchema.split(separator: ",").map {

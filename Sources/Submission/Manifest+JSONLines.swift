@@ -64,7 +64,7 @@ extension Manifest {
             if WrittenName.trimmed(record).isEmpty { return true }
             guard let line = try? decoder.decode(Line.self, from: Data(LegacyText.text(record).utf8)) else {
                 return try skip(
-                    "not a JSON object with a text 'source', and if wanted 'language' and a number 'priority'")
+                    "not a JSON object with a string 'source' and optionally 'language' and a numeric 'priority'")
             }
             for column in ListColumn.allCases {
                 guard let rivals = line.places.rivals[column] else { continue }

@@ -38,7 +38,7 @@ package struct Manifest {
         }
         if first == UInt8(ascii: "[") {
             throw SubmissionError(
-                "the manifest \(name) is a JSON array", hint: "write one object a line (JSON Lines), or CSV")
+                "the manifest \(name) is a JSON array", hint: "write one object per line (JSON Lines), or CSV")
         }
         guard first == UInt8(ascii: "{") else { return .csv }
         return .jsonLines
@@ -157,7 +157,7 @@ package struct Manifest {
             guard let number else { return skip("priority '\(priority)' is not a whole number") }
             guard Limits.priorityRange.contains(number) else {
                 return skip(
-                    "priority \(number) is not within \(Limits.priorityRange.lowerBound) and "
+                    "priority \(number) is not between \(Limits.priorityRange.lowerBound) and "
                         + "\(Limits.priorityRange.upperBound)")
             }
         }

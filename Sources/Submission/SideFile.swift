@@ -33,7 +33,7 @@ package enum SideFile {
 
 /// Why files below a folder or prefix are passed over that nobody misses: reasons that are counted rather than listed.
 package enum LeftOut {
-    package static let sideFile = "a side file of a Mac, of Windows or of a network disk"
+    package static let sideFile = "a macOS, Windows or NAS metadata file"
     package static let noImage = "not an image"
     package static let noImageName = "not named like an image"
 
@@ -46,7 +46,7 @@ package enum LeftOut {
         default: guard reason.hasPrefix(UnreadFormat.beginning) else { return nil }
         }
         guard let dot = name.lastIndex(of: RawPath.dot), dot != name.startIndex, name.endIndex - dot <= 12 else {
-            return "without an ending"
+            return "without an extension"
         }
         return "*" + String(decoding: name[dot...], as: UTF8.self).lowercased()
     }

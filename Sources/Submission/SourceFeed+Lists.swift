@@ -103,7 +103,7 @@ extension SourceFeed {
         if isTable(Array(firstLine)) {
             throw SubmissionError(
                 "standard input is a table: '\(LegacyText.text(firstLine))'",
-                hint: "save it as a file and name that with --manifest; here every line is one source")
+                hint: "save it as a file and pass it with --manifest; here every line is one source")
         }
         guard !beginning.contains(0x0A), beginning.contains(0x0D) else { return 0x0A }
         // One name with a CR in it, and no line end.

@@ -8,10 +8,10 @@ extension SourceFeed {
         switch source.remoteScheme {
         case .s3:
             let rest = source.bytes.dropFirst(RemoteScheme.s3.prefix.utf8.count)
-            return rest.first == RawPath.slash ? "no bucket: s3://bucket/prefix is expected" : nil
+            return rest.first == RawPath.slash ? "no bucket: expected s3://bucket/prefix" : nil
         case .http, .https:
             let rest = source.bytes.dropFirst(source.remoteScheme?.prefix.utf8.count ?? 0)
-            return rest.first == RawPath.slash ? "no host: http://host/path is expected" : nil
+            return rest.first == RawPath.slash ? "no host: expected http://host/path" : nil
         case nil: return nil
         }
     }
@@ -36,11 +36,11 @@ extension SourceFeed {
         guard source.bytes.count <= Limits.sourceByteCount else {
             return skip("longer than \(Limits.sourceByteCount) bytes")
         }
-        if source.bytes.contains(0) { return skip("a name cannot hold a NUL byte") }
+        if source.bytes.contains(0) { return skip("a name cannot contain a NUL byte") }
         if source.remoteScheme == .s3 {
             let key = source.bytes.dropFirst(RemoteScheme.s3.prefix.utf8.count).drop { $0 != RawPath.slash }.dropFirst()
             if key.isEmpty || key.last == RawPath.slash {
-                return skip("names no object; name the prefix as a SOURCE to submit all below it")
+                return skip("has no object key; pass the prefix as a SOURCE to submit everything under it")
             }
         }
         return body(.entry(entry(source.bytes, nil, language: language, priority: priority)))

@@ -130,7 +130,7 @@ package struct SourceFeed: Sendable {
         // The text form of a name that is not UTF-8, as every command prints it.
         let isTextForm = given.starts(with: Array("file:///".utf8))
         let named = isTextForm ? SourceReference(text: String(decoding: given, as: UTF8.self)).bytes : given
-        if named.contains(0) { return skip(given, "a name cannot hold a NUL byte") }
+        if named.contains(0) { return skip(given, "a name cannot contain a NUL byte") }
         var path = RawPath.absolute(named, base: base)
         var found = path.count > DirectoryWalk.pathByteLimit ? nil : FileFacts.look(at: path, followLinks: true)
         let failure = path.count > DirectoryWalk.pathByteLimit ? ENAMETOOLONG : errno

@@ -90,5 +90,5 @@ struct TableDialect {
     }
 
     private static let headerHint =
-        "the header names the columns: source, and if wanted language and priority"
+        "the header names the columns: source, and optionally language and priority"
 }

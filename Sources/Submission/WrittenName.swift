@@ -41,7 +41,7 @@ enum WrittenName {
         let bare = trimmed(name).drop { $0 == quote }
         let hasDrive = bare.dropFirst().starts(with: [UInt8(ascii: ":"), backslash])
         if hasDrive || bare.starts(with: [backslash, backslash]) {
-            return "a path of Windows: write it as this machine sees it, or beginning from the list's folder"
+            return "a Windows path: use the path on this machine, or one relative to the list's folder"
         }
         if String(validating: name, as: UTF8.self) == nil { return "the list is not in UTF-8: save it as 'CSV UTF-8'" }
         return nil

@@ -49,9 +49,9 @@ package struct HostAddress: Hashable, Sendable, CustomStringConvertible {
         let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
         let name = parts[0]
         guard !name.isEmpty else { throw wrong("the host is missing") }
-        guard name.utf8.count <= Self.nameByteCount else { throw wrong("the host's name is too long") }
+        guard name.utf8.count <= Self.nameByteCount else { throw wrong("the host name is too long") }
         guard name.utf8.allSatisfy(Self.isNameByte) else {
-            throw wrong("a host's name has letters, digits, dots and hyphens only")
+            throw wrong("a host name may contain letters, digits, dots and hyphens only")
         }
         // What looks like an IPv4 address has to be one: a resolver would take "10.1" for 10.0.0.1.
         let looksNumeric = name.utf8.allSatisfy {
@@ -100,7 +100,7 @@ package struct HostAddress: Hashable, Sendable, CustomStringConvertible {
         }
         guard isStarted else {
             answer.succeed(
-                .failure(TransportFailure(.system, "host \(host): no thread could be started to ask for it")))
+                .failure(TransportFailure(.system, "host \(host): no thread could be started to resolve it")))
             return await Self.value(answer)
         }
         let timer = eventLoop.scheduleTask(in: TimeAmount(timeout)) {
@@ -108,13 +108,13 @@ package struct HostAddress: Hashable, Sendable, CustomStringConvertible {
                 .failure(
                     TransportFailure(
                         .timedOut, "host \(host): no name server answered in \(timeout.text)",
-                        hint: "see /etc/resolv.conf, or write the numeric address")))
+                        hint: "see /etc/resolv.conf, or use an IP address")))
         }
         defer { timer.cancel() }
         return await withTaskCancellationHandler {
             await Self.value(answer)
         } onCancel: {
-            answer.succeed(.failure(TransportFailure(.timedOut, "host \(host): the question was cancelled")))
+            answer.succeed(.failure(TransportFailure(.timedOut, "host \(host): the lookup was cancelled")))
         }
     }
 
@@ -158,8 +158,8 @@ package struct HostAddress: Hashable, Sendable, CustomStringConvertible {
                 hint: "check its spelling and that this machine can resolve it (`getent hosts \(host)`)")
         case EAI_AGAIN:
             return TransportFailure(
-                .unknownHost, "host \(host): the name server does not answer now",
-                hint: "see /etc/resolv.conf, or write the numeric address")
+                .unknownHost, "host \(host): the name server is temporarily unavailable",
+                hint: "see /etc/resolv.conf, or use an IP address")
         case EAI_SYSTEM: return TransportFailure(.system, "host \(host): \(systemText(systemCode))")
         default: return TransportFailure(.unknownHost, "host \(host): \(String(cString: gai_strerror(code)))")
         }

@@ -151,7 +151,7 @@ struct AnswerPath: Sendable {
         } catch let error as AdminError {
             throw error
         } catch is SilenceExpired {
-            throw RPCError(code: .deadlineExceeded, message: "nothing was heard for \(streamSilence.text)")
+            throw RPCError(code: .deadlineExceeded, message: "no data received for \(streamSilence.text)")
         } catch let error as RPCError where error.code == .resourceExhausted {
             throw error
         } catch {

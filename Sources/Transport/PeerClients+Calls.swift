@@ -154,7 +154,7 @@ private final class StoppedBox: Sendable {
             throw error
         } catch {
             let failure =
-                error as? PeerFailure ?? PeerFailure(.stopped, "the call to \(endpoint) was given up here: \(error)")
+                error as? PeerFailure ?? PeerFailure(.stopped, "the call to \(endpoint) was aborted locally: \(error)")
             box.withLock { $0 = failure }
             throw failure
         }

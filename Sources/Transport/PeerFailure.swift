@@ -68,12 +68,12 @@ package struct PeerFailure: Error, Hashable, Sendable, CustomStringConvertible {
         case ECONNREFUSED:
             return PeerFailure(.refused, "connection refused by \(endpoint): no node listens there")
         case ENETUNREACH:
-            return PeerFailure(.unreachable, "no route to \(endpoint): this machine has no way to that network")
+            return PeerFailure(.unreachable, "no route to \(endpoint): the network is unreachable")
         case EHOSTUNREACH, EHOSTDOWN:
             return PeerFailure(.unreachable, "no route to \(endpoint): the host is down, or a firewall rejects it")
         case ETIMEDOUT: return silent(endpoint, stage: .connecting, after: nil)
         case EACCES, EPERM:
-            return PeerFailure(.unreachable, "a firewall of this machine forbids connections to \(endpoint)")
+            return PeerFailure(.unreachable, "a local firewall blocks connections to \(endpoint)")
         case ECONNRESET, EPIPE:
             return PeerFailure(.closed, "\(endpoint) closed the connection at once")
         case EAFNOSUPPORT, EINVAL, EADDRNOTAVAIL:
@@ -103,7 +103,7 @@ package struct PeerFailure: Error, Hashable, Sendable, CustomStringConvertible {
         case .handshaking:
             return PeerFailure(
                 .timedOut,
-                "timed out\(time): \(endpoint) accepted the connection but says nothing (in the TLS handshake)")
+                "timed out\(time): \(endpoint) accepted the connection but sent nothing (in the TLS handshake)")
         case .established:
             return PeerFailure(.timedOut, "timed out\(time): \(endpoint) is connected but did not answer the call")
         }
@@ -129,7 +129,7 @@ package struct PeerFailure: Error, Hashable, Sendable, CustomStringConvertible {
             if error is IOError {
                 return PeerFailure(.closed, "\(endpoint) closed the connection in the TLS handshake; is it a node?")
             }
-            return PeerFailure(.notANode, "TLS: no agreement with \(endpoint): \(error)")
+            return PeerFailure(.notANode, "TLS: handshake failed with \(endpoint): \(error)")
         }
     }
 
@@ -139,7 +139,7 @@ package struct PeerFailure: Error, Hashable, Sendable, CustomStringConvertible {
 
     static func tooLarge(_ endpoint: Endpoint, byteCount: Int, limit: Int) -> PeerFailure {
         PeerFailure(
-            .tooLarge, "the request to \(endpoint) has \(byteCount) bytes, more than the \(limit) that a node takes")
+            .tooLarge, "the request to \(endpoint) has \(byteCount) bytes, more than the \(limit) that a node accepts")
     }
 
     /// What gRPC says about a call on an established connection.
@@ -160,7 +160,8 @@ package struct PeerFailure: Error, Hashable, Sendable, CustomStringConvertible {
         case .resourceExhausted:
             return PeerFailure(.tooLarge, "\(endpoint) refused the message: \(error.message)")
         case .unimplemented:
-            return PeerFailure(.notANode, "the node at \(endpoint) does not know this call: it runs another version")
+            return PeerFailure(
+                .notANode, "the node at \(endpoint) does not support this call: it runs a different version")
         default: return PeerFailure(.failed, "\(endpoint) answered: \(error.message)")
         }
     }

@@ -84,7 +84,7 @@ package struct TransportFailure: Error, Hashable, Sendable, CustomStringConverti
         case EADDRNOTAVAIL:
             return TransportFailure(
                 .addressNotAvailable, "\(start): no interface of this machine has this address",
-                hint: "listen at 0.0.0.0 (or [::]) and name the address that others use in `advertise`")
+                hint: "listen at 0.0.0.0 (or [::]) and set the address for other nodes in `advertise`")
         case EACCES, EPERM:
             return TransportFailure(
                 .permissionDenied, "\(start): not permitted",

@@ -57,7 +57,7 @@ struct PageClock {
         }
         if now.wall - stretch.wall >= limit {
             guard now.processor - stretch.processor > limit / Self.leastShare else {
-                return Failure(.workerKilled, "the worker stood still for \(Self.text(limit)) at \(place)")
+                return Failure(.workerKilled, "the worker stalled for \(Self.text(limit)) at \(place)")
             }
             stretch = now
         }

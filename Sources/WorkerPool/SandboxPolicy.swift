@@ -68,10 +68,10 @@ package struct SandboxReport: Hashable, Sendable {
         switch (seccomp ? 0 : seccompError, landlockABI > 0 ? 0 : landlockError) {
         case (0, Int(EOPNOTSUPP)): return "Landlock is turned off in this kernel: add it to lsm= of its command line"
         case (0, Int(ENOSYS)):
-            return "Landlock needs a kernel from 5.13 on, and in a container Docker from 23 or containerd from 1.6"
-        case (0, 0): return "start the node without privileges that it cannot give up"
+            return "Landlock needs Linux 5.13 or later, and in a container Docker 23+ or containerd 1.6+"
+        case (0, 0): return "start the node without privileges that it cannot drop"
         default:
-            return "the container forbids it: use Docker from 23, containerd from 1.6, or a seccomp profile with the "
+            return "the container forbids it: use Docker 23+, containerd 1.6+, or a seccomp profile with the "
                 + "calls seccomp, landlock_create_ruleset, landlock_add_rule and landlock_restrict_self"
         }
     }

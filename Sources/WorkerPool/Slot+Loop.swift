@@ -27,7 +27,7 @@ extension Slot {
             case .neverBegan:
                 child = nil
                 failedStarts += 1
-                backOff(failedStarts, detail: "a worker ended between two jobs")
+                backOff(failedStarts, detail: "a worker exited between two jobs")
             }
             if let worker = child, recycle(worker) { child = nil }
         }
@@ -65,7 +65,7 @@ extension Slot {
                 .died(slot: index, pid: worker.pid, job: nil, failure: death.failure(insideFrame: false)))
         case .frame, .broken:
             _ = bury(worker)
-            let failure = Failure(.workerProtocol, "the worker spoke without being asked")
+            let failure = Failure(.workerProtocol, "the worker sent an unexpected message")
             callbacks.onEvent(.died(slot: index, pid: worker.pid, job: nil, failure: failure))
         }
         return false
@@ -83,7 +83,7 @@ extension Slot {
         // Whoever dies before it is ready may have died of them: the next one goes without, and tells by getting ready.
         let fastEngineOff =
             engineSwitch.offReason
-            ?? deathWithFastEngine.map { "a worker ended while it tried the fast functions: \($0)" }
+            ?? deathWithFastEngine.map { "a worker exited while testing the fast engine: \($0)" }
         let hello = WorkerHello(
             slot: index.rawValue, parentPID: getpid(), tessdata: configuration.tessdata,
             bestTessdata: configuration.bestTessdata, niceness: configuration.niceness,
@@ -145,7 +145,7 @@ extension Slot {
                 )
             case .frame, .broken:
                 _ = bury(worker)
-                return .failure(Failure(.workerProtocol, "the worker began with something other than its readiness"))
+                return .failure(Failure(.workerProtocol, "the worker's first message was not a ready message"))
             }
         }
     }

@@ -52,13 +52,13 @@ final class WorkerChild {
         }
         var sockets: [CInt] = [-1, -1]
         var status = worker_socket_pair(&sockets)
-        guard status == 0 else { return failed("cannot make a socket for a worker", status) }
+        guard status == 0 else { return failed("cannot create a socket for a worker", status) }
         defer { close(sockets[1]) }
         var pipe: [CInt] = [-1, -1]
         status = worker_pipe(&pipe)
         guard status == 0 else {
             close(sockets[0])
-            return failed("cannot make a pipe for a worker", status)
+            return failed("cannot create a pipe for a worker", status)
         }
         defer { close(pipe[1]) }
         let environment = [

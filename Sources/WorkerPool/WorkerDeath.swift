@@ -23,7 +23,7 @@ struct WorkerDeath {
         case SIGXCPU:
             Failure(.cpuLimit, "the worker used up the processor time of a page ([worker] cpu_seconds_per_page)")
         case SIGKILL: told(.workerKilled, "the worker was killed from outside (SIGKILL; out-of-memory killer?)")
-        case SIGTERM, SIGINT, SIGHUP, SIGQUIT: told(.workerKilled, "the worker was ended from outside (\(name))")
+        case SIGTERM, SIGINT, SIGHUP, SIGQUIT: told(.workerKilled, "the worker was terminated externally (\(name))")
         case SIGSYS: told(.workerCrashed, "the worker was stopped by its sandbox: a forbidden system call (SIGSYS)")
         // The runtimes of Swift and C++ abort when an allocation fails: their last words tell it from a defect.
         case _ where lastWords.contains("failed to allocate") || lastWords.contains("bad_alloc"):
@@ -35,8 +35,8 @@ struct WorkerDeath {
     private func exitFailure(insideFrame: Bool) -> Failure {
         switch code {
         case WORKER_OUT_OF_MEMORY_STATUS: told(.outOfMemory, "the worker reached its memory limit ([worker] memory)")
-        case 0 where insideFrame: told(.workerProtocol, "the worker ended in the middle of a message")
-        default: told(.workerCrashed, "the worker ended without an answer (exit status \(code))")
+        case 0 where insideFrame: told(.workerProtocol, "the worker exited in the middle of a message")
+        default: told(.workerCrashed, "the worker exited without a result (exit status \(code))")
         }
     }
 

@@ -14,7 +14,8 @@ enum CloudCheck {
             guard let found = try RunOptions.cloud(settings, environment: environment, machine: machine)?.place else {
                 let why =
                     settings.provider == .none || environment["NODE_CLOUD_PROVIDER"] == "none"
-                    ? "notices of a cloud are switched off" : "the firmware names no known cloud: nothing is asked"
+                    ? "interruption notices are disabled"
+                    : "no known cloud provider detected: the metadata service is not polled"
                 return DoctorCommand.Finding("cloud", .ok, why)
             }
             place = found
@@ -30,14 +31,14 @@ enum CloudCheck {
             switch change {
             case .unanswered(let why):
                 return DoctorCommand.Finding(
-                    "cloud", .warn, "\(name): notices would not be heard: \(why)",
-                    cure: "allow the metadata service for this machine (EC2: HttpEndpoint enabled, hop limit 2 in "
+                    "cloud", .warn, "\(name): interruption notices would be missed: \(why)",
+                    cure: "enable the metadata service for this machine (EC2: HttpEndpoint enabled, hop limit 2 in "
                         + "containers), or set [cloud] provider = \"none\"")
             case .ends(let notice): return DoctorCommand.Finding("cloud", .warn, "\(name): \(notice.reason)")
             case .caution(let text): return DoctorCommand.Finding("cloud", .warn, "\(name): \(text)")
             case .cautionWithdrawn, .answeredAgain: continue
             }
         }
-        return DoctorCommand.Finding("cloud", .ok, "\(name) answers, and announces nothing")
+        return DoctorCommand.Finding("cloud", .ok, "\(name) is reachable; no interruption notice")
     }
 }

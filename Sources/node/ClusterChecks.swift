@@ -47,20 +47,20 @@ enum ClusterChecks {
     static func key(_ configuration: NodeConfiguration, directory: String) -> Finding {
         let named = configuration.cluster.keyFile
         let path = named.isEmpty ? directory + "/cluster.key" : named
-        let keygen = "copy it from another node, or make the first with `node keygen \(path)`"
+        let keygen = "copy it from another node, or create one with `node keygen \(path)`"
         guard let status = FileStatus(path) else {
             guard errno == ENOENT || errno == ENOTDIR else {
                 return Finding(
                     "key", .fail, "\(path): \(String(cString: strerror(errno)))", cure: "run as the node's user")
             }
-            if !named.isEmpty { return Finding("key", .fail, "\(path) is not there", cure: keygen) }
+            if !named.isEmpty { return Finding("key", .fail, "\(path) does not exist", cure: keygen) }
             if hasKeyring(directory) { return Finding("key", .ok, "the keyring of the data directory") }
             let address = configuration.listen.address
             let needsKey =
                 address.isEmpty ? !configuration.cluster.seeds.isEmpty : !ListenAddress.isLoopback(address)
             return needsKey
-                ? Finding("key", .fail, "\(path) is not there, and it is needed to reach other nodes", cure: keygen)
-                : Finding("key", .ok, "none is needed: the node listens on this machine only")
+                ? Finding("key", .fail, "\(path) does not exist, and is required to reach other nodes", cure: keygen)
+                : Finding("key", .ok, "not required: the node listens on loopback only")
         }
         guard status.isFile else {
             return Finding("key", .fail, "\(path) is not a file", cure: keygen)
@@ -70,8 +70,8 @@ enum ClusterChecks {
             guard status.permissions & keyModes == 0 else {
                 return Finding(
                     "key", .warn,
-                    "\(path) has mode \(String(status.permissions, radix: 8)): others can read or write it",
-                    cure: "chmod 600 \(path); if somebody has read it: a new key with `node keys` (docs/operations.md)")
+                    "\(path) has mode \(String(status.permissions, radix: 8)): other users can read or write it",
+                    cure: "chmod 600 \(path); if it may have leaked, rotate it with `node keys` (docs/operations.md)")
             }
             return Finding("key", .ok, "\(path), digest \(key.digest)")
         } catch {
@@ -102,11 +102,11 @@ enum ClusterChecks {
         case .free: return Finding("listen", .ok, "\(address) is free, TCP and UDP")
         case .taken(let kind):
             return Finding(
-                "listen", .fail, "\(address): another program holds the \(kind) port",
-                cure: "end it (`ss -lntup` names it), or choose another port with [listen] address or --listen")
+                "listen", .fail, "\(address): another program is using the \(kind) port",
+                cure: "stop it (`ss -lntup` shows it), or choose another port with [listen] address or --listen")
         case .unusable(let why):
             return Finding(
-                "listen", .fail, "\(address): \(why)", cure: "name an address of this machine: `ip -brief address`")
+                "listen", .fail, "\(address): \(why)", cure: "use an address of this machine; see `ip -brief address`")
         }
     }
 
@@ -156,12 +156,12 @@ enum ClusterChecks {
                             seed, address, stream: await stream, datagram: await datagram,
                             isOnly: addresses.count == 1))
                 }
-                if addresses.isEmpty { findings.append(Finding("seed", .fail, "\(seed) has no address")) }
+                if addresses.isEmpty { findings.append(Finding("seed", .fail, "\(seed) cannot be resolved")) }
             } catch {
                 findings.append(
                     Finding(
                         "seed", .fail, "\(seed): \(CommandFailure(error).message)",
-                        cure: "check the name's spelling and the name servers, or name a numeric address"))
+                        cure: "check the host name and DNS, or use an IP address"))
             }
         }
         return findings
@@ -175,23 +175,23 @@ enum ClusterChecks {
         let bad = isOnly ? Finding.Verdict.fail : .warn
         switch (stream, datagram) {
         case (.answered(let tcp), .answered(let udp)):
-            return Finding("seed", .ok, "\(shown) answers: TCP in \(text(tcp)), UDP in \(text(udp))")
+            return Finding("seed", .ok, "\(shown) is reachable: TCP in \(text(tcp)), UDP in \(text(udp))")
         case (.answered, .silent), (.answered, .refused):
             return Finding(
-                "seed", .warn, "\(shown): TCP answers, UDP does not\(reason(datagram))",
+                "seed", .warn, "\(shown): reachable over TCP but not UDP\(reason(datagram))",
                 cure: "allow UDP port \(address.port) in the firewall or security group, in both directions")
         case (.silent, .answered), (.refused, .answered):
             return Finding(
-                "seed", bad, "\(shown): UDP answers, TCP does not\(reason(stream))",
+                "seed", bad, "\(shown): reachable over UDP but not TCP\(reason(stream))",
                 cure: "allow TCP port \(address.port) in the firewall or security group")
         case (.refused(let why), _):
             return Finding(
                 "seed", bad, "\(shown): \(why)",
-                cure: "see that a node runs there (`node status`) with the same key (`node keys list`)")
+                cure: "check that a node is running there (`node status`) with the same key (`node keys list`)")
         case (.silent, _):
             return Finding(
-                "seed", bad, "\(shown): neither TCP nor UDP answers",
-                cure: "see that the machine and its node run, then allow port \(address.port), TCP and UDP")
+                "seed", bad, "\(shown): unreachable over both TCP and UDP",
+                cure: "check that the machine and its node are running, then allow port \(address.port), TCP and UDP")
         }
     }
 
@@ -210,23 +210,25 @@ enum ClusterChecks {
         var findings: [Finding] = []
         if let own = status.nodes.first(where: { $0.id == status.answeredBy }) {
             if let dropped = StatusReport.droppedText(own) {
-                findings.append(Finding("datagrams", .warn, "dropped since the start: \(dropped)", cure: cure(own)))
+                findings.append(Finding("datagrams", .warn, "dropped since startup: \(dropped)", cure: cure(own)))
             } else {
-                findings.append(Finding("datagrams", .ok, "none was dropped"))
+                findings.append(Finding("datagrams", .ok, "none dropped"))
             }
         }
         if let own = status.nodes.first(where: { $0.id == status.answeredBy }) {
             if let refused = StatusReport.refusedText(own) {
                 findings.append(
                     Finding(
-                        "connections", .warn, "refused or failed since the start: \(refused)",
-                        cure: "wrong key: compare `node keys list` on both sides; else see who connects to this port"))
+                        "connections", .warn, "refused or failed since startup: \(refused)",
+                        cure:
+                            "wrong key: compare `node keys list` on both sides; otherwise check what connects to this port"
+                    ))
             }
             if own.hasMalformedRequests, own.malformedRequests > 0 {
                 findings.append(
                     Finding(
                         "connections", .warn,
-                        "\(own.malformedRequests) requests of other nodes were not within the rules",
+                        "\(own.malformedRequests) malformed requests from other nodes",
                         cure: "compare the versions of all nodes: `node status`"))
             }
         }
@@ -234,7 +236,7 @@ enum ClusterChecks {
             findings.append(
                 Finding(
                     "datagrams", .warn,
-                    "\(HumanText.printable(node.name)) (\(HumanText.printable(node.address))): TCP answers, UDP does not",
+                    "\(HumanText.printable(node.name)) (\(HumanText.printable(node.address))): reachable over TCP but not UDP",
                     cure: "allow its UDP port in the firewall or security group, in both directions"))
         }
         return findings
@@ -244,11 +246,12 @@ enum ClusterChecks {
     private static func cure(_ node: Ocr_V1_NodeStatus) -> String {
         let most = node.droppedDatagrams.max { ($0.value, $1.key) < ($1.value, $0.key) }?.key
         return switch most {
-        case "wrong-key", "forged": "a node with another key sends here: `node keys list` on both, then copy the key"
-        case "wrong-cluster": "a node of another cluster has the same key: give each cluster its own"
-        case "protocol": "a node of another version sends here: compare `node --version`"
-        case "replay": "a few are repeated by the network; many may be an attack, or a copied data directory"
-        default: "something else sends to this port, or the network damages datagrams"
+        case "wrong-key", "forged":
+            "a node with a different key is sending to this one: compare `node keys list` on both, then copy the key"
+        case "wrong-cluster": "a node in another cluster has the same key: give each cluster its own"
+        case "protocol": "a node with a different version is sending to this one: compare `node --version`"
+        case "replay": "a few duplicates are normal; many may indicate a replay attack or a copied data directory"
+        default: "another program is sending to this port, or the network corrupts datagrams"
         }
     }
 }

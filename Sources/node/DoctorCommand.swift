@@ -17,24 +17,25 @@ internal import WorkerPool
 struct DoctorCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "doctor",
-        abstract: "Check configuration, key, port, seeds, disk, languages and sandbox of this machine.",
+        abstract: "Check this machine's configuration, key, port, seeds, disk and languages.",
         discussion: """
-            Each seed is asked over UDP and over TCP apart, with the key that the node would use.
+            Also checks the worker sandbox. Each seed is tested separately over UDP and TCP, with the key that the \
+            node would use.
 
             Example: node doctor --data-dir /var/lib/ocr 10.0.0.1
             """)
 
     @Argument(
-        help: ArgumentHelp("Nodes to ask, HOST or HOST:PORT (default: the seeds of the file).", valueName: "seed"))
+        help: ArgumentHelp("Nodes to test, as HOST or HOST:PORT (default: the configured seeds).", valueName: "seed"))
     var seeds: [String] = []
     @Option(
         name: .customLong("source"),
         help: ArgumentHelp(
-            "Also list and read from a store or a web server: s3://bucket/prefix, http(s)://….", valueName: "url"))
+            "Also test access to an object store or web server: s3://bucket/prefix, http(s)://….", valueName: "url"))
     var sources: [String] = []
-    @Option(help: "Where the node keeps its ledger.") var dataDir: String?
+    @Option(help: "The node's data directory.") var dataDir: String?
     @Option(help: "The configuration file.") var config: String?
-    @Flag(help: "Print one JSON document.") var json = false
+    @Flag(help: "Print the result as JSON.") var json = false
 
     struct Finding: Encodable {
         enum Verdict: String, Encodable { case ok, warn, fail }
@@ -62,7 +63,7 @@ struct DoctorCommand: AsyncParsableCommand {
 
     func validate() throws {
         for seed in seeds where !AddressText.isSeed(seed) {
-            throw ValidationError("'\(seed)': HOST or HOST:PORT is expected, an IPv6 address in brackets.")
+            throw ValidationError("'\(seed)': expected HOST or HOST:PORT (put an IPv6 address in brackets).")
         }
     }
 
@@ -73,7 +74,7 @@ struct DoctorCommand: AsyncParsableCommand {
         var configuration = NodeConfiguration()
         do throws(ConfigurationError) {
             configuration = try .load(path: path)
-            findings.append(Finding("configuration", .ok, path ?? "no file: the defaults"))
+            findings.append(Finding("configuration", .ok, path ?? "no file; using the defaults"))
         } catch {
             findings.append(Finding("configuration", .fail, error.message, cure: error.hint))
         }
@@ -129,7 +130,7 @@ struct DoctorCommand: AsyncParsableCommand {
         }
         do {
             guard let settings = try WebAccess.settings(flag: nil, configuration, directory: directory) else {
-                return Finding("web page", .ok, "none is configured; `node start --http` serves one")
+                return Finding("web page", .ok, "not enabled; use `node start --http`")
             }
             return Finding("web page", .ok, settings.address)
         } catch {
@@ -146,15 +147,15 @@ struct DoctorCommand: AsyncParsableCommand {
         }
         guard access(existing, W_OK) == 0 else {
             return Finding(
-                "disk", .fail, "\(existing) cannot be written by this user",
-                cure: "chown it, or name another --data-dir")
+                "disk", .fail, "\(existing) is not writable by this user",
+                cure: "chown it, or choose another --data-dir")
         }
         guard let space = DiskSpace(below: existing) else {
-            return Finding("disk", .warn, "the free space below \(existing) is not known")
+            return Finding("disk", .warn, "cannot determine the free space in \(existing)")
         }
-        let text = "\(space.free >> 20) MiB free below \(existing)"
+        let text = "\(space.free >> 20) MiB free in \(existing)"
         return space.free < Self.lowDiskBytes
-            ? Finding("disk", .warn, text, cure: "a page's record and text take 2 to 10 KiB: make room")
+            ? Finding("disk", .warn, text, cure: "free up disk space: each page needs 2 to 10 KiB")
             : Finding("disk", .ok, text)
     }
 
@@ -169,7 +170,7 @@ struct DoctorCommand: AsyncParsableCommand {
         if let complaint = FileLimit.complaint(slots: slots) {
             return Finding("files", .fail, complaint.message, cure: complaint.hint)
         }
-        return Finding("files", .ok, "\(FileLimit.raise()) may be open")
+        return Finding("files", .ok, "up to \(FileLimit.raise()) open files")
     }
 
     /// Asks seeds; nil where there is no key to ask with, which is a finding of its own.
@@ -210,16 +211,18 @@ struct DoctorCommand: AsyncParsableCommand {
 
     private func node(_ directory: String) async -> Finding {
         if let process = await AdminProbe.processID(dataDirectory: directory) {
-            return Finding("node", .ok, "a node runs at \(directory) (pid \(process))")
+            return Finding("node", .ok, "a node is running at \(directory) (pid \(process))")
         }
-        return Finding("node", .ok, "no node runs at \(directory)")
+        return Finding("node", .ok, "no node is running at \(directory)")
     }
 
     /// Certificates and reports need a clock that is not absurd; nothing else does.
     private func clock() -> Finding {
         let year = Calendar(identifier: .gregorian).component(.year, from: Date())
         return year < 2025
-            ? Finding("clock", .warn, "the clock says that it is the year \(year)", cure: "start a time service")
+            ? Finding(
+                "clock", .warn, "the system clock is set to the year \(year)", cure: "enable time synchronisation (NTP)"
+            )
             : Finding("clock", .ok, "\(Date().formatted(.iso8601))")
     }
 
@@ -228,13 +231,13 @@ struct DoctorCommand: AsyncParsableCommand {
         func counted(_ count: Int, _ what: String) -> String { "\(count) \(what)\(count == 1 ? "" : "s")" }
         let text = "\(counted(slots, "worker")) on \(counted(share.coreCount, "core"))\(limits)"
         return slots > share.coreCount
-            ? Finding("cores", .warn, text, cure: "more workers than cores are no faster: lower `workers`")
+            ? Finding("cores", .warn, text, cure: "more workers than cores do not increase throughput: lower `workers`")
             : Finding("cores", .ok, text)
     }
 
     static func memory(_ share: MachineShare, _ slots: Int) -> Finding {
         guard let memory = share.memoryByteCount else {
-            return Finding("memory", .warn, "the memory of this machine is not known")
+            return Finding("memory", .warn, "cannot determine this machine's memory")
         }
         let each = memory / slots
         let text = "\(each >> 20) MiB of memory for each of \(slots) workers"
@@ -273,8 +276,10 @@ struct DoctorCommand: AsyncParsableCommand {
             guard !configured.isEmpty else { return [] }
             return [
                 Finding(
-                    "best models", .warn, "there are none in \(configured)",
-                    cure: "put those of github.com/tesseract-ocr/tessdata_best there, or remove [ocr] tessdata_best")
+                    "best models", .warn, "none found in \(configured)",
+                    cure:
+                        "install models from github.com/tesseract-ocr/tessdata_best there, or remove [ocr] tessdata_best"
+                )
             ]
         }
         let names = ModelDirectory.installed(in: best).sorted().joined(separator: " ")
@@ -289,7 +294,7 @@ struct DoctorCommand: AsyncParsableCommand {
         }
         wanted.rotatesPages = true
         guard let complaint = languages.complaint(about: wanted) else {
-            return Finding("orientation", .ok, "the model osd is installed: --rotate-pages and --language auto work")
+            return Finding("orientation", .ok, "the osd model is installed: --rotate-pages and --language auto work")
         }
         return Finding(
             "orientation", .warn, complaint.message + " (nor does --language auto work)", cure: complaint.hint)

@@ -8,24 +8,25 @@ internal import Results
 
 struct HTTPTokenCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "http-token", abstract: "Print the links that open the web page from other machines.",
+        commandName: "http-token", abstract: "Print the links that open the dashboard from other machines.",
         discussion: """
-            Makes the tokens where there are none. A node that runs reads them at its next start.
+            Creates the tokens if they do not exist. Restart a running node to load them.
 
             Example: node http-token --data-dir /var/lib/ocr
             """)
 
-    @Option(help: "Where the node keeps its ledger.") var dataDir: String?
+    @Option(help: "The node's data directory.") var dataDir: String?
     @Option(help: "The configuration file.") var config: String?
     @Option(
         name: .customLong("http"),
-        help: ArgumentHelp("Where the page is served, if the configuration does not say it.", valueName: "[addr:]port"))
+        help: ArgumentHelp("The dashboard's address, if it is not in the configuration file.", valueName: "[addr:]port")
+    )
     var http: String?
-    @Flag(help: "Print one JSON document.") var json = false
+    @Flag(help: "Print the result as JSON.") var json = false
 
     func validate() throws {
         guard let http, WebAccess.address(http) == nil else { return }
-        throw ValidationError("'\(http)' is not an address: write PORT or ADDRESS:PORT, as for `node start --http`.")
+        throw ValidationError("'\(http)' is not a valid address: use PORT or ADDRESS:PORT, as for `node start --http`.")
     }
 
     func run() async throws {
@@ -43,8 +44,8 @@ struct HTTPTokenCommand: AsyncParsableCommand {
                 return 0
             }
             let address = Self.address(configuration, flag: http)
-            Output.resultLine("to read:    \(address)/?token=\(tokens.read)")
-            Output.resultLine("to operate: \(address)/?token=\(tokens.operating)")
+            Output.resultLine("read-only: \(address)/?token=\(tokens.read)")
+            Output.resultLine("operator:  \(address)/?token=\(tokens.operating)")
             return 0
         }
     }

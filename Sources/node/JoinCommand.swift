@@ -11,26 +11,26 @@ package import Wire
 
 package struct JoinCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "join", abstract: "Run a node that joins a cluster, or tell the running one to join.",
+        commandName: "join", abstract: "Start a node and join a cluster, or tell the running node to join.",
         discussion: """
-            Joins through any of the seeds (port 7400 when left out), and goes on trying while none answers. If a node \
-            runs at this data directory already, it is told to join, and the command returns.
+            Joins through any of the seeds (default port: 7400) and retries until one responds. If a node is already \
+            running in this data directory, it is told to join and the command returns.
 
-            Exit code 0: joined (or, in the foreground, stopped in order); 2: no seed answered in time; 3: refused, as \
-            that is another cluster; 78: no key.
+            Exit status: 0 joined (or, in the foreground, shut down cleanly); 2 no seed responded in time; 3 refused, \
+            because the seed belongs to another cluster; 78 no cluster key.
 
             Example: node join 10.0.0.1 10.0.0.2:7400 --key /etc/ocr-cluster/cluster.key
             """)
 
-    @Argument(help: ArgumentHelp("Nodes of the cluster, HOST or HOST:PORT.", valueName: "seed"))
+    @Argument(help: ArgumentHelp("Existing cluster members, as HOST or HOST:PORT.", valueName: "seed"))
     package var seeds: [String] = []
 
     @OptionGroup package var options: RunOptions
 
-    @Option(help: ArgumentHelp("Give up when no seed has answered for so long.", valueName: "time"))
+    @Option(help: ArgumentHelp("Give up if no seed responds within this time.", valueName: "time"))
     package var timeout: TimeSpan?
 
-    @Flag(help: "Write one JSON document about what was joined.")
+    @Flag(help: "Print the result as JSON.")
     package var json = false
 
     /// Wait for a running node when no --timeout is given.
@@ -43,10 +43,12 @@ package struct JoinCommand: AsyncParsableCommand {
     package init() {}
 
     package func validate() throws {
-        guard !seeds.isEmpty else { throw ValidationError("Name a SEED: any node of the cluster.") }
-        guard seeds.count <= Limits.seedCount else { throw ValidationError("At most \(Limits.seedCount) seeds.") }
+        guard !seeds.isEmpty else { throw ValidationError("Specify a SEED: any node in the cluster.") }
+        guard seeds.count <= Limits.seedCount else {
+            throw ValidationError("Specify at most \(Limits.seedCount) seeds.")
+        }
         for seed in seeds where !AddressText.isSeed(seed) {
-            throw ValidationError("'\(seed)': HOST or HOST:PORT is expected, an IPv6 address in brackets.")
+            throw ValidationError("'\(seed)': expected HOST or HOST:PORT (put an IPv6 address in brackets).")
         }
     }
 
@@ -58,7 +60,7 @@ package struct JoinCommand: AsyncParsableCommand {
                 if !startFlags.isEmpty {
                     Output.message(
                         "note: the node is already running (pid \(process)); \(startFlags.joined(separator: ", ")) "
-                            + "would need a new start")
+                            + "would require a restart")
                 }
                 report(try await tell(directory))
                 return 0
@@ -111,11 +113,12 @@ package struct JoinCommand: AsyncParsableCommand {
             let end = timeout == nil ? Duration.zero : Self.endPatience
             if let code = try await StartCommand.exitCode(of: process, within: end) {
                 throw CommandFailure(
-                    "the node ended without having joined (exit \(code)): \(failure.message)", hint: "see \(log)",
+                    "the node exited before joining (exit \(code)): \(failure.message)", hint: "see \(log)",
                     exitCode: code == 0 ? 1 : code)
             }
             throw CommandFailure(
-                failure.message, hint: "the node (pid \(process)) runs and goes on trying: see \(log)", exitCode: 2)
+                failure.message, hint: "the node (pid \(process)) is running and keeps retrying: see \(log)",
+                exitCode: 2)
         }
     }
 

@@ -6,7 +6,7 @@ internal import Wire
 
 struct KeygenCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "keygen", abstract: "Write a new cluster key.", discussion: "Example: node keygen cluster.key")
+        commandName: "keygen", abstract: "Generate a cluster key.", discussion: "Example: node keygen cluster.key")
 
     @Argument(help: "The file to write; it must not exist.") var file = "cluster.key"
 
@@ -16,8 +16,8 @@ struct KeygenCommand: ParsableCommand {
         let descriptor = open(file, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else {
             let code = errno
-            let reason = code == EEXIST ? "it exists and is not overwritten" : String(cString: strerror(code))
-            StartCommand.complain("\(file) was not written: \(reason)", hint: "name another file")
+            let reason = code == EEXIST ? "it already exists" : String(cString: strerror(code))
+            StartCommand.complain("\(file) was not written: \(reason)", hint: "choose another file name")
             throw ExitCode(code == EEXIST ? 3 : 1)
         }
         defer { close(descriptor) }
@@ -26,6 +26,6 @@ struct KeygenCommand: ParsableCommand {
             unlink(file)
             throw ExitCode(1)
         }
-        print("wrote \(file) (key \(key.digest)); copy it to every machine of the cluster and keep it secret")
+        print("wrote \(file) (key \(key.digest)); copy it to every machine in the cluster and keep it secret")
     }
 }

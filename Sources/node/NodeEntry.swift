@@ -50,7 +50,7 @@ struct NodeEntry {
 /// The root of all commands.
 struct RootCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: ProgramName.current, abstract: "OCR over millions of scans on whatever machines there are.",
+        commandName: ProgramName.current, abstract: "Distributed OCR for millions of scanned pages.",
         version: NodeFacts.version,
         subcommands: [
             StartCommand.self, JoinCommand.self, KeygenCommand.self, HTTPTokenCommand.self, DoctorCommand.self,

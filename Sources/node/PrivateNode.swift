@@ -32,12 +32,13 @@ struct PrivateNode: Sendable {
         let file = directory + "/run.lock"
         let lock = open(file, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
         guard lock >= 0 else {
-            throw CommandFailure("\(file) cannot be made: \(String(cString: strerror(errno)).lowercased())")
+            throw CommandFailure("\(file) cannot be created: \(String(cString: strerror(errno)).lowercased())")
         }
         guard flock(lock, LOCK_EX | LOCK_NB) == 0 else {
             close(lock)
             throw CommandFailure(
-                "another `node run` works for the same folder", hint: "wait for it, or name another with --to",
+                "another `node run` is writing to the same folder",
+                hint: "wait for it to finish, or choose another with --to",
                 exitCode: 3)
         }
         try await awaitFormer(directory)

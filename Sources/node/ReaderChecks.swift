@@ -18,7 +18,7 @@ enum ReaderChecks {
                     Finding(
                         check, .warn, "\(definition.place): \(error.message)",
                         cure:
-                            "pages wait for it, or go to other nodes; try it: node readers test \(definition.name) PAGE.png"
+                            "pages wait for it or go to other nodes; test it: node readers test \(definition.name) PAGE.png"
                     ))
             }
         }

@@ -13,7 +13,7 @@ internal import WorkerPool
 
 /// How to run a node.
 package struct RunOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("Where the node keeps its ledger.", valueName: "dir"))
+    @Option(help: ArgumentHelp("The node's data directory.", valueName: "dir"))
     package var dataDir: String?
 
     @Option(help: ArgumentHelp("The configuration file.", valueName: "file"))
@@ -21,35 +21,35 @@ package struct RunOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Listen here, TCP and UDP (default: 0.0.0.0:7400 with a key, 127.0.0.1:7400 without).",
+            "Address to listen on, TCP and UDP (default: 0.0.0.0:7400 with a key, 127.0.0.1:7400 without).",
             valueName: "addr:port"))
     package var listen: String?
 
-    @Option(help: ArgumentHelp("What other nodes are told instead (NAT, containers).", valueName: "addr:port"))
+    @Option(help: ArgumentHelp("Address to advertise to other nodes (for NAT and containers).", valueName: "addr:port"))
     package var advertise: String?
 
-    @Option(help: "The node's name in reports (default: the host's).")
+    @Option(help: "Node name (default: the host name).")
     package var name: String?
 
-    @Option(help: "Failure domain of this node: a rack, an availability zone.")
+    @Option(help: "Failure domain of this node, such as a rack or availability zone.")
     package var zone: String?
 
-    @Option(help: ArgumentHelp("What this machine costs an hour, for `node status`.", valueName: "dollars"))
+    @Option(help: ArgumentHelp("Hourly cost of this machine in dollars, shown by `node status`.", valueName: "dollars"))
     package var costPerHour: Double?
 
-    @Option(help: ArgumentHelp("Worker processes (default: one for each core that the node may use).", valueName: "n"))
+    @Option(help: ArgumentHelp("Number of worker processes (default: one per available core).", valueName: "n"))
     package var workers: Int?
 
     @Option(
-        help: ArgumentHelp("The cluster's key (default: cluster.key of the data directory).", valueName: "file"))
+        help: ArgumentHelp("Cluster key file (default: cluster.key in the data directory).", valueName: "file"))
     package var key: String?
 
     @Option(
         name: .customLong("http"), defaultAsFlag: WebAccess.standardAddress,
-        help: ArgumentHelp("Serve the web page and /metrics there.", valueName: "[addr:]port"))
+        help: ArgumentHelp("Serve the dashboard and /metrics on this port or address.", valueName: "[addr:]port"))
     package var http: String?
 
-    @Flag(help: "Return when the node is ready; prints its pid and log file.")
+    @Flag(help: "Run in the background; print the PID and log file once the node is ready.")
     package var detach = false
 
     package init() {}
@@ -58,21 +58,21 @@ package struct RunOptions: ParsableArguments {
         for (flag, text) in [("--listen", listen), ("--advertise", advertise)] {
             // Port 0 lets the system choose; what others are told must be a port.
             if let text, !AddressText.isAddress(text, allowsAnyPort: flag == "--listen") {
-                throw ValidationError("\(flag) '\(text)': ADDRESS:PORT is expected, an IPv6 address in brackets.")
+                throw ValidationError("\(flag) '\(text)': expected ADDRESS:PORT (put an IPv6 address in brackets).")
             }
         }
         if let http, WebAccess.address(http) == nil {
-            throw ValidationError("--http '\(http)': PORT or ADDRESS:PORT is expected, an IPv6 address in brackets.")
+            throw ValidationError("--http '\(http)': expected PORT or ADDRESS:PORT (put an IPv6 address in brackets).")
         }
         for (flag, text) in [("--name", name), ("--zone", zone)] {
             let kind = ConfigurationKey.Text.label(mayBeEmpty: flag == "--zone")
             if let text, !kind.accepts(text) { throw ValidationError("\(flag) '\(text)': expected \(kind.expected).") }
         }
         if let costPerHour, !(0...Limits.costPerHour).contains(costPerHour) {
-            throw ValidationError("--cost-per-hour \(costPerHour) is not within 0...\(Int(Limits.costPerHour)).")
+            throw ValidationError("--cost-per-hour \(costPerHour) is outside the range 0...\(Int(Limits.costPerHour)).")
         }
         if let workers, !(1...Limits.workerCount).contains(workers) {
-            throw ValidationError("--workers \(workers) is not within 1...\(Limits.workerCount).")
+            throw ValidationError("--workers \(workers) is outside the range 1...\(Limits.workerCount).")
         }
     }
 
@@ -146,7 +146,7 @@ package struct RunOptions: ParsableArguments {
             guard let known = NodeConfiguration.CloudService.Provider(rawValue: named) else {
                 let names = NodeConfiguration.CloudService.Provider.allCases.map(\.rawValue).joined(separator: ", ")
                 throw CommandFailure(
-                    "NODE_CLOUD_PROVIDER '\(named)' is not a known cloud", hint: "expected one of \(names)",
+                    "NODE_CLOUD_PROVIDER '\(named)' is not a known cloud provider", hint: "expected one of \(names)",
                     exitCode: ConfigurationError.exitCode)
             }
             provider = known
@@ -163,8 +163,8 @@ package struct RunOptions: ParsableArguments {
         guard let place = CloudPlace.find(named: cloud, endpoint: endpoint, machine: machine) else {
             guard let endpoint else { return nil }
             throw CommandFailure(
-                "[cloud] metadata_endpoint is \(endpoint), but this machine's firmware names no cloud",
-                hint: "say whose it is: provider = \"ec2\", \"gcp\" or \"azure\"", exitCode: ConfigurationError.exitCode
+                "[cloud] metadata_endpoint is \(endpoint), but no cloud provider was detected",
+                hint: "set provider = \"ec2\", \"gcp\" or \"azure\"", exitCode: ConfigurationError.exitCode
             )
         }
         return CloudSettings(place: place, poll: settings.poll, margin: settings.margin)
@@ -251,8 +251,8 @@ extension RunOptions {
         if let file = place.keyFile {
             guard exists(file) else {
                 throw CommandFailure(
-                    "the key file \(file) is not there",
-                    hint: "copy it from another node of the cluster, or make the first with `node keygen \(file)`",
+                    "the key file \(file) does not exist",
+                    hint: "copy it from another node in the cluster, or create one with `node keygen \(file)`",
                     exitCode: ConfigurationError.exitCode)
             }
             return place
@@ -262,8 +262,8 @@ extension RunOptions {
         let isLocal = place.listen.map(ListenAddress.isLoopback) ?? place.seeds.isEmpty
         guard isLocal else {
             let what =
-                place.listen.map { "a node that listens at \($0) needs the cluster's key" }
-                ?? "a node that joins others needs the cluster's key"
+                place.listen.map { "a node that listens at \($0) needs the cluster key" }
+                ?? "a node that joins others needs the cluster key"
             throw CommandFailure(
                 what + ", and there is none at \(directory)/cluster.key",
                 hint:

@@ -12,10 +12,10 @@ internal import Results
 
 package struct StartCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "start", abstract: "Run a node in the foreground.",
+        commandName: "start", abstract: "Start a node.",
         discussion: """
-            With no seeds in the configuration it is the first of a cluster, or alone. A node that listens elsewhere than \
-            on this machine itself needs a key (`node keygen`).
+            Runs in the foreground unless --detach is given. Without configured seeds, the node starts a new cluster. \
+            A node that listens on an address other than loopback needs a cluster key (`node keygen`).
 
             Example: node start --data-dir /var/lib/ocr --workers 8
             """)
@@ -92,7 +92,7 @@ package struct StartCommand: AsyncParsableCommand {
         var arguments = CommandLine.arguments.map { strdup($0) } + [nil]
         execv("/proc/self/exe", &arguments)
         throw CommandFailure(
-            "the node could not start itself again: \(String(cString: strerror(errno)))", hint: "start it by hand")
+            "the node could not restart itself: \(String(cString: strerror(errno)))", hint: "start it manually")
     }
 
     /// Makes standard error of this process, and so of its workers, end in a file.
@@ -100,7 +100,7 @@ package struct StartCommand: AsyncParsableCommand {
         let file = try openLog(path)
         defer { close(file) }
         guard dup2(file, STDERR_FILENO) >= 0 else {
-            throw CommandFailure("the log cannot go to \(path): \(String(cString: strerror(errno)))", exitCode: 78)
+            throw CommandFailure("cannot write the log to \(path): \(String(cString: strerror(errno)))", exitCode: 78)
         }
     }
 
@@ -109,7 +109,7 @@ package struct StartCommand: AsyncParsableCommand {
         guard log >= 0 else {
             throw CommandFailure(
                 "the log file \(path) cannot be opened: \(String(cString: strerror(errno)))",
-                hint: "its folder must be there and be writable for this user", exitCode: 78)
+                hint: "its directory must exist and be writable by this user", exitCode: 78)
         }
         return log
     }
@@ -124,7 +124,7 @@ package struct StartCommand: AsyncParsableCommand {
                 atPath: path, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
         } catch {
             throw CommandFailure(
-                "the data directory \(path) cannot be made: \(error.localizedDescription)", exitCode: 78)
+                "the data directory \(path) cannot be created: \(error.localizedDescription)", exitCode: 78)
         }
     }
 
@@ -172,7 +172,7 @@ package struct StartCommand: AsyncParsableCommand {
             if let code = try? await exitCode(of: process, within: .milliseconds(50)) {
                 let reason = lastError(in: logPath, from: logEnd)
                 throw CommandFailure(
-                    reason?.message ?? "the node ended at its start (exit \(code))",
+                    reason?.message ?? "the node exited during startup (exit \(code))",
                     hint: [reason?.hint, "see \(logPath)"].compactMap(\.self).joined(separator: "; "),
                     exitCode: code == 0 ? 1 : code)
             }
@@ -199,7 +199,7 @@ package struct StartCommand: AsyncParsableCommand {
 
     static func sayReady(_ options: NodeOptions, _ process: pid_t) {
         Output.resultLine("node \(options.name) is ready: pid \(process), log \(logPath(of: options))")
-        if let web = options.web { Output.resultLine("web page: \(web.address)") }
+        if let web = options.web { Output.resultLine("dashboard: \(web.address)") }
     }
 
     /// For a process that was asked to end a second time, or was killed.

@@ -46,7 +46,7 @@ enum StoreAccess {
             guard access(path, R_OK) == 0 else {
                 throw CommandFailure(
                     "\(name) '\(path)' cannot be read: \(String(cString: strerror(errno)))",
-                    hint: "name a file of certificates (PEM)", exitCode: ConfigurationError.exitCode)
+                    hint: "specify a PEM file of CA certificates", exitCode: ConfigurationError.exitCode)
             }
             return path
         }
@@ -80,7 +80,7 @@ enum StoreAccess {
         if let (text, place) = first(configuration.s3.endpoint, "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL") {
             guard let url = StoreURL(text) else {
                 throw CommandFailure(
-                    "\(place) '\(text)' is not the address of a store", hint: "http(s)://HOST[:PORT] is expected",
+                    "\(place) '\(text)' is not a valid object store endpoint", hint: "expected http(s)://HOST[:PORT]",
                     exitCode: ConfigurationError.exitCode)
             }
             addressing.endpoint = url
@@ -172,7 +172,7 @@ struct StoreListing: RemoteListing {
             guard let location = S3Location(prefix) else {
                 throw SubmissionError(
                     "\(prefix.text) is not an s3://bucket/prefix",
-                    hint: "a bucket has 3 to 255 letters, digits, '.', '-', '_'")
+                    hint: "a bucket name has 3 to 255 letters, digits, '.', '-', '_'")
             }
             locations.append(location)
         }
@@ -181,7 +181,8 @@ struct StoreListing: RemoteListing {
         defer { pages.stop() }
         while let (index, result) = pages.next() {
             switch result {
-            case .failure(let error): throw SubmissionError("\(error.text)", hint: "node doctor checks the way to S3")
+            case .failure(let error):
+                throw SubmissionError("\(error.text)", hint: "node doctor tests the connection to S3")
             case .success(let page):
                 for object in page.objects {
                     let location = S3Location(bucket: locations[index].bucket, key: object.key)

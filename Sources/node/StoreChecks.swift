@@ -31,12 +31,12 @@ enum StoreChecks {
     /// Nothing where the environment names none.
     private static func proxies(_ proxies: ProxySettings) -> [Finding] {
         var findings: [Finding] = []
-        if let text = proxies.text { findings.append(Finding("proxy", .ok, "\(text), but for NO_PROXY")) }
+        if let text = proxies.text { findings.append(Finding("proxy", .ok, "\(text), except for NO_PROXY")) }
         for name in proxies.unusable {
             findings.append(
                 Finding(
-                    "proxy", .warn, "\(name) names no HTTP proxy, and is not used",
-                    cure: "http://[USER:PASSWORD@]HOST[:PORT] is expected"))
+                    "proxy", .warn, "\(name) is not a valid HTTP proxy and is ignored",
+                    cure: "expected http://[USER:PASSWORD@]HOST[:PORT]"))
         }
         return findings
     }
@@ -44,11 +44,11 @@ enum StoreChecks {
     private static func credentials(_ s3: S3Client) async -> Finding {
         do throws(CredentialError) {
             guard let credentials = try await s3.credentials() else {
-                return Finding("s3 credentials", .ok, "none: requests go unsigned (anonymous)")
+                return Finding("s3 credentials", .ok, "none: requests are unsigned (anonymous)")
             }
             return Finding("s3 credentials", .ok, "\(credentials), region \(await s3.firstRegion())")
         } catch {
-            return Finding("s3 credentials", .fail, error.text, cure: "docs/sources.md lists where they are looked for")
+            return Finding("s3 credentials", .fail, error.text, cure: "docs/sources.md lists the credential sources")
         }
     }
 
@@ -58,10 +58,10 @@ enum StoreChecks {
             guard status != 401, status != 403 else {
                 return Finding(
                     "s3 endpoint", .warn,
-                    "\(endpoint.origin) answers, and refuses a question without a signature (status \(status))",
-                    cure: "test the credentials with what is to be read: node doctor --source s3://BUCKET/PREFIX")
+                    "\(endpoint.origin) is reachable and rejects unsigned requests (status \(status))",
+                    cure: "test the credentials on your bucket: node doctor --source s3://BUCKET/PREFIX")
             }
-            return Finding("s3 endpoint", .ok, "\(endpoint.origin) answers (status \(status))")
+            return Finding("s3 endpoint", .ok, "\(endpoint.origin) is reachable (status \(status))")
         } catch {
             return Finding(
                 "s3 endpoint", .fail, error.text, cure: "check [s3] endpoint or AWS_ENDPOINT_URL, and the network")

@@ -70,8 +70,8 @@ package enum WebAccess {
     private static func tokens(at path: String, address: String) throws -> AccessTokens {
         guard let tokens = try readTokens(at: path) else {
             throw CommandFailure(
-                "the web page at \(address) needs tokens, and there are none at \(path)",
-                hint: "`node http-token --http \(address)` makes them, or serve it on this machine only: --http",
+                "the dashboard at \(address) needs tokens, and there are none at \(path)",
+                hint: "`node http-token --http \(address)` creates them; or serve it on loopback only: --http",
                 exitCode: ConfigurationError.exitCode)
         }
         return tokens
@@ -87,14 +87,15 @@ package enum WebAccess {
         } catch {
             throw CommandFailure(
                 "the tokens at \(path) cannot be read",
-                hint: access(path, R_OK) == 0 ? "it must be a plain file" : "give the file to the user of the node",
+                hint: access(path, R_OK) == 0
+                    ? "it must be a regular file" : "make the node's user the owner of the file",
                 exitCode: ConfigurationError.exitCode)
         }
         do throws(AnswerFailure) {
             return try AccessTokens(text: String(decoding: data, as: UTF8.self))
         } catch {
             throw CommandFailure(
-                "\(path): \(error.message)", hint: "delete it, and `node http-token` makes another",
+                "\(path): \(error.message)", hint: "delete it and run `node http-token` to create a new one",
                 exitCode: ConfigurationError.exitCode)
         }
     }
@@ -107,7 +108,7 @@ package enum WebAccess {
         guard file >= 0 else {
             throw CommandFailure(
                 "\(path) cannot be written: \(String(cString: strerror(errno)))",
-                hint: "its folder must be there: start the node once, or name its --data-dir")
+                hint: "its directory must exist: start the node once, or pass its --data-dir")
         }
         defer { close(file) }
         guard write(file, bytes, bytes.count) == bytes.count, fsync(file) == 0 else {

@@ -72,7 +72,7 @@ import Testing
     @Test(arguments: [
         (
             "[cluster]\nseeds = \"a\"",
-            "cluster.conf:2: [cluster] seeds: is a text; expected an array of at most 64 texts, each \"HOST\" or "
+            "cluster.conf:2: [cluster] seeds: is a text; expected an array of at most 64 strings, each \"HOST\" or "
                 + "\"HOST:PORT\" (an IPv6 address in brackets)"
         ),
         (
@@ -120,7 +120,7 @@ import Testing
         (
             "[membership]\nexchange_interval = \"10m\"\nforget_after = \"2m\"",
             "cluster.conf:3: [membership] forget_after: is \"120s\"; expected more than exchange_interval (\"600s\"): "
-                + "who is forgotten earlier comes back"
+                + "a member that is forgotten sooner reappears"
         ),
     ])
     func `a wrong value is refused with its line and what was expected`(text: String, message: String) {

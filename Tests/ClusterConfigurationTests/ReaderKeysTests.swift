@@ -67,7 +67,7 @@ import Testing
             ("[readers.a]\ncommand = [\"/r\"]\nspending_limit = 5", "x:3: [readers.a] spending_limit: is in a table"),
             ("[readers.a]\ncommand = [\"/r\"]\nparalel = 5", "x:3: [readers.a] paralel: unknown key"),
             ("[readers.a]\ncommand = [\"/r\"]\nparallel = 500", "x:3: [readers.a] parallel: is 500"),
-            ("[readers.\"A b\"]\ncommand = [\"/r\"]", "x:1: [readers.A b]: is not a valid name for a reader"),
+            ("[readers.\"A b\"]\ncommand = [\"/r\"]", "x:1: [readers.A b]: is not a valid reader name"),
             ("readers = 5", "x:1: readers: is not a table"),
         ])
     func complaints(text: String, start: String) throws {

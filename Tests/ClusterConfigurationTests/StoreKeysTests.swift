@@ -38,8 +38,8 @@ import Testing
         let error = #expect(throws: ConfigurationError.self) { try parsed("[s3]\nendpoint = \"\(text)\"") }
         #expect(
             error?.message
-                == "cluster.conf:2: [s3] endpoint: is \"\(text)\"; expected \"http://HOST\" or \"https://HOST\", perhaps with "
-                + ":PORT and /PATH, or an empty text")
+                == "cluster.conf:2: [s3] endpoint: is \"\(text)\"; expected \"http://HOST\" or \"https://HOST\", optionally with "
+                + ":PORT and /PATH, or an empty string")
     }
 
     @Test(arguments: [

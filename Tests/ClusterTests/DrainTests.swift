@@ -61,7 +61,7 @@ struct DrainTests {
                 let result = command.result
                 try node.destroy()
                 guard result.exitCode == 0 else { throw LabError(description: "\(node.name): drain: \(result.said)") }
-                #expect(result.output.contains("0 jobs and 0 results exist only here; safe to terminate"))
+                #expect(result.output.contains("0 jobs and 0 results exist only on this node; safe to terminate"))
             }
             left.removeAll { !$0.1.isRunning }
             try await Task.sleep(for: .milliseconds(5))
@@ -173,7 +173,7 @@ struct DrainTests {
         try await work.submit(images, as: "batch", at: origin, copies: 3)
         let refused = try await origin.run("drain", "--deadline", "5s")
         #expect(refused.exitCode == 3, "\(refused.said)")
-        #expect(refused.said.contains("\(images.sources.count) files can be read only here"))
+        #expect(refused.said.contains("\(images.sources.count) files are readable only on this node"))
         #expect(images.sources.contains { refused.said.contains($0) }, "\(refused.said)")
         #expect(origin.isRunning)
         let forced = try await origin.run("drain", "--force", "--deadline", "5s")

@@ -47,7 +47,7 @@ struct LabImages {
         sources = (0..<count).map { "\(directory)/\($0)__empty.png" }
         for source in sources {
             guard FileManager.default.createFile(atPath: source, contents: nil) else {
-                throw LabError(description: "\(source) cannot be made")
+                throw LabError(description: "\(source) cannot be created")
             }
         }
         let rows = ["source"] + sources

@@ -140,7 +140,7 @@ import Testing
         }
         #expect(try world.counts().failed == 5)
         let reason = try #require(try world.record(0)?.reason)
-        #expect(reason == Failure(.sourceUnreachable, "given up after 2 h ([work] source_patience): no such host"))
+        #expect(reason == Failure(.sourceUnreachable, "gave up after 2 h ([work] source_patience): no such host"))
         try world.advance(.seconds(86_400))
         // Somebody has put it up again.
         try world.step(

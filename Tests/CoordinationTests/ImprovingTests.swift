@@ -277,7 +277,7 @@ import Testing
         try scene.cluster.end(scene.running, at: scene.runner, .recognised(World.result(7)))
         let record = try #require(try scene.second(at: scene.runner))
         #expect(record.outcome == .pending && record.failures == 0)
-        #expect(record.reason?.text == "source-unreachable: the nodes that have the first result are away")
+        #expect(record.reason?.text == "source-unreachable: the nodes that have the first result are unavailable")
         #expect(scene.runner.running.isEmpty)
         try scene.cluster.restart(scene.primary)
         try scene.cluster.advance(.seconds(30))

@@ -77,7 +77,7 @@ final class FakeNetwork: SourcePeers, SpoolPeers, Sendable {
             case .success(let chunk?):
                 guard chunk.withUnsafeBytes({ consumer.take($0) }) else { return .stopped }
                 sent += chunk.count
-                if let limit = state.breakAfter, sent >= limit { return .unreachable("the connection broke") }
+                if let limit = state.breakAfter, sent >= limit { return .unreachable("the connection was lost") }
             }
         }
     }

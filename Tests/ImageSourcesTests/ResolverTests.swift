@@ -148,7 +148,7 @@ import Testing
         try unshare(node, job)
         let failure = node.open(1, job).failure
         #expect(failure?.code == .sourceUnreachable)
-        #expect(failure?.detail.contains("knows no such job") == true)
+        #expect(failure?.detail.contains("has no such job") == true)
     }
 
     // MARK: Spooled copies

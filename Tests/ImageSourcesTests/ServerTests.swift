@@ -52,7 +52,7 @@ import Testing
 
     @Test func `a file that is no job's is not given, whoever knows its name`() throws {
         let path = try place.write("a", pattern(10))
-        #expect(throws: SourceServer.Refusal.notHere("it knows no such job")) {
+        #expect(throws: SourceServer.Refusal.notHere("it has no such job")) {
             try server(origins: [jobKey(2)]).open(request(path)).get()
         }
         #expect(throws: SourceServer.Refusal.notHere("it has no copy of the file")) {

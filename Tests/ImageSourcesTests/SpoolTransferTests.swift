@@ -88,7 +88,7 @@ import Testing
         #expect(report.examples[0].key == jobs[1].key)
         #expect(report.examples[0].why.hasPrefix("scan-2: the spool holds "))
         let alone = try send(jobs, to: [nodeID(1)], page: 40)
-        #expect(alone.left == 40 && alone.examples[0].why == "no other node is there to take it")
+        #expect(alone.left == 40 && alone.examples[0].why == "no other node is available to take it")
     }
 
     @Test func `files that a receiver reads itself are not sent`() throws {
@@ -166,7 +166,7 @@ import Testing
         network.change { state in state.storedDigest = SourceDigest(bytes: Array(repeating: 1, count: 32)) }
         let report = try send(jobs(1), to: [nodeID(2), nodeID(3)])
         #expect(report.stored == 0 && report.left == 1)
-        #expect(report.examples[0].why == "scan-3 stored other bytes")
+        #expect(report.examples[0].why == "scan-3 stored different content")
     }
 
     @Test func `a page that cannot be read ends the run`() throws {
@@ -192,7 +192,7 @@ import Testing
             return
         }
         #expect(third.contains("spool_bytes"))
-        #expect(fourth == "201 bytes, at most 200 are taken")
+        #expect(fourth == "201 bytes, at most 200 are accepted")
         #expect(throws: SpoolRefusal.self) { try receiver.begin(offers[3]) }
     }
 }

@@ -192,7 +192,7 @@ final class Browser {
             }
             var waiting = pollfd(fd: answers, events: Int16(POLLIN), revents: 0)
             let count = poll(&waiting, 1, Self.patienceMilliseconds) > 0 ? read(answers, &piece, piece.count) : 0
-            guard count > 0 else { throw BrowserFailure(description: "\(method): no answer from Chromium\n\(log)") }
+            guard count > 0 else { throw BrowserFailure(description: "\(method): no response from Chromium\n\(log)") }
             received += piece[..<count]
         }
     }

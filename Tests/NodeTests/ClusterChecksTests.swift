@@ -42,13 +42,13 @@ private struct ScriptedSeeds: SeedProbe {
         let findings = await ClusterChecks.seeds(
             ["a:1", "a:2", "a:3", "a:4", "a:5,6", "unknown", "a:7"], probe: probe)
         #expect(findings.map(\.verdict) == [.ok, .warn, .fail, .fail, .ok, .warn, .fail, .fail])
-        #expect(findings[0].message == "a:1 (10.0.0.1:1) answers: TCP in 3 ms, UDP in 3 ms")
-        #expect(findings[1].message == "a:2 (10.0.0.1:2): TCP answers, UDP does not")
+        #expect(findings[0].message == "a:1 (10.0.0.1:1) is reachable: TCP in 3 ms, UDP in 3 ms")
+        #expect(findings[1].message == "a:2 (10.0.0.1:2): reachable over TCP but not UDP")
         #expect(findings[1].cure == "allow UDP port 2 in the firewall or security group, in both directions")
-        #expect(findings[2].message == "a:3 (10.0.0.1:3): UDP answers, TCP does not")
+        #expect(findings[2].message == "a:3 (10.0.0.1:3): reachable over UDP but not TCP")
         #expect(findings[3].message == "a:4 (10.0.0.1:4): the key is another one")
         #expect(findings[6].message == "unknown: the name is not known")
-        #expect(findings[7].message == "a:7 (10.0.0.1:7): neither TCP nor UDP answers")
+        #expect(findings[7].message == "a:7 (10.0.0.1:7): unreachable over both TCP and UDP")
     }
 
     @Test func `without a probe seeds are not spoken of`() async {
@@ -77,7 +77,7 @@ private struct ScriptedSeeds: SeedProbe {
             configuration.cluster.keyFile = directory
             #expect(check().message == "\(directory) is not a file")
             configuration.cluster.keyFile = directory + "/other.key"
-            #expect(check().message == "\(directory)/other.key is not there")
+            #expect(check().message == "\(directory)/other.key does not exist")
         }
     }
 
@@ -118,7 +118,7 @@ private struct ScriptedSeeds: SeedProbe {
             }
             #expect(check(.free).message == "127.0.0.1:7400 is free, TCP and UDP")
             configuration.cluster.keyFile = "/etc/cluster.key"
-            #expect(check(.taken("UDP")).message == "0.0.0.0:7400: another program holds the UDP port")
+            #expect(check(.taken("UDP")).message == "0.0.0.0:7400: another program is using the UDP port")
             configuration.listen.address = "10.0.0.5:7500"
             #expect(check(.unusable("no such address")).verdict == .fail)
             #expect(asked == ["127.0.0.1:7400", "0.0.0.0:7400", "10.0.0.5:7500"])
@@ -144,8 +144,8 @@ private struct ScriptedSeeds: SeedProbe {
         status.nodes.append(other)
         let findings = ClusterChecks.datagrams(status)
         #expect(findings.map(\.verdict) == [.warn, .warn])
-        #expect(findings[0].message == "dropped since the start: 3 wrong-key, 1 replay")
+        #expect(findings[0].message == "dropped since startup: 3 wrong-key, 1 replay")
         #expect(findings[0].cure.contains("node keys list"))
-        #expect(findings[1].message == "scan-2 (10.0.0.2:7400): TCP answers, UDP does not")
+        #expect(findings[1].message == "scan-2 (10.0.0.2:7400): reachable over TCP but not UDP")
     }
 }

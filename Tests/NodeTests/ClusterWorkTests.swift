@@ -112,7 +112,7 @@ struct ClusterWorkTests {
         #expect(a.command("drain", "nobody").exitCode == 1)
         let drained = a.command("drain", "c", "--deadline", "60s", "--reason", "a test")
         #expect(drained.exitCode == 0, "\(drained.errors) \(c.log)")
-        #expect(drained.output == "0 jobs and 0 results exist only here; safe to terminate\n")
+        #expect(drained.output == "0 jobs and 0 results exist only on this node; safe to terminate\n")
         #expect(c.exitCode() == 0)
         #expect(c.log.contains("a test"))
         for node in [a, b] {

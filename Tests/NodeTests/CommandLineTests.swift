@@ -92,7 +92,7 @@ import Wire
     @Test func `a key file that was named must be there`() {
         let refused = refusal(["--key", "/nowhere.key", "--listen", "127.0.0.1:7400"])
         #expect(refused?.exitCode == 78)
-        #expect(refused?.message == "the key file /nowhere.key is not there")
+        #expect(refused?.message == "the key file /nowhere.key does not exist")
     }
 
     @Test(arguments: [

@@ -107,8 +107,8 @@ struct FaultyStoreTests {
         #expect(
             job("denied")
                 == "failed 2 source-unreadable: s3://scans/denied.gif: access is denied (AccessDenied): the credentials need "
-                + "s3:GetObject, and s3:ListBucket to list; a bucket whose reader pays needs requester_pays; or it is not "
-                + "there, which is told only to those who may list")
+                + "s3:GetObject, and s3:ListBucket to list; a Requester Pays bucket needs requester_pays; or it does not "
+                + "exist, which S3 reveals only with s3:ListBucket")
         #expect(
             job("other")
                 == "failed 1 object-changed: s3://scans/other.gif was overwritten since it was submitted: its ETag is "
@@ -117,12 +117,12 @@ struct FaultyStoreTests {
         #expect(jobs["down"]?["outcome"] as? String == "pending")
         #expect(
             job("down").hasSuffix(
-                "source-unreachable: s3://scans/down.gif: STORE does not give it: SlowDown, status 503 (3 attempts)"),
+                "source-unreachable: s3://scans/down.gif: STORE did not return it: SlowDown, status 503 (3 attempts)"),
             "\(job("down"))")
         #expect(jobs["silent"]?["outcome"] as? String == "pending")
         #expect(
             job("silent").hasSuffix(
-                "source-unreachable: s3://scans/silent.gif: STORE does not give it: nothing came for too long (3 "
+                "source-unreachable: s3://scans/silent.gif: STORE did not return it: read timed out (3 "
                     + "attempts)"),
             "\(job("silent"))")
         #expect(!node.log.contains("hush"))

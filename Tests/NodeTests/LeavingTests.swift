@@ -38,7 +38,7 @@ struct LeavingTests {
         a.signal(SIGSTOP)
         defer { a.signal(SIGCONT) }
         let none = c.command("drain", "b", "--monitor")
-        #expect(none.exitCode == 3 && none.errors.contains("no drain is under way"), "\(none.errors)")
+        #expect(none.exitCode == 3 && none.errors.contains("no drain is in progress"), "\(none.errors)")
         #expect(c.command("drain", "b", "--deadline", "60s", "--detach").exitCode == 0)
         try c.wait("b drains") { RunningCluster.states(c)["b"] == "draining" }
         let cancelled = c.command("drain", "b", "--cancel")
@@ -63,7 +63,7 @@ struct LeavingTests {
         let own = c.command("drain", "--deadline", "60s")
         c.kill(SIGKILL)
         #expect(own.exitCode == 0, "\(own.errors) \(c.log)")
-        #expect(own.output == "0 jobs and 0 results exist only here; safe to terminate\n")
+        #expect(own.output == "0 jobs and 0 results exist only on this node; safe to terminate\n")
         let forwarded = a.command("drain", "b", "--deadline", "60s")
         b.kill(SIGKILL)
         #expect(forwarded.exitCode == 0, "\(forwarded.errors) \(b.log)")

@@ -163,7 +163,7 @@ struct LoopbackClusterTests {
         let shards = try cluster.add("y", configuration: "[cluster]\nshards = 64\n", waits: false)
         #expect(shards.exitCode() == 3)
         #expect(shards.log.contains("64 here, 1024 there"))
-        #expect(cluster.nodes[0].log.contains("is not of this cluster"))
+        #expect(cluster.nodes[0].log.contains("belongs to another cluster"))
         #expect(RunningCluster.states(cluster.nodes[0]) == ["a": "alive"])
     }
 

@@ -27,7 +27,7 @@ struct LyingPagesTests {
         #expect(turned["found_language"] is NSNull)
         #expect(turned["language"] as? String == "eng")
         let shown = node.command("show", turned["job"] as? String ?? "")
-        #expect(shown.output.contains("turned by 270°"), "\(shown.output)")
+        #expect(shown.output.contains("rotated by 270°"), "\(shown.output)")
         let batch = (node.command("batches", "--json").json["batches"] as? [[String: Any]])?.first
         #expect(batch?["rotate_pages"] as? Bool == true)
         #expect(batch?["deskew"] as? Bool == true)
@@ -37,7 +37,7 @@ struct LyingPagesTests {
         #expect(found.compactMap { $0["language"] as? String }.sorted() == ["eng", "fra"])
         #expect(found.allSatisfy { $0["language"] as? String == $0["found_language"] as? String })
         #expect(found.allSatisfy { $0["reused"] is NSNull })
-        #expect(node.command("show", Self.french, "--batch", "found").output.contains("found language"))
+        #expect(node.command("show", Self.french, "--batch", "found").output.contains("detected language"))
         // The same image is found again, with the options that it had and with no others.
         Self.submit(node, "again", "--language", "auto", copy)
         #expect(node.rows("again").first?["reused"] is String)

@@ -184,7 +184,7 @@ struct NodeTests {
         }
         node.kill(SIGKILL)
         try node.start()
-        try node.wait("a copy goes") { node.log.contains("1 spooled files are not needed any more") }
+        try node.wait("a copy goes") { node.log.contains("removed 1 spooled files") }
         #expect(copies.map { FileManager.default.fileExists(atPath: $0) } == [false, true])
     }
 

@@ -38,7 +38,7 @@ struct ObjectStoreTests {
         // Without a slash: moto computes another signature than botocore does for a query with an encoded one.
         let result = submit(node, "--batch", "cloud", "s3://scans/in")
         #expect(result.exitCode == 0, "\(result.errors)")
-        #expect(result.output == "batch cloud: 5 submitted (5 new, 0 changed), 0 known before, 1 skipped\n")
+        #expect(result.output == "batch cloud: 5 submitted (5 new, 0 changed), 0 already submitted, 1 skipped\n")
         #expect(result.errors.contains("skipped s3://scans/in/LICENSES.md: not named like an image\n"))
         #expect(submit(node, "--batch", "disk", Self.images).exitCode == 0)
         #expect(node.command("wait").exitCode == 0, "\(node.log)")
@@ -69,9 +69,9 @@ struct ObjectStoreTests {
         #expect(result.exitCode == 1)
         #expect(
             result.errors.contains(
-                "the listing of s3://scans/: the store does not accept the credentials (SignatureDoesNotMatch): check key "
+                "the listing of s3://scans/: the object store does not accept the credentials (SignatureDoesNotMatch): check key "
                     + "and secret"), "\(result.errors)")
-        #expect(result.errors.contains("hint: node doctor checks the way to S3"))
+        #expect(result.errors.contains("hint: node doctor tests the connection to S3"))
     }
 
     @Test("that are deleted or overwritten after the listing fail for good, and are read when they are submitted again")
@@ -94,7 +94,7 @@ struct ObjectStoreTests {
         }
         #expect(
             reason("gone")
-                == "object-missing: s3://scans/gone +ü.gif: there is no such object (NoSuchKey): it was deleted, or never was"
+                == "object-missing: s3://scans/gone +ü.gif: there is no such object (NoSuchKey): it was deleted or never existed"
         )
         #expect(
             reason("new")
@@ -124,14 +124,14 @@ struct ObjectStoreTests {
         }
         #expect(
             job["reason"] as? String
-                == "source-unreachable: s3://scans/a.gif: \(moto.address) does not give it: connection refused (2 attempts)"
+                == "source-unreachable: s3://scans/a.gif: \(moto.address) did not return it: connection refused (2 attempts)"
         )
         #expect(job["outcome"] as? String == "pending")
         let result = submit(node, "--batch", "b", "s3://scans/")
         #expect(result.exitCode == 1)
         #expect(
             result.errors.contains(
-                "the listing of s3://scans/: \(moto.address) does not give it: connection refused (2 attempts)"))
+                "the listing of s3://scans/: \(moto.address) did not return it: connection refused (2 attempts)"))
     }
 
     @Test(
@@ -176,13 +176,14 @@ struct ObjectStoreTests {
             let result = submit(node, "--batch", "inventory", "--manifest", place)
             #expect(result.exitCode == 0, "\(result.errors)")
             #expect(
-                result.output.contains(place == manifest ? "2 submitted (2 new" : "2 known before"), "\(result.output)")
+                result.output.contains(place == manifest ? "2 submitted (2 new" : "2 already submitted"),
+                "\(result.output)")
             #expect(result.errors.contains("skipped s3://scans/readme.txt: not named like an image"))
         }
         // The listing knows the same objects as the inventory does.
         #expect(
             submit(node, "--batch", "inventory", "s3://scans/a/", "s3://scans/c", "s3://scans/none").output
-                == "batch inventory: 0 submitted (0 new, 0 changed), 2 known before, 1 skipped\n")
+                == "batch inventory: 0 submitted (0 new, 0 changed), 2 already submitted, 1 skipped\n")
         let csv = node.directory + "/list.csv"
         try "source,language\ns3://scans/b/2.gif,deu\n\(moto.address)/scans/a/1.gif,eng\ns3://scans/,deu\n"
             .write(toFile: csv, atomically: true, encoding: .utf8)
@@ -191,7 +192,7 @@ struct ObjectStoreTests {
             ["submit", "--config", node.directory + "/test.conf", "--batch", "stdin", "-"],
             input: "s3://scans/b/2.gif\nhttp:///x\n")
         #expect(piped.output.hasPrefix("batch stdin: 1 submitted (1 new"))
-        #expect(piped.errors.contains("skipped http:///x: no host: http://host/path is expected"))
+        #expect(piped.errors.contains("skipped http:///x: no host: expected http://host/path"))
         #expect(node.command("resume").exitCode == 0)
         #expect(node.command("wait").exitCode == 0, "\(node.log)")
         #expect(Set(node.rows("csv").compactMap { $0["language"] as? String }) == ["deu", "eng"])
@@ -217,7 +218,7 @@ struct ObjectStoreTests {
         let good = doctor("--source", "s3://scans/a")
         #expect(good["s3 credentials"]?.verdict == "ok" && good["s3 credentials"]?.message.contains("secret") == false)
         #expect(good["s3 credentials"]?.message.hasSuffix(", region us-east-1") == true)
-        #expect(good["s3 endpoint"]?.message.hasPrefix("\(moto.address) answers (status ") == true)
+        #expect(good["s3 endpoint"]?.message.hasPrefix("\(moto.address) is reachable (status ") == true)
         #expect(good["source"]?.message == "s3://scans/a can be listed and read")
         #expect(doctor("--source", "s3://scans/none")["source"]?.verdict == "warn")
         #expect(

@@ -46,7 +46,7 @@ struct OperatorTests {
         let before = original.command("export", "--batch", "first", "--format", "jsonl").output
         let identity = try #require(id(original))
         let clone = try cluster.add("clone") { try copy(original.dataDirectory, $0) }
-        #expect(clone.log.contains("the data directory is a copy of that of node \(identity)"))
+        #expect(clone.log.contains("the data directory was copied from node \(identity)"))
         #expect(id(clone) != identity && id(original) == identity)
         try original.wait("both are there") {
             RunningCluster.states(original) == ["original": "alive", "clone": "alive"]
@@ -73,7 +73,7 @@ struct OperatorTests {
         clone.words = ["join", try cluster.address(of: original)]
         try clone.start(waits: false)
         #expect(clone.exitCode() == 3)
-        #expect(clone.log.contains("start it again: this machine becomes a node of its own"))
+        #expect(clone.log.contains("restart it: this machine then gets a new node ID"))
         try clone.start()
         #expect(id(clone) != identity && id(original) == identity)
         try original.wait("both are there, with what the copy did alone") {
@@ -92,7 +92,7 @@ struct OperatorTests {
         old.kill(SIGKILL)
         let moved = try cluster.add("a", seeds: []) { try copy(old.dataDirectory, $0) }
         #expect(id(moved) == identity && work(moved)["done"] as? Int == 7)
-        #expect(moved.log.contains("copied or moved since it was used last"))
+        #expect(moved.log.contains("copied or moved since it was last used"))
     }
 
     // MARK: What a node cannot do
@@ -229,7 +229,7 @@ struct OperatorTests {
         }
         // Damage is found when something new is read.
         #expect(a.command("submit", Self.samples + "/fra_typed_journal_1914.jpg", "--batch", "second").exitCode == 0)
-        try b.wait("it has begun anew") { b.log.contains("the ledger was set aside in") }
+        try b.wait("it has begun anew") { b.log.contains("the ledger was moved to") }
         try b.wait("it answers, as the same process") {
             !b.status().isEmpty && b.processID == process
         }
@@ -250,7 +250,7 @@ struct OperatorTests {
         try process.run()
         let text = String(decoding: errors.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
         process.waitUntilExit()
-        #expect(process.terminationStatus == 78 && text.contains("may have 64 files open"), "\(text)")
+        #expect(process.terminationStatus == 78 && text.contains("the open file limit is 64"), "\(text)")
     }
 
     @Test func `a node that was off while the key was changed takes part with its old one`() throws {

@@ -68,8 +68,8 @@ import Testing
             reader: (name: "qwen", parallelCount: 5),
             forecasts: [(models: PlanReport.Models(name: "fast", directory: nil), forecast: forecast)])
         let expected =
-            "qwen would read 2,000 doubtful pages in 1.00 hours of one machine like this, for 1,000 dollars; "
-            + "it reads 100 % of them better\n"
+            "qwen would read 2,000 low-confidence pages in 1.00 hours on one machine like this, for 1,000 dollars; "
+            + "it improves 100 % of them\n"
         #expect(report.text.contains(expected), "\(report.text)")
     }
 
@@ -129,9 +129,9 @@ import Testing
         let text = try plan(image, configuration: settings)
         #expect(text.exitCode == 0)
         #expect(text.output.contains("\nfast ") && text.output.contains("\nbest "), "\(text.output)")
-        #expect(text.output.contains("no price: name one with --cost-per-hour"))
+        #expect(text.output.contains("no cost estimate: set --cost-per-hour"))
         let other = try plan(image, "--language", "deu", configuration: settings)
-        #expect(other.output.contains("best: no model of deu in \(best)"), "\(other.output) \(other.errors)")
+        #expect(other.output.contains("best: no model for deu in \(best)"), "\(other.output) \(other.errors)")
     }
 
     @Test func `what cannot be planned says why`() throws {
@@ -139,9 +139,9 @@ import Testing
         let folder = directory + "/empty"
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         let empty = try plan(folder)
-        #expect(empty.exitCode == 1 && empty.errors.contains("there is no image to plan for"), "\(empty.errors)")
+        #expect(empty.exitCode == 1 && empty.errors.contains("no images were found"), "\(empty.errors)")
         let language = try plan(Places.repository + "/Samples/eng_test.webp", "--language", "zzz")
-        #expect(language.exitCode == 1 && language.output.contains("fast: no model of zzz"), "\(language.output)")
+        #expect(language.exitCode == 1 && language.output.contains("fast: no model for zzz"), "\(language.output)")
         #expect(try plan().exitCode == 64)
         #expect(try plan("x", "--sample", "0").exitCode == 64)
     }

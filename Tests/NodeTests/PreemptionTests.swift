@@ -209,22 +209,22 @@ struct PreemptionTests {
         #expect(quiet?["verdict"] as? String == "ok")
         #expect(
             quiet?["message"] as? String
-                == "GCP (configuration), \(announcer.service.endpoint) answers, and announces nothing")
+                == "GCP (configuration), \(announcer.service.endpoint) is reachable; no interruption notice")
         announcer.metadata.fail(FakeAnswer(503))
         #expect(finding()?["verdict"] as? String == "warn")
         try node.wait("the log says so, once") {
-            node.log.contains("no notice of the cloud would be heard")
+            node.log.contains("interruption notices would be missed")
         }
         announcer.metadata.fail(nil)
         func count(_ text: String) -> Int { node.log.ranges(of: text).count }
         try node.wait("and that it is over") {
-            count("no notice of the cloud would be heard") == count("metadata service answers again")
+            count("interruption notices would be missed") == count("metadata service is reachable again")
         }
         announcer.announceEnd()
         #expect(node.exitCode() == 0, "\(node.log)")
         #expect(node.log.contains("stopping within"))
         // A busy machine may have had another silence, which has its two lines.
-        #expect(count("no notice of the cloud would be heard") == count("metadata service answers again"))
+        #expect(count("interruption notices would be missed") == count("metadata service is reachable again"))
     }
 }
 

@@ -355,7 +355,7 @@ private final class ScriptedQueue: EventQueue {
         #expect(queue.left == ["r1", "r3"])
         #expect(book.sources == ["s3://scans/in/1.png"])
         #expect(queue.receiveCount >= 2)
-        #expect(runner.figures.note.contains("stay in it"))
+        #expect(runner.figures.note.contains("stay in the queue"))
         runner.stop()
         pauses.end()
     }

@@ -56,7 +56,7 @@ struct RenewalTests {
         for suffix in ["-wal", "-shm"] { try? FileManager.default.removeItem(atPath: path + suffix) }
         b.words = ["start"]
         try b.start()
-        #expect(b.log.contains("the ledger was set aside in"))
+        #expect(b.log.contains("the ledger was moved to"))
         #expect(FileManager.default.fileExists(atPath: b.dataDirectory + "/set-aside-1"))
         try waitUntilWhole(cluster)
         #expect(id("b", seenBy: a) == identity)
@@ -80,7 +80,7 @@ struct RenewalTests {
         try FileManager.default.removeItem(atPath: b.dataDirectory)
         try FileManager.default.copyItem(atPath: image, toPath: b.dataDirectory)
         try b.start()
-        try b.wait("b has noticed") { b.log.contains("another process was found to have had this node's boot") }
+        try b.wait("b has noticed") { b.log.contains("another process used this node's boot number") }
         try waitUntilWhole(cluster)
         #expect(before.count == 1 && export("second", cluster) == before)
         #expect(export("first", cluster).count == 1)

@@ -68,7 +68,7 @@ import Wire
         try FileManager.default.copyItem(atPath: scans + "/a.png", toPath: scans + "/c.png")
         let second = home.run(scans, "--to", text, "--json")
         #expect(second.json["done"] as? Int == 3 && second.json["written"] as? Int == 1, "\(second.errors)")
-        #expect(second.json["batch"] as? String == first.json["batch"] as? String, "it goes on where it was")
+        #expect(second.json["batch"] as? String == first.json["batch"] as? String, "it resumes where it stopped")
         #expect(try home.hasNodeEnded())
     }
 
@@ -172,7 +172,7 @@ import Wire
         #expect(down?.isCertain == true && down?.text == "connection refused")
         let slow = obstacle("s3://slow/a.png", "http://down/b.png")
         #expect(slow?.isCertain == false && slow?.text == "connection refused")
-        #expect(obstacle("s3://slow/a.png")?.text == "nothing has come from s3://slow yet")
+        #expect(obstacle("s3://slow/a.png")?.text == "no data from s3://slow yet")
         // They may wait for their turn.
         #expect(obstacle("s3://slow/a.png", running: 1) == nil && obstacle("http://down/a.png", "/scans/b.png") == nil)
     }

@@ -125,7 +125,7 @@ import Testing
         let words = [server.page, home.path + "/scans", "--to", home.path + "/text", "--config", configuration]
         let command = try Command(home, words + ["--source-patience", "1s"])
         #expect(command.exitCode == 2, "\(command.errors)")
-        #expect(command.errors.contains("waiting: ") && command.errors.contains("1 done, 0 failed, 1 to do"))
+        #expect(command.errors.contains("waiting: ") && command.errors.contains("1 done, 0 failed, 1 remaining"))
         #expect(!home.text("text\(home.path)/scans/a.png.txt").isEmpty, "\(command.errors)")
         server.open()
         let again = try Command(home, words)
@@ -148,7 +148,7 @@ import Testing
         try waitUntil("the page is asked for", log: command.errors) { server.wasAsked }
         kill(try process(of: try home.nodeDirectory()), SIGKILL)
         #expect(command.exitCode == 2, "\(command.errors)")
-        #expect(command.errors.contains("repeat the command"), "\(command.errors)")
+        #expect(command.errors.contains("rerun the command"), "\(command.errors)")
     }
 
     @Test func `an image of standard input leaves no batch in a node that stays`() throws {
@@ -162,12 +162,12 @@ import Testing
         #expect((node.command("batches", "--json").json["batches"] as? [Any])?.isEmpty == true)
     }
 
-    @Test func `a PDF does not go to a terminal`() throws {
+    @Test func `a PDF cannot write a PDF to a terminal`() throws {
         let home = try RunCommandTests.Home(["a.png": RunCommandTests.sample])
         // script(1) gives its command a terminal.
         let shell = #"export NODE="$0" SCAN="$4"; exec script -qec '"$NODE" run "$SCAN" --format pdf' "$HOME/terminal""#
         let command = try Command(home, ["--format", "pdf", home.path + "/scans/a.png"], shell: shell)
         #expect(command.exitCode == 64, "\(home.text("terminal"))")
-        #expect(home.text("terminal").contains("does not go to a terminal"))
+        #expect(home.text("terminal").contains("cannot write a PDF to a terminal"))
     }
 }

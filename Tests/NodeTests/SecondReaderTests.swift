@@ -93,7 +93,7 @@ struct SecondReaderTests {
         #expect(row["reader_cost"] as? Double == 0.01 && row["spent"] as? Double == 0.01, "\(row)")
         let shown = node.command("show", Self.image, "--batch", "letters").output
         #expect(shown.contains("read by script for 0.01 dollars") && shown.contains("Tesseract's text is kept"))
-        #expect(!shown.contains("gave this result"))
+        #expect(!shown.contains("produced this result"))
         #expect(node.command("show", Self.image, "--batch", "letters", "--other-text").output.contains(text))
         let second = node.rows("letters.redo-script").first
         #expect(second?["reader_kept"] as? Bool == false)

@@ -13,7 +13,7 @@ import Testing
     @Test func `a name without an address is a trouble until it has one, which is joined once`() {
         let names = SeedNames(["seed:7400"], addresses: [])
         #expect(names.note([], members: [own]).isEmpty)
-        #expect(names.trouble == "none of its seeds has an address: seed")
+        #expect(names.trouble == "none of its seeds can be resolved: seed")
         #expect(names.note([own, second], members: [own]) == [second])
         #expect(names.trouble == nil)
         // A name server that fails for a while makes no address new.

@@ -88,7 +88,7 @@ struct SinkTests {
         let hocr = try String(contentsOfFile: node.directory + "/hocr/eng_simple.gif.hocr", encoding: .utf8)
         #expect(hocr.contains("ocr_page"))
         for place in [images, node.directory] { #expect(export(place).errors.contains("is not a sink")) }
-        #expect(export(sink, "--batch", "x").errors.contains("has no results of batch x"))
+        #expect(export(sink, "--batch", "x").errors.contains("has no results for batch x"))
     }
 
     @Test func `a sink that takes nothing keeps results in the cluster, and wait says why`() throws {
@@ -102,10 +102,10 @@ struct SinkTests {
         try FileManager.default.moveItem(atPath: sink, toPath: sink + ".away")
         #expect(node.command("resume").exitCode == 0)
         try node.wait("the reason is shown") {
-            node.command("batches").output.contains("1 are not there yet: node")
+            node.command("batches").output.contains("1 not yet delivered: node")
         }
         let waited = node.command("wait", "--batch", "b", "--timeout", "1s")
-        #expect(waited.exitCode == 2 && waited.errors.contains("is not seen by this node"), "\(waited.errors)")
+        #expect(waited.exitCode == 2 && waited.errors.contains("is not visible on this node"), "\(waited.errors)")
         #expect(node.command("show", source, "--text").output.count > 10)
         let early = node.command("export", "--batch", "b")
         #expect(early.exitCode == 2 && early.errors.contains("nothing was written"), "\(early.errors)")

@@ -113,7 +113,7 @@ import Wire
                     == .failure(
                         Failure(
                             .sourceUnreachable,
-                            "its file is on scan-1, which does not give it: it knows no such job")))
+                            "its file is on scan-1, which cannot serve it: it has no such job")))
             // A digest comes without bytes; a cancelled call ends at once.
             let ends = try await BlockingQueue("slot").run {
                 let taker = Taker()
@@ -187,7 +187,7 @@ import Wire
         message.present = [2]
         #expect(
             SourcePeerCalls.answers(message, count: 3)
-                == [.wanted, .refused("it was not looked at"), .present])
+                == [.wanted, .refused("it was not checked"), .present])
     }
 }
 

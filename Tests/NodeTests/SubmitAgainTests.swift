@@ -66,8 +66,8 @@ struct SubmitAgainTests {
         let all = node.command("submit", scans, "--batch", "m")
         #expect(all.exitCode == 0)
         #expect(all.errors.contains("skipped 5 files, each not an image: 5 *.xml\n"))
-        #expect(all.errors.contains("/._1.png: a side file of"))
-        #expect(all.output.contains("1 known before, 6 skipped"))
+        #expect(all.errors.contains("/._1.png: a macOS, Windows or NAS"))
+        #expect(all.output.contains("1 already submitted, 6 skipped"))
     }
 
     @Test func `batches have the names that people give them, and each text says of which it is`() throws {

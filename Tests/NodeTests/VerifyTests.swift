@@ -102,7 +102,7 @@ struct VerifyTests {
         #expect(alone.exitCode == 0, "\(alone.output) \(alone.errors)")
         #expect(Self.count(alone, "equal") == 1 && Self.count(alone, "same_node") == 1)
         #expect(Self.count(alone, "reused") == 1 && Self.count(alone, "sample") == 1)
-        #expect(alone.errors.contains("there was no other node") && alone.errors.contains("1 results were passed over"))
+        #expect(alone.errors.contains("there was no other node") && alone.errors.contains("1 results were skipped"))
 
         // The one that was recognised: which of both is chance.
         let row = try #require(node.rows("s").first { $0["reused"] is NSNull })
@@ -116,7 +116,7 @@ struct VerifyTests {
         try FileManager.default.copyItem(atPath: Self.samples + "/" + other, toPath: source)
         let changed = node.command("verify")
         #expect(changed.exitCode == 2 && changed.output.contains("0 equal, 1 changed"), "\(changed.output)")
-        #expect(changed.output.contains("the file is another one now"))
+        #expect(changed.output.contains("the file has changed"))
     }
 
     @Test func `a sample ends with the command that asked for it`() throws {

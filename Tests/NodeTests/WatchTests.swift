@@ -79,7 +79,7 @@ struct WatchCommandTests {
         let stopped = node.command("watch", "stop", String(id.prefix(6)), "--json")
         #expect(stopped.json["stopped"] as? [String] == [id])
         #expect(watches(node).first?["state"] as? String == "stopped")
-        try node.wait("it ends") { node.log.contains("ends here") }
+        try node.wait("it ends") { node.log.contains("stopped on this node") }
         try inbox.fill(1)
         // Started again, it finds what has come meanwhile; what is known is not doubled.
         #expect(node.command("submit", "--watch", inbox.path, "--batch", "w").exitCode == 0)
@@ -173,7 +173,7 @@ struct WatchCommandTests {
         try inbox.fill(1)
         try last.wait("it goes on") { done(last, "w") == 9 }
         // It may have been here before, and have gone to another node.
-        func ends() -> Int { last.log.ranges(of: "ends here").count }
+        func ends() -> Int { last.log.ranges(of: "stopped on this node").count }
         let before = ends()
         #expect(last.command("watch", "stop", "--batch", "w").exitCode == 0)
         try last.wait("it has ended") { ends() > before }

@@ -83,7 +83,7 @@ import Transport
             let empty = #expect(throws: CommandFailure.self) { try WebAccess.readTokens(at: path) }
             #expect(empty?.message == "\(path): it holds no tokens" && empty?.exitCode == 78)
             let folder = #expect(throws: CommandFailure.self) { try WebAccess.readTokens(at: directory) }
-            #expect(folder?.hint == "it must be a plain file")
+            #expect(folder?.hint == "it must be a regular file")
         }
     }
 

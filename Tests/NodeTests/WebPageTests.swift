@@ -197,7 +197,7 @@ struct WebPageTests {
         let port = try LoopbackPort.free()
         let first = try RunningNode(flags: ["--http", "\(port)"])
         let second = try RunningNode(flags: ["--http", "\(port)"], waits: false)
-        #expect(second.exitCode() == 78 && second.log.contains("the web page cannot be served at 127.0.0.1:\(port)"))
+        #expect(second.exitCode() == 78 && second.log.contains("the dashboard cannot be served at 127.0.0.1:\(port)"))
         #expect(!first.status().isEmpty)
     }
 }

@@ -82,9 +82,10 @@ struct ListingTests {
     @Test("that is none, or breaks off, is an error that says what it is")
     func senseless() async throws {
         let cases: [(String, String)] = [
-            ("<a/>", "<a>, no listing"), ("", "no element"), ("<ListBucketResult>", "it breaks off"),
+            ("<a/>", "<a>, no listing"), ("", "no element"), ("<ListBucketResult>", "it is truncated"),
             (
-                "<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>", "cut, without a way to go on"
+                "<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>",
+                "truncated without a continuation token"
             ), ("<!DOCTYPE x><a/>", "a document type"), ("<a>&b;</a>", "an entity that is not known"),
             ("<a></b>", "</b> does not fit"),
             ("<a", "<a does not end"), ("<ListBucketResult/><a/>", "a second root"),
@@ -92,12 +93,12 @@ struct ListingTests {
         ]
         for (text, reason) in cases {
             let error = try await failure(.init(body: Array(text.utf8)))
-            #expect(error?.text == "the listing of s3://bucket/a/ makes no sense: \(reason)", "\(text)")
+            #expect(error?.text == "the listing of s3://bucket/a/ is malformed: \(reason)", "\(text)")
         }
         #expect(
             try await failure(.init(403, body: Store.error("AccessDenied")))?.text
                 == "the listing of s3://bucket/a/: access is denied (AccessDenied): the credentials need s3:GetObject, and "
-                + "s3:ListBucket to list; a bucket whose reader pays needs requester_pays")
+                + "s3:ListBucket to list; a Requester Pays bucket needs requester_pays")
         let large = try await failure(.init(body: [UInt8](repeating: 0x20, count: ListedPage.byteLimit + 1)))
         #expect(large?.text == "the listing of s3://bucket/a/: the answer has more than 8388608 bytes")
     }

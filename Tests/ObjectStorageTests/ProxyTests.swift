@@ -24,7 +24,7 @@ struct ProxyTests {
         #expect(try await Store.read(stores, "http://0.0.0.0:9/a%FC.png?x") == bytes)
         let failure = await Store.failure(stores, "https://0.0.0.0:9/b.png")
         #expect(
-            failure?.detail.contains("the proxy (HTTPS_PROXY) does not let it through") == true,
+            failure?.detail.contains("the proxy (HTTPS_PROXY) rejected the request") == true,
             "\(failure?.detail ?? "")")
         #expect(
             proxy.requests.map { "\($0.method) \($0.target)" } == [

@@ -198,41 +198,43 @@ struct TransferTests {
         arguments: [
             Refusal(
                 status: 404, code: "NoSuchKey", failure: .objectMissing,
-                text: "s3://bucket/a.png: there is no such object (NoSuchKey): it was deleted, or never was"),
+                text: "s3://bucket/a.png: there is no such object (NoSuchKey): it was deleted or never existed"),
             Refusal(
                 status: 404, code: "NoSuchBucket", failure: .objectMissing,
                 text: "s3://bucket/a.png: there is no bucket bucket"),
             Refusal(
                 status: 403, code: "AccessDenied", failure: .sourceUnreadable,
                 text: "s3://bucket/a.png: access is denied (AccessDenied): the credentials need s3:GetObject, and "
-                    + "s3:ListBucket to list; a bucket whose reader pays needs requester_pays; or it is not there, which is "
-                    + "told only to those who may list"),
+                    + "s3:ListBucket to list; a Requester Pays bucket needs requester_pays; or it does not exist, which "
+                    + "S3 reveals only with s3:ListBucket"),
             Refusal(
                 status: 403, code: "InvalidAccessKeyId", failure: .sourceUnreachable,
                 text:
-                    "s3://bucket/a.png: the store does not accept the credentials (InvalidAccessKeyId): check key and "
+                    "s3://bucket/a.png: the object store does not accept the credentials (InvalidAccessKeyId): check key and "
                     + "secret"),
             Refusal(
                 status: 403, code: "SignatureDoesNotMatch", failure: .sourceUnreachable,
-                text: "s3://bucket/a.png: the store does not accept the credentials (SignatureDoesNotMatch): check key "
+                text:
+                    "s3://bucket/a.png: the object store does not accept the credentials (SignatureDoesNotMatch): check key "
                     + "and secret"),
             Refusal(
                 status: 403, code: "RequestTimeTooSkewed", failure: .sourceUnreachable,
-                text: "s3://bucket/a.png: the clock of this machine is wrong (RequestTimeTooSkewed): start a time "
-                    + "service"),
+                text: "s3://bucket/a.png: the clock of this machine is wrong (RequestTimeTooSkewed): enable time "
+                    + "synchronisation (NTP)"),
             Refusal(
                 status: 403, code: "InvalidObjectState", failure: .sourceUnreadable,
                 text: "s3://bucket/a.png: the object is archived (InvalidObjectState): restore it first"),
             Refusal(
                 status: 400, code: "ExpiredToken", failure: .sourceUnreachable,
-                text: "s3://bucket/a.png: ADDRESS does not give it: the credentials have expired (ExpiredToken) "
+                text: "s3://bucket/a.png: ADDRESS did not return it: the credentials have expired (ExpiredToken) "
                     + "(4 attempts)", requests: 4),
             Refusal(
                 status: 503, code: "SlowDown", failure: .sourceUnreachable,
-                text: "s3://bucket/a.png: ADDRESS does not give it: SlowDown, status 503 (4 attempts)", requests: 4),
+                text: "s3://bucket/a.png: ADDRESS did not return it: SlowDown, status 503 (4 attempts)", requests: 4),
             Refusal(
                 status: 301, code: "PermanentRedirect", failure: .sourceUnreachable,
-                text: "s3://bucket/a.png: the bucket is elsewhere, and the store does not say where (PermanentRedirect)"
+                text:
+                    "s3://bucket/a.png: the bucket is in another region, and the object store does not say which (PermanentRedirect)"
             ),
             Refusal(
                 status: 400, code: "InvalidRequest", failure: .sourceUnreadable,
@@ -255,7 +257,7 @@ struct TransferTests {
         #expect(failure?.code == .sourceUnreachable)
         #expect(
             failure?.detail
-                == "s3://bucket/a.png: \(server.address) does not give it: connection refused (4 attempts)")
+                == "s3://bucket/a.png: \(server.address) did not return it: connection refused (4 attempts)")
     }
 
     @Test("of a store that answers nothing is given up after its attempts")
@@ -351,7 +353,7 @@ struct RetryTests {
         #expect(server.requests.count == 160)
         #expect(
             last?.detail
-                == "s3://bucket/a.png: \(server.address) does not give it: SlowDown, status 503 (not asked again at once: too many requests to it fail)"
+                == "s3://bucket/a.png: \(server.address) did not return it: SlowDown, status 503 (not retried immediately: too many requests to it are failing)"
         )
         isDown.withLock { $0 = false }
         for _ in 0..<7 { #expect(await Store.failure(stores) == nil) }

@@ -102,7 +102,7 @@ struct WebTests {
                 == "\(server.address)/file: a redirect to file:///etc/passwd, which is not the URL of a web server")
         #expect(
             try await failure(server.address + "/none")?.detail
-                == "\(server.address)/none: a redirect (302) that leads nowhere")
+                == "\(server.address)/none: a redirect (302) without a location")
     }
 
     @Test("is never fetched in the clear after https")
@@ -129,7 +129,7 @@ struct WebTests {
         arguments: [
             (404, Failure.Code.objectMissing, "there is no such file (status 404)"),
             (410, .objectMissing, "there is no such file (status 410)"),
-            (403, .sourceUnreadable, "access is denied (status 403): the server must give it without a password"),
+            (403, .sourceUnreadable, "access is denied (status 403): the server must serve it without authentication"),
             (418, .sourceUnreadable, "status 418"),
         ])
     func refusals(status: Int, code: Failure.Code, text: String) async throws {
@@ -155,8 +155,8 @@ struct WebTests {
                 try await failure(other.address + "/a", options: options)
                     == Failure(
                         .sourceUnreadable,
-                        "\(other.address)/a: nothing came for too long after 500 bytes, and its server offers no way to go "
-                            + "on there"))
+                        "\(other.address)/a: read timed out after 500 bytes, and its server does not support "
+                            + "resuming"))
         }
     }
 
@@ -212,7 +212,7 @@ struct WebTests {
         let stores = stores(clock.options(attempts: 5))
         for name in ["/1", "/2"] {
             let failure = try #require(await Store.failure(stores, server.address + name))
-            #expect(failure.code == .sourceUnreachable && failure.detail.contains("wants no requests for another"))
+            #expect(failure.code == .sourceUnreachable && failure.detail.contains("is throttling requests for another"))
         }
         #expect(server.requests.count == 1)
     }

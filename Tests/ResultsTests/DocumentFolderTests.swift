@@ -70,7 +70,7 @@ import Testing
         let error = #expect(throws: ExportError.self) {
             try DocumentFolder(Array((place.path + "/file/text").utf8), kinds: [.text], base: [])
         }
-        #expect(error?.message.contains("\(place.path)/file/text cannot be made") == true)
+        #expect(error?.message.contains("\(place.path)/file/text cannot be created") == true)
     }
 
     @Test func `a pass adds what has ended, and a second command writes only what changed`() throws {
@@ -157,7 +157,7 @@ import Testing
         poor.result?.pages[0].confidence = 12
         summary.add(poor)
         #expect(summary.counts == "1 done, 5 failed" && summary.poorPages == 1)
-        #expect(summary.notes.first == "5 empty-file → copy it again: it has no bytes")
+        #expect(summary.notes.first == "5 empty-file → copy it again: the file is empty")
         #expect(summary.notes.contains("  … and 2 more") && summary.notes.last == "  /scans/poor.png page 1: 12")
     }
 }

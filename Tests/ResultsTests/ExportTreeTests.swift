@@ -101,7 +101,7 @@ import Testing
         try run.write(records[0])
         try run.write(damaged)
         let error = #expect(throws: ExportError.self) { try run.finish() }
-        #expect(error?.message.contains("cannot be joined") ?? false, "\(String(describing: error))")
+        #expect(error?.message.contains("cannot be merged") ?? false, "\(String(describing: error))")
         run.abandon()
         #expect(try scratch.names() == [])
     }

@@ -50,9 +50,9 @@ import Wire
         #expect(
             StatusReport(Self.response).screen(width: 110) == """
                 scans: 1 of 1 nodes alive, 1,024 shards × 1
-                ! 7 jobs have failed for good → `node jobs --outcome failed` says why, `node retry` tries them again
-                3,400,000 pending, 2 running, 1,200,000 done, 7 failed, 0 cancelled, 4,600,009 in all
-                [##########------------------------------] 26.0 %  12.3 jobs/s  3 d 4 h left
+                ! 7 jobs have failed permanently → `node jobs --outcome failed` shows why; `node retry` requeues them
+                3,400,000 pending, 2 running, 1,200,000 done, 7 failed, 0 cancelled, 4,600,009 total
+                [##########------------------------------] 26.0 %  12.3 jobs/s  ETA 3 d 4 h
 
                 BATCH        PENDING  RUNNING  DONE  FAILED  CANCELLED  TOTAL
                 letters\u{FFFD}[2J        –        –     5       –          –      5

@@ -78,22 +78,22 @@ import Wire
         func screen() -> String { StatusReport(Self.response(nodes)).screen(width: 120) }
         #expect(!screen().contains("web page"))
         nodes[1].webAddress = "http://127.0.0.1:2"
-        #expect(screen().hasSuffix("\nweb page http://127.0.0.1:2 on scan-2\n"), "\(screen())")
+        #expect(screen().hasSuffix("\ndashboard http://127.0.0.1:2 on scan-2\n"), "\(screen())")
         nodes[0].webAddress = "http://127.0.0.1:1"
-        #expect(screen().hasSuffix("\nweb page http://127.0.0.1:1\n"), "\(screen())")
+        #expect(screen().hasSuffix("\ndashboard http://127.0.0.1:1\n"), "\(screen())")
     }
 
     @Test func `five members in all states`() {
         #expect(
             StatusReport(Self.five).screen(width: 120) == """
                 ocr: 2 of 5 nodes alive, 1 draining, 1 suspect, 1 dead, 1 left, 1,024 shards × 3
-                ! gone\u{FFFD}[31m is DEAD: nothing is lost, the others do the work → start it there again, or let the machine go
-                10 pending, – running, – done, – failed, – cancelled, – in all
-                PAUSED: 1 of 4 nodes: no work is taken until `node resume`
+                ! gone\u{FFFD}[31m is DEAD: nothing is lost, other nodes have taken over → restart the node, or terminate the machine
+                10 pending, – running, – done, – failed, – cancelled, – total
+                PAUSED: 1 of 4 nodes: no jobs start until `node resume`
 
                 NODE       ADDRESS        STATE     BUSY  PENDING   DONE  FAILED  JOBS/S  AGE  ZONE  BOOT  NOTES
                 scan-1 *   10.0.0.1:7400  alive      1/8    1,200  1,000       0     0.5  0 s  a        1
-                scan-2     10.0.0.2:7400  draining   2/8       40  2,000       0     1.0  1 s  b        2  paused, ends within 42 s
+                scan-2     10.0.0.2:7400  draining   2/8       40  2,000       0     1.0  1 s  b        2  paused, stops within 42 s
                 scan-3     10.0.0.3:7400  SUSPECT    3/8        0  3,000       0     1.5  1 s  –        3  udp blocked
                 gone\u{FFFD}[31m  10.0.0.4:7400  DEAD       –/–        –      –       –       –    –  –        –
                 scan-5     10.0.0.5:7400  left       5/8        0  5,000       0     2.5  1 s  –        5
@@ -107,8 +107,8 @@ import Wire
         #expect(
             lines.prefix(11).joined(separator: "\n") == """
                 ocr: 57 of 60 nodes alive, 1 draining, 1 suspect, 1 dead, 1 left
-                ! scan-58 is DEAD: nothing is lost, the others do the work → start it there again, or let the machine go
-                10 pending, – running, – done, – failed, – cancelled, – in all
+                ! scan-58 is DEAD: nothing is lost, other nodes have taken over → restart the node, or terminate the machine
+                10 pending, – running, – done, – failed, – cancelled, – total
 
                 NODE     ADDRESS         STATE     BUSY  PENDING    DONE  FAILED  JOBS/S  AGE  BOOT  NOTES
                 scan-57  10.0.0.57:7400  SUSPECT    3/8        0  57,000       0    28.5  1 s    57
@@ -149,7 +149,7 @@ import Wire
 
     @Test func `a narrow screen loses columns, never states and notes`() {
         let screen = StatusReport(Self.five).screen(width: 70)
-        for word in ["SUSPECT", "DEAD", "left", "draining", "udp blocked", "paused, ends within 42 s"] {
+        for word in ["SUSPECT", "DEAD", "left", "draining", "udp blocked", "paused, stops within 42 s"] {
             #expect(screen.contains(word), "\(word)")
         }
         #expect(!screen.contains("BOOT"))
@@ -157,9 +157,9 @@ import Wire
 
     @Test func `a cure is never cut off, and names the program as it was called`() {
         let report = StatusReport(Self.five)
-        #expect(report.screen(width: 40).contains("\n  → start it there again, or let the\n  machine go\n"))
+        #expect(report.screen(width: 40).contains("\n  → restart the node, or terminate the\n  machine\n"))
         let piped = report.screen(ScreenSize(width: 40, hasEdge: false)) { $0.replacing("`node", with: "`ocr-node") }
-        #expect(piped.contains("work → start it there again, or let the machine go\n"))
+        #expect(piped.contains("over → restart the node, or terminate the machine\n"))
         #expect(piped.contains("`ocr-node resume`"))
     }
 
@@ -184,7 +184,7 @@ import Wire
         #expect(screen.contains("12.3 % waiting for images"))
         #expect(!screen.contains("1.9 %"))
         let detail = StatusReport(response).detail(width: 200)
-        #expect(detail.contains("12.3 % of the slots' time in the last minute, 1 min 1 s since the start"))
+        #expect(detail.contains("12.3 % of worker time in the last minute, 1 min 1 s since startup"))
         #expect(detail.contains("1,000 done (3 reused)"))
         let json = StatusReport(response).json.line
         #expect(json.contains(#""reused":3,"waiting_seconds":61.0,"waiting_share":0.123"#))
@@ -202,7 +202,7 @@ import Wire
         (response.work.costToFinish, response.work.imagesPerDollar) = (0.25, 1_234.9)
         response.nodes[0].costPerHour = 0.45
         let screen = StatusReport(response).screen(width: 200)
-        #expect(screen.contains("$12.50 so far, $0.9000 an hour, $0.2500 to finish, 1,234 images for a dollar\n"))
+        #expect(screen.contains("$12.50 so far, $0.9000 per hour, $0.2500 to finish, 1,234 images per dollar\n"))
         let json = StatusReport(response).json.line
         #expect(json.contains(#""cost_per_hour":0.9,"cost_so_far":12.5,"cost_to_finish":0.25"#))
         #expect(json.contains(#""cost_per_hour":0.45,"cost_so_far":null"#))
@@ -250,18 +250,18 @@ import Wire
                 version             –
                 boot                2
                 incarnation         –
-                latest news         1 s ago
+                last update         1 s ago
                 zone                b
                 work                2 of 8 workers busy, 1.0 jobs/s
                 jobs                40 pending, – running, 2,000 done, 0 failed
                 images fetched      1,204, 3,072 MiB
-                worked off in       –
+                queue ETA           –
                 shards              – as primary, – held
                 stolen              – in, – out
                 leases              – given, – taken
                 outbox              –
                 suspicions refuted  –
-                ends within         42 s
+                stops within        42 s
 
                 """)
     }

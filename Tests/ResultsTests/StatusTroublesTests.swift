@@ -65,21 +65,21 @@ import Wire
             texts { nodes in
                 nodes[0].diskFreeBytes = 512 << 20
                 nodes[1].diskFreeBytes = 512 << 30
-            } == ["the disk of scan-1 fills up: 512 MiB are free"])
+            } == ["scan-1 is low on disk space: 512 MiB free"])
     }
 
     @Test func `the node that is the cause has its name in the line`() {
         #expect(
             texts { nodes in
                 nodes[0].ledger = "disk full"
-                nodes[1].joinTrouble = "no seed has let it in: 10.0.0.9:7400: connection refused"
+                nodes[1].joinTrouble = "no seed has accepted it: 10.0.0.9:7400: connection refused"
                 nodes[2].keylessMembers = ["scan-1"]
                 for (index, copies) in [3, 3, 2].enumerated() { nodes[index].replicas = UInt64(copies) }
             } == [
                 "scan-1 cannot write its ledger: disk full",
-                "scan-2 is not in the cluster that it was told to join: no seed has let it in: 10.0.0.9:7400: connection refused",
+                "scan-2 has not joined its cluster: no seed has accepted it: 10.0.0.9:7400: connection refused",
                 "scan-3 and scan-1 have no key in common",
-                "scan-3 keeps other numbers of copies than the 3 of the others",
+                "scan-3 keeps a different number of replicas than the other nodes (3)",
             ])
     }
 }

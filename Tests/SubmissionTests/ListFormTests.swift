@@ -193,7 +193,7 @@ import Testing
     }
 
     @Test func `a name that leads nowhere says why, and a table on standard input is none of names`() throws {
-        #expect(try names(Array("C:\\scans\\x.png\n".utf8)).skipped[0].contains("a path of Windows"))
+        #expect(try names(Array("C:\\scans\\x.png\n".utf8)).skipped[0].contains("a Windows path"))
         #expect(try names([0x78, 0xFC, 0x0A]).skipped[0].contains("not in UTF-8"))
         let error = #expect(throws: SubmissionError.self) { try names(Array("source;language\na.png;deu\n".utf8)) }
         #expect(error?.description.contains("--manifest") == true)

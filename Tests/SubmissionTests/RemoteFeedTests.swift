@@ -85,8 +85,8 @@ private final class FakeListing: RemoteListing {
     }
 
     @Test(arguments: [
-        ("s3:///key", "s3:///key: no bucket: s3://bucket/prefix is expected"),
-        ("https:///x", "https:///x: no host: http://host/path is expected"),
+        ("s3:///key", "s3:///key: no bucket: expected s3://bucket/prefix"),
+        ("https:///x", "https:///x: no host: expected http://host/path"),
     ])
     func `a URL that names nothing is refused before anything is submitted`(text: String, message: String) throws {
         let error = #expect(throws: SubmissionError.self) { try read([text], FakeListing([:])) }
@@ -102,7 +102,7 @@ private final class FakeListing: RemoteListing {
         #expect(entries.allSatisfy { $0.fingerprint == nil })
         #expect(
             skipped == [
-                "s3://b/dir/: names no object; name the prefix as a SOURCE to submit all below it (s3://b/lists/m.csv line 5)"
+                "s3://b/dir/: has no object key; pass the prefix as a SOURCE to submit everything under it (s3://b/lists/m.csv line 5)"
             ])
         let line = "{\"source\":\"s3://b/ü.png\",\"language\":\"fra\"}\n"
         let lines = FakeListing(["http://h/m.jsonl": Array(line.utf8)])
@@ -189,8 +189,8 @@ private final class FakeListing: RemoteListing {
             ),
             (Self.manifest(files: ["none.csv"]), [], "there is no s3://dst/none.csv"),
             (Self.manifest(files: ["x.gz"]), Array("no gzip".utf8), "s3://dst/x.gz is not a gzip file, or is damaged"),
-            (Self.manifest(files: ["x.gz"]), Array(whole.dropLast(5)), "s3://dst/x.gz breaks off inside of its gzip"),
-            (Self.manifest(files: ["x.gz"]), [], "s3://dst/x.gz breaks off inside of its gzip"),
+            (Self.manifest(files: ["x.gz"]), Array(whole.dropLast(5)), "s3://dst/x.gz is a truncated gzip file"),
+            (Self.manifest(files: ["x.gz"]), [], "s3://dst/x.gz is a truncated gzip file"),
             (
                 Self.manifest(files: ["x.gz"]), Array(whole.dropLast(8)) + [0, 0, 0, 0] + whole.suffix(4),
                 "s3://dst/x.gz is not a gzip file, or is damaged"

@@ -74,7 +74,7 @@ import Testing
         #expect(
             reasons == [
                 "notes.txt": "not an image", "BMWs.txt": "not an image",
-                "loop": "a symbolic link to a directory is not followed", "nothing.png": "a symbolic link to nothing",
+                "loop": "a symbolic link to a directory is not followed", "nothing.png": "a broken symbolic link",
                 "pipe.png": "not a regular file",
             ])
     }
@@ -89,7 +89,7 @@ import Testing
         #expect(
             skipped.map(\.1) == [
                 "does not exist", "does not exist (a part of its path is not a directory)",
-                "a name cannot hold a NUL byte", "the path is too long",
+                "a name cannot contain a NUL byte", "the path is too long",
             ])
     }
 

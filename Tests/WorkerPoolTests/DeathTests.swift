@@ -74,7 +74,7 @@ import WorkerPool
         let harness = try PoolHarness { $0.hardDeadline = .milliseconds(300) }
         let failure = try #require(try harness.run("hang", 1).failure)
         #expect(failure.code == .workerKilled && failure.code.isTransient)
-        #expect(failure.detail == "the worker stood still for 0.3 s at the first page")
+        #expect(failure.detail == "the worker stalled for 0.3 s at the first page")
         #expect(try harness.run("ok", 2).isRecognised)
     }
 

@@ -42,7 +42,7 @@ import WorkerPool
     @Test func `a worker that dies of the fast functions at its start is followed by one without them`() throws {
         let harness = try PoolHarness(arguments: ["worker-without-fast-engine"])
         #expect(try harness.run("ok", 1).isRecognised)
-        #expect(try #require(Self.offReason(harness.mailbox.now)).contains("a worker ended while it tried"))
+        #expect(try #require(Self.offReason(harness.mailbox.now)).contains("a worker exited while testing"))
         #expect(Self.engines(harness.mailbox.now).allSatisfy { !$0.isFast })
     }
 

@@ -29,7 +29,7 @@ import WorkerPool
     }
 
     @Test(
-        "a number of pages that makes no sense ends the worker",
+        "a number of pages that is malformed ends the worker",
         arguments: ["counts-little", "counts-much", "counts-twice", "counts-late"])
     func miscounts(_ language: String) throws {
         let failure = try #require(try PoolHarness().run(language, 1).failure)

@@ -48,10 +48,10 @@ package struct AccessRules: Sendable {
         guard let host = visit.host, isOwn(Self.name(of: host)) else {
             return .refused(
                 "this node is not known as \(visit.host.map { "'\($0)'" } ?? "nothing")",
-                hint: "open it by its address, or name it in [http] names")
+                hint: "open it by its address, or add the name to [http] names")
         }
         guard !visit.isFromElsewhere else {
-            return .refused("the request comes from another site", hint: "open the address itself")
+            return .refused("the request comes from another site", hint: "open the dashboard's address directly")
         }
         var role = Role.operating
         if let tokens {
@@ -60,13 +60,14 @@ package struct AccessRules: Sendable {
         }
         guard visit.isChange else { return .allowed(role) }
         guard let origin = visit.origin, Self.authority(of: origin) == host.lowercased() else {
-            return .refused("changes are made from this node's own pages", hint: "use the commands in scripts")
+            return .refused(
+                "changes are accepted only from this node's dashboard", hint: "use the command line in scripts")
         }
         guard let sent = visit.pageToken, AccessTokens.isEqual(sent, pageToken) else {
-            return .refused("the page is older than the node's latest start", hint: "load it again")
+            return .refused("the node has restarted since this page was loaded", hint: "reload the page")
         }
         guard role == .operating else {
-            return .refused("your token is for reading", hint: "`node http-token` prints the operator's")
+            return .refused("your token is read-only", hint: "`node http-token` prints the operator token")
         }
         return .allowed(role)
     }

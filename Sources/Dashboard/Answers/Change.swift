@@ -73,7 +73,7 @@ package enum Change: Hashable, Sendable {
         }
         func named(_ value: String?, _ key: String) throws(AnswerFailure) -> String {
             guard let value, !value.isEmpty else {
-                throw AnswerFailure(.badQuestion, "the change '\(form.kind)' lacks `\(key)`")
+                throw AnswerFailure(.badQuestion, "the change '\(form.kind)' is missing `\(key)`")
             }
             return value
         }
@@ -90,7 +90,7 @@ package enum Change: Hashable, Sendable {
             } else if let below = form.below, below > 0, below <= 100 {
                 self = .redoPoor(batch: form.batch, below: below, form.reading)
             } else {
-                throw AnswerFailure(.badQuestion, "the change 'redo' lacks `job`, or `below` with a confidence")
+                throw AnswerFailure(.badQuestion, "the change 'redo' is missing `job`, or `below` with a confidence")
             }
         case "pause": self = .pause(node: try named(form.node, "node"))
         case "resume": self = .resume(node: try named(form.node, "node"))

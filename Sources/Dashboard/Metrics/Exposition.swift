@@ -81,7 +81,7 @@ extension Exposition {
         add(
             "ocr_build_info", "Version of the node and of its engine.",
             facts: [("version", node.version), ("engine", node.engine)])
-        add("ocr_uptime_seconds", .gauge, "Time since the start of the node.", node.uptimeSeconds)
+        add("ocr_uptime_seconds", .gauge, "Node uptime.", node.uptimeSeconds)
         addWork(node)
         addCluster(node)
         addMachine(node)
@@ -89,48 +89,48 @@ extension Exposition {
 
     private mutating func addWork(_ node: NodeFigures) {
         add(
-            "ocr_jobs_ended_total", .counter, "Jobs that ended on this node since its start.", by: "outcome", node.ended
+            "ocr_jobs_ended_total", .counter, "Jobs finished on this node since startup.", by: "outcome", node.ended
         )
-        add("ocr_pages_total", .counter, "Pages that workers of this node have recognised.", node.pages)
+        add("ocr_pages_total", .counter, "Pages recognised by this node.", node.pages)
         add(
-            "ocr_recognition_seconds", "Time from the start of a job in a worker of this node to its end.",
+            "ocr_recognition_seconds", "Job processing time on this node.",
             node.recognition)
-        add("ocr_slots", .gauge, "Workers of this node.", node.slots)
-        add("ocr_slots_busy", .gauge, "Workers of this node that have a job.", node.busySlots)
+        add("ocr_slots", .gauge, "Worker processes on this node.", node.slots)
+        add("ocr_slots_busy", .gauge, "Busy workers on this node.", node.busySlots)
         add(
-            "ocr_slots_waiting_seconds_total", .counter, "Time that workers waited for the image of a job.",
+            "ocr_slots_waiting_seconds_total", .counter, "Time workers spent waiting for images.",
             node.waitingSeconds)
-        add("ocr_queue_jobs", .gauge, "Jobs that wait for a worker of this node.", node.queued)
-        add("ocr_stolen_in_total", .counter, "Jobs that this node took over from others.", node.stolenIn)
-        add("ocr_stolen_out_total", .counter, "Jobs that this node gave to others.", node.stolenOut)
+        add("ocr_queue_jobs", .gauge, "Jobs queued on this node.", node.queued)
+        add("ocr_stolen_in_total", .counter, "Jobs that this node stole from other nodes.", node.stolenIn)
+        add("ocr_stolen_out_total", .counter, "Jobs that other nodes stole from this node.", node.stolenOut)
     }
 
     private mutating func addCluster(_ node: NodeFigures) {
-        add("ocr_cluster_jobs", .gauge, "Jobs of the whole cluster.", by: "outcome", node.jobs)
+        add("ocr_cluster_jobs", .gauge, "Jobs in the whole cluster.", by: "outcome", node.jobs)
         add(
             "ocr_cluster_jobs_complete", .gauge, "1 when every shard has answered: ocr_cluster_jobs is exact.",
             node.isComplete ? 1.0 : 0)
-        add("ocr_cluster_failures", .gauge, "Failed jobs of the whole cluster.", by: "reason", node.failures)
+        add("ocr_cluster_failures", .gauge, "Failed jobs in the whole cluster.", by: "reason", node.failures)
         add("ocr_members", .gauge, "Members of the cluster, as this node sees them.", by: "state", node.members)
         add(
-            "ocr_shards_under_replicated", .gauge, "Shards that lack copies, as this node sees them.",
+            "ocr_shards_under_replicated", .gauge, "Under-replicated shards, as this node sees them.",
             node.underReplicatedShards)
-        add("ocr_outbox_records", .gauge, "Records that this node still owes to others.", node.outbox)
+        add("ocr_outbox_records", .gauge, "Replication backlog of this node, in records.", node.outbox)
         add(
             "ocr_gossip_dropped_total", .counter, "Datagrams that this node dropped.", by: "reason",
             node.droppedDatagrams)
         add(
-            "ocr_gossip_suspicions_refuted_total", .counter, "Times that this node was taken for dead and was not.",
+            "ocr_gossip_suspicions_refuted_total", .counter, "Suspicions that this node refuted.",
             node.suspicionsRefuted)
     }
 
     private mutating func addMachine(_ node: NodeFigures) {
-        add("ocr_ledger_commits_total", .counter, "Transactions of the ledger since the start.", node.commits)
+        add("ocr_ledger_commits_total", .counter, "Ledger transactions since startup.", node.commits)
         add("ocr_ledger_writable", .gauge, "0 while the ledger cannot be written.", node.isLedgerWritable ? 1.0 : 0)
-        add("ocr_disk_free_bytes", .gauge, "Free space where the node keeps its data.", node.diskFreeBytes)
-        add("ocr_disk_size_bytes", .gauge, "Size of the disk where the node keeps its data.", node.diskBytes)
-        add("ocr_resident_bytes", .gauge, "Memory of the node without its workers.", node.residentBytes)
-        add("ocr_cost_dollars_total", .counter, "What this machine has cost.", node.cost)
-        add("ocr_cost_dollars_per_hour", .gauge, "What this machine costs an hour.", node.costPerHour)
+        add("ocr_disk_free_bytes", .gauge, "Free space on the data directory's disk.", node.diskFreeBytes)
+        add("ocr_disk_size_bytes", .gauge, "Size of the data directory's disk.", node.diskBytes)
+        add("ocr_resident_bytes", .gauge, "Resident memory of the node, excluding workers.", node.residentBytes)
+        add("ocr_cost_dollars_total", .counter, "Accumulated cost of this machine.", node.cost)
+        add("ocr_cost_dollars_per_hour", .gauge, "Hourly cost of this machine.", node.costPerHour)
     }
 }

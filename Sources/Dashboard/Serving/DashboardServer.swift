@@ -100,10 +100,10 @@ package final class DashboardServer: Sendable {
             }
         } catch {
             throw DashboardFailure(
-                message: "the web page cannot be served at \(settings.host):\(settings.port): \(error)",
-                hint: "name another address or port with --http")
+                message: "the dashboard cannot be served at \(settings.host):\(settings.port): \(error)",
+                hint: "choose another address or port with --http")
         }
-        throw DashboardFailure(message: "the web page ended at its start", hint: "")
+        throw DashboardFailure(message: "the dashboard stopped during startup", hint: "")
     }
 
     private init(address: String, _ services: ServiceGroup, _ serving: Task<Void, any Error>) {
@@ -129,8 +129,8 @@ package final class DashboardServer: Sendable {
             )
         } catch {
             throw DashboardFailure(
-                message: "the web page's certificate cannot be used: \(error)",
-                hint: "[http] certificate and key name PEM files: \(certificate.chain), \(certificate.key)")
+                message: "the dashboard's certificate cannot be used: \(error)",
+                hint: "[http] certificate and key must be PEM files: \(certificate.chain), \(certificate.key)")
         }
     }
 }

@@ -85,7 +85,7 @@ struct Gate: RouterMiddleware {
         // What the page looks like that asks for a token.
         if request.uri.path == Self.stylePath, !isChange { return try await next(request, context) }
         guard !isChange, request.headers[.accept]?.contains("text/html") == true else {
-            let failure = AnswerFailure(.refused, "a token is needed", hint: "`node http-token` prints it")
+            let failure = AnswerFailure(.refused, "a token is required", hint: "`node http-token` prints it")
             return Routes.failure(failure, status: .unauthorized)
         }
         return form(for: request, isWrong: (linked ?? visit.token) != nil)

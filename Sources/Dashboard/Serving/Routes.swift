@@ -129,7 +129,7 @@ struct Routes: Sendable {
 
     private static func text(_ name: String, of request: Request) throws(AnswerFailure) -> String {
         guard let value = value(name, of: request) else {
-            throw AnswerFailure(.badQuestion, "the address lacks `\(name)`")
+            throw AnswerFailure(.badQuestion, "the URL is missing `\(name)`")
         }
         return value
     }
@@ -175,7 +175,7 @@ struct Routes: Sendable {
     /// Server-sent events: the overview now, and at every change.
     private func events() async -> Response {
         guard let news = feed.follow() else {
-            return Self.failure(AnswerFailure(.unavailable, "too many pages are open", hint: "close some"))
+            return Self.failure(AnswerFailure(.unavailable, "too many dashboard tabs are open", hint: "close some"))
         }
         return await Self.answer { () throws(AnswerFailure) in
             let first = try await feed.recent()

@@ -26,7 +26,7 @@ extension AdminService {
         let cluster = try requireCluster()
         guard (1...Limits.seedCount).contains(request.seeds.count) else {
             throw AdminError.badUsage(
-                "between 1 and \(Limits.seedCount) seeds can be named, not \(request.seeds.count)")
+                "expected 1 to \(Limits.seedCount) seeds, not \(request.seeds.count)")
         }
         let asked = request.timeoutSeconds
         let seconds = asked > 0 ? min(asked, Self.joinPatienceLimit) : Self.joinPatience
@@ -102,7 +102,7 @@ extension AdminService {
                 "keys-unreachable",
                 "\(missing.count) members cannot be reached: \(missing.prefix(5).joined(separator: ", ")); nothing was changed",
                 hint:
-                    "bring them back or let them leave (`node drain`), or use --force: they need the new key file then")
+                    "restart or drain them (`node drain`), or use --force and copy the new key file to them")
         }
     }
 

@@ -27,7 +27,7 @@ extension AdminService {
     ) async throws {
         if request.cancel { return try await cancelDrain(write) }
         let isUnderWay = departure.stage != .serving
-        if request.monitor, !isUnderWay { throw AdminError.refused("drain-none", "no drain is under way") }
+        if request.monitor, !isUnderWay { throw AdminError.refused("drain-none", "no drain is in progress") }
         if !request.monitor {
             let refusal = isUnderWay ? nil : try await refusal(of: request)
             if request.dryRun { return try await write(try await forecast(request, refusal)) }
@@ -94,7 +94,7 @@ extension AdminService {
         var progress = try await drainProgress()
         progress.phase = "cancelled"
         progress.finished = true
-        progress.message = "the drain was called off; the node works again"
+        progress.message = "the drain was cancelled; the node has resumed work"
         progress.exitCode = exitCode
         return progress
     }
@@ -103,10 +103,10 @@ extension AdminService {
         guard drainControl.cancel() else {
             guard departure.stage == .serving else {
                 throw AdminError.refused(
-                    "drain-cancel", "a stop that has begun cannot be called off",
-                    hint: "start the node again: nothing is lost")
+                    "drain-cancel", "a shutdown in progress cannot be cancelled",
+                    hint: "restart the node: nothing is lost")
             }
-            throw AdminError.refused("drain-none", "no drain is under way")
+            throw AdminError.refused("drain-none", "no drain is in progress")
         }
         try await write(try await cancelled(exitCode: 0))
     }
@@ -122,14 +122,14 @@ extension AdminService {
             guard left.total > 0 else { return nil }
             return AdminError.refused(
                 "last-node",
-                "this is the last node: \(left.pending) jobs and \(left.total - left.pending) results exist only here",
-                hint: "export them and use --force, or use --restart to stop a node that comes back")
+                "this is the last node: \(left.pending) jobs and \(left.total - left.pending) results exist only on this node",
+                hint: "export them and use --force, or use --restart to stop a node temporarily")
         }
         guard remaining < facts.replicas else { return nil }
-        let copies = remaining == 1 ? "one copy" : "\(remaining) copies"
+        let copies = remaining == 1 ? "one replica" : "\(remaining) replicas"
         return AdminError.refused(
             "too-few-nodes",
-            "\(remaining) of the other nodes would remain, fewer than the \(facts.replicas) copies that are wanted",
+            "\(remaining) of the other nodes would remain, fewer than the replication factor of \(facts.replicas)",
             hint: "add a node first, or use --force: everything then has \(copies)")
     }
 
@@ -163,7 +163,8 @@ extension AdminService {
         progress.message = Self.summary(progress, "exist")
         if remaining > 0 { progress.message += "; \(remaining) nodes would remain" }
         if !silent.isEmpty {
-            progress.message += "; no answer from \(silent.prefix(5).map { own.nodeName($0) }.joined(separator: ", "))"
+            progress.message +=
+                "; no response from \(silent.prefix(5).map { own.nodeName($0) }.joined(separator: ", "))"
         }
         if let refusal {
             progress.message += "; a drain would be refused: \(refusal.message)"
@@ -199,7 +200,7 @@ extension AdminService {
 
     private func proof() async throws -> CopyProof.Outcome {
         guard case .proof(let outcome) = try await reply({ .prove($0) }) else {
-            throw AdminError(code: "internal", message: "the node did not say where its records are")
+            throw AdminError(code: "internal", message: "the node did not report where its records are replicated")
         }
         return outcome
     }
@@ -262,10 +263,10 @@ extension AdminService {
         // Jobs and results will go; files for which nobody has room may never do.
         let onlyFiles = late.jobsLeft == 0 && late.resultsLeft == 0 && late.outboxLeft == 0 && late.filesLeft > 0
         late.exitCode = onlyFiles ? 3 : 2
-        let copies = late.outboxLeft > 0 ? ", \(late.outboxLeft) copies are on their way" : ""
+        let copies = late.outboxLeft > 0 ? ", \(late.outboxLeft) records are awaiting replication" : ""
         late.message =
-            "the deadline has passed: \(Self.summary(late, "exist"))\(copies); the node stays and goes on draining "
-            + "(node drain --monitor, --cancel, or --force to end it)"
+            "the deadline has passed: \(Self.summary(late, "exist"))\(copies); the node stays up and continues draining "
+            + "(node drain --monitor, --cancel, or --force to stop it)"
         return late
     }
 
@@ -273,9 +274,9 @@ extension AdminService {
     private static let namedFileCount = 5
 
     private static func summary(_ progress: Ocr_V1_DrainProgress, _ verb: String) -> String {
-        var left = "\(progress.jobsLeft) jobs and \(progress.resultsLeft) results \(verb) only here"
+        var left = "\(progress.jobsLeft) jobs and \(progress.resultsLeft) results \(verb) only on this node"
         if progress.filesLeft > 0 {
-            left += ", \(progress.filesLeft) files can be read only here"
+            left += ", \(progress.filesLeft) files are readable only on this node"
             let named = progress.files.prefix(namedFileCount).map { SourceReference(bytes: Array($0)).text }
             let rest = Int(clamping: progress.filesLeft) - named.count
             if !named.isEmpty { left += " (\(named.joined(separator: ", "))\(rest > 0 ? " and \(rest) more" : ""))" }

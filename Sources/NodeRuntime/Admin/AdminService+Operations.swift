@@ -27,7 +27,7 @@ extension AdminService {
         request: Ocr_V1_RelabelRequest, context: GRPCCore.ServerContext
     ) async throws -> Ocr_V1_CountResponse {
         guard (1...Limits.sourceByteCount).contains(request.pattern.count) else {
-            throw AdminError.badUsage("a pattern has 1 to \(Limits.sourceByteCount) bytes")
+            throw AdminError.badUsage("a pattern must have 1 to \(Limits.sourceByteCount) bytes")
         }
         let models = request.hasBatch ? try await own.batch(named: request.batch).profile.models : .fast
         let (language, complaint) = try await read(language: request.language, models: models)
@@ -52,13 +52,13 @@ extension AdminService {
             let keys = Set(candidates.flatMap(\.keys)).sorted()
             guard keys.count <= Limits.operationJobCount else {
                 throw AdminError.badUsage(
-                    "\(keys.count) jobs are too many to name at once", hint: "name a --batch, or fewer jobs")
+                    "\(keys.count) jobs are too many for one request", hint: "specify --batch, or fewer jobs")
             }
             selection = .jobs(keys)
         }
         let operation = ClusterModel.Operation(kind: kind, selection: selection)
         guard case .changed(let count, let found, let missing) = try await reply({ .operate($0, operation) }) else {
-            throw AdminError(code: "internal", message: "the node gave no answer to the operation")
+            throw AdminError(code: "internal", message: "the node did not confirm the operation")
         }
         var response = Ocr_V1_CountResponse()
         response.count = UInt64(count)

@@ -7,7 +7,7 @@ internal import Wire
 extension AdminService {
     /// Throws when no node has a reader, or none that has it reads the language.
     func require(reader name: String, language: String) async throws {
-        guard ReaderName.isValid(name) else { throw AdminError.badUsage("'\(name)' is not a valid name for a reader") }
+        guard ReaderName.isValid(name) else { throw AdminError.badUsage("'\(name)' is not a valid reader name") }
         let all = try await questions.survey().nodes.values.flatMap(\.node.readers)
         let named = all.filter { $0.name == name }
         guard !named.isEmpty else {
@@ -15,13 +15,13 @@ extension AdminService {
             throw AdminError.refused(
                 "reader-unknown", "no node has the reader '\(name)'",
                 hint: (others.isEmpty ? "" : "there is \(others); ")
-                    + "`node readers install paddle` makes one, [readers.NAME] of cluster.conf names others")
+                    + "run `node readers install paddle`, or configure one in [readers.NAME] of cluster.conf")
         }
         let names = (LanguageSpecification.names(in: language) ?? []).filter { $0 != LanguageSpecification.automatic }
         guard named.contains(where: { $0.languages.isEmpty || names.allSatisfy($0.languages.contains) }) else {
             throw AdminError.refused(
-                "reader-language", "the reader \(name) does not read \(language)",
-                hint: "submit it without --reader; --quality better is Tesseract's own second look")
+                "reader-language", "the reader \(name) does not support \(language)",
+                hint: "submit it without --reader; --quality better reprocesses pages with Tesseract alone")
         }
     }
 
@@ -33,7 +33,7 @@ extension AdminService {
         }
         if try await own.batches(named: nil).contains(where: { $0.id.name == name && $0.improves?.name != batch }) {
             throw AdminError.refused(
-                "batch-exists", "there is another batch \(name), which the reader's pass would be called",
+                "batch-exists", "the reader's pass needs the batch name \(name), which is already in use",
                 hint: "submit to another --batch, or remove it: node batch rm \(name)")
         }
     }

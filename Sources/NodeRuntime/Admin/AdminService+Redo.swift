@@ -79,7 +79,7 @@ extension AdminService {
         if request.hasBatch, let batch = named.first, let first = batch.improves {
             throw AdminError.refused(
                 "second-pass", "the batch \(batch.id.name) is a second pass itself",
-                hint: "name the first one: --batch \(first.name)")
+                hint: "specify the original batch: --batch \(first.name)")
         }
         let firsts = named.filter { $0.improves == nil }
         for batch in firsts {
@@ -150,7 +150,7 @@ struct SecondPass {
         do throws(PacketError) {
             specification = try CoordinationCodec.decode(row.specification)
         } catch {
-            throw AdminError(code: "internal", message: "a node named an invalid job: \(error)")
+            throw AdminError(code: "internal", message: "a node returned an invalid job: \(error)")
         }
         return try await take(specification, filePageCount: row.hasFilePages ? Int(row.filePages) : nil)
     }
@@ -226,7 +226,7 @@ struct SecondPass {
                 "batch-exists",
                 "there is another batch \(draft.name), which is not a matching second pass of \(first.id.name)",
                 hint: "remove it: node batch rm \(draft.name)")
-        default: throw AdminError(code: "internal", message: "the node gave no answer to the batch")
+        default: throw AdminError(code: "internal", message: "the node did not confirm the batch")
         }
     }
 }

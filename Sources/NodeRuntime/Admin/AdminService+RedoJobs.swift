@@ -12,14 +12,14 @@ extension AdminService {
         _ jobs: [String], _ wish: RedoWish, _ isDryRun: Bool, _ response: GRPCCore.RPCWriter<Ocr_V1_RedoProgress>
     ) async throws {
         guard jobs.count <= Limits.lookUpCount else {
-            throw AdminError.badUsage("at most \(Limits.lookUpCount) jobs can be named at once")
+            throw AdminError.badUsage("at most \(Limits.lookUpCount) jobs can be specified at once")
         }
         var byBatch: [String: [Ocr_V1_JobDetail]] = [:]
         for job in jobs {
             guard let bits = Bits128(hex: job),
                 let detail = try await questions.details(of: [JobKey(bits)], withResult: true).found[JobKey(bits)],
                 detail.line.outcome == Outcome.done.name
-            else { throw AdminError.notFound("there is no job \(job) that is done", hint: "see `node show`") }
+            else { throw AdminError.notFound("there is no done job \(job)", hint: "see `node show`") }
             byBatch[detail.line.batch, default: []].append(detail)
         }
         for (name, details) in byBatch.sorted(by: { $0.key < $1.key }) {

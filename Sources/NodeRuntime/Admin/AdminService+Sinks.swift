@@ -11,7 +11,7 @@ extension AdminService {
         guard !header.sink.isEmpty else { return existing?.sink }
         guard let sink = Sink.normalised(header.sink) else {
             throw AdminError.refused(
-                "sink", "'\(header.sink)' is not a sink", hint: "name a folder or s3://bucket/prefix")
+                "sink", "'\(header.sink)' is not a sink", hint: "specify a folder or s3://bucket/prefix")
         }
         if let existing, existing.sink != sink { throw sinkDiffers(existing) }
         return sink
@@ -45,7 +45,7 @@ extension AdminService {
             try await place.begin(label.json, name: SinkLabel.name)
         } catch let error as SinkError {
             throw AdminError.refused(
-                "sink", "results cannot go to \(sink): \(error.message)",
+                "sink", "results cannot be written to \(sink): \(error.message)",
                 hint: error.hint.isEmpty ? "nothing was submitted; fix it and submit again" : error.hint)
         }
     }

@@ -88,7 +88,7 @@ extension AdminService {
 
     private func profileDiffers(_ name: String) -> AdminError {
         AdminError.refused(
-            "profile-differs", "the batch \(name) exists with other options (--psm, --dpi, --outputs, …)",
+            "profile-differs", "the batch \(name) already exists with different options (--psm, --dpi, --outputs, …)",
             hint: "submit with the same options, or to another --batch")
     }
 
@@ -133,7 +133,7 @@ extension AdminService {
             return batch
         case .batch(.profileDiffers): throw profileDiffers(name)
         case .batch(.invalidName(let complaint)): throw AdminError.refused("batch-name", complaint)
-        default: throw AdminError(code: "internal", message: "the node gave no answer to the batch")
+        default: throw AdminError(code: "internal", message: "the node did not confirm the batch")
         }
     }
 
@@ -185,7 +185,7 @@ extension AdminService {
             }
             let priority = entry.hasPriority ? Int(entry.priority) : Int(header.priority)
             guard Limits.priorityRange.contains(priority) else {
-                reject("priority \(priority) is not within \(Limits.priorityRange)")
+                reject("priority \(priority) is outside the range \(Limits.priorityRange)")
                 continue
             }
             let fingerprint =
@@ -216,7 +216,7 @@ extension AdminService {
     func admission(of submissions: [Submission]) async throws -> Admission {
         guard !submissions.isEmpty else { return Admission() }
         guard case .submitted(let admission) = try await reply({ .submit($0, submissions) }) else {
-            throw AdminError(code: "internal", message: "the node gave no answer to the submission")
+            throw AdminError(code: "internal", message: "the node did not confirm the submission")
         }
         return admission
     }
@@ -282,7 +282,7 @@ private struct SubmissionAnswer: Sendable {
     func progress() async throws -> Ocr_V1_SubmitProgress {
         guard let reply else { return told }
         guard case .submitted(let admission) = try await AdminService.answer(of: reply) else {
-            throw AdminError(code: "internal", message: "the node gave no answer to the submission")
+            throw AdminError(code: "internal", message: "the node did not confirm the submission")
         }
         if let refusal = admission.refusal { throw AdminError(code: "batch-removed", message: refusal) }
         var progress = told

@@ -15,10 +15,10 @@ extension AdminService {
         request: Ocr_V1_StartWatchesRequest, context: GRPCCore.ServerContext
     ) async throws -> Ocr_V1_WatchesResponse {
         guard (1...Limits.watchesPerBatchCount).contains(request.sources.count) else {
-            throw AdminError.badUsage("1 to \(Limits.watchesPerBatchCount) places can be watched at once")
+            throw AdminError.badUsage("1 to \(Limits.watchesPerBatchCount) locations can be watched at once")
         }
         var header = request.header
-        guard !header.dryRun else { throw AdminError.badUsage("a watch has no dry run") }
+        guard !header.dryRun else { throw AdminError.badUsage("a watch does not support dry runs") }
         let rules = request.languageRules.map { Array($0) }
         do throws(SubmissionError) {
             header.ruleLanguages = try LanguageRules(rules).languages
@@ -43,7 +43,7 @@ extension AdminService {
         switch try await reply({ .startWatches($0, watches) }) {
         case .watches(let started): return try await questions.details(of: started.map(\.id))
         case .refused(let reason): throw AdminError.refused("watch-refused", reason)
-        default: throw AdminError(code: "internal", message: "the node gave no answer to the watch")
+        default: throw AdminError(code: "internal", message: "the node did not confirm the watch")
         }
     }
 
@@ -54,14 +54,14 @@ extension AdminService {
             return nil
         }
         guard queue.isEmpty else {
-            throw AdminError.badUsage("a queue tells of an s3:// prefix, not of \(source.text)")
+            throw AdminError.badUsage("a queue requires an s3:// prefix, not \(source.text)")
         }
         do {
             return try await own.reads.run { try FolderFacts.identity(of: source.bytes) }
         } catch let error as SubmissionError {
             throw AdminError.refused(
                 "source-unwatchable", "\(source.text) \(error.message)",
-                hint: "name a folder that the node's user can read")
+                hint: "specify a folder that the node's user can read")
         }
     }
 
@@ -70,7 +70,7 @@ extension AdminService {
         guard let location = S3Location(source) else {
             throw AdminError.refused(
                 "source-unwatchable", "\(source.text) cannot be watched",
-                hint: "name a folder or an s3://bucket/prefix; a web server does not tell what is new")
+                hint: "specify a folder or an s3://bucket/prefix; web servers cannot be listed")
         }
         do throws(StoreError) {
             if !queue.isEmpty { _ = try stores.queue(queue) }
@@ -84,7 +84,7 @@ extension AdminService {
         request: Ocr_V1_StopWatchesRequest, context: GRPCCore.ServerContext
     ) async throws -> Ocr_V1_WatchesResponse {
         guard request.hasBatch != !request.ids.isEmpty, request.ids.count <= Limits.watchCount else {
-            throw AdminError.badUsage("name ids of watches, or one batch")
+            throw AdminError.badUsage("specify watch IDs or one batch")
         }
         let selection: WatchSelection
         if request.hasBatch {
@@ -94,7 +94,7 @@ extension AdminService {
             selection = .ids(try request.ids.map { try Self.find($0, among: known) })
         }
         guard case .watches(let stopped) = try await reply({ .stopWatches($0, selection) }) else {
-            throw AdminError(code: "internal", message: "the node gave no answer to the watch")
+            throw AdminError(code: "internal", message: "the node did not confirm the watch")
         }
         return try await questions.details(of: stopped.map(\.id))
     }
@@ -108,7 +108,7 @@ extension AdminService {
         guard found.count == 1 else {
             throw AdminError(
                 code: "ambiguous", message: "\(found.count) watches begin with \(text)",
-                hint: "give more digits of the id")
+                hint: "use a longer ID prefix")
         }
         return id
     }
@@ -122,7 +122,7 @@ extension AdminService {
             let reader = own.reader
             let batches = try await own.reads.run { try reader.batches() }
             guard var batch = batches.first(where: { $0.id == watch.batch }) else {
-                outcome.error = "batch \(watch.batch.name) is not known here yet"
+                outcome.error = "batch \(watch.batch.name) has not reached this node yet"
                 return outcome
             }
             batch.language = watch.language
@@ -139,7 +139,7 @@ extension AdminService {
                 outcome.skippedReason = "\(SourceReference(bytes: Array(last.source)).text): \(last.reason)"
             }
             if progress.unanswered > 0 {
-                outcome.error = "nobody answered for \(progress.unanswered) files in time; they are submitted again"
+                outcome.error = "timed out waiting for confirmation of \(progress.unanswered) files; resubmitting them"
             }
         } catch let error as AdminError {
             outcome.error = error.hint.isEmpty ? error.message : "\(error.message); \(error.hint)"

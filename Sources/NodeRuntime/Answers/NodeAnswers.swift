@@ -75,7 +75,7 @@ extension NodeAnswers {
     /// The shards of another node's question.
     func shards(_ words: [UInt64]) throws -> ShardSet {
         guard let shards = ShardSet(words: words, layout: facts.layout) else {
-            throw AdminError.badUsage("the shards that were asked for are not of this cluster")
+            throw AdminError.badUsage("the requested shards do not belong to this cluster")
         }
         return shards
     }

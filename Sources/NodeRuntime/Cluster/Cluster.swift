@@ -167,7 +167,7 @@ final class Cluster: Sendable {
                 member, clients: clients, cluster: clusterIdentity, identity: identity, at: advertised)
         } onTrouble: { trouble in
             if let text = trouble.text(advertised) {
-                logger.error("\(text). Name the address that leads here: --advertise, or [listen] advertise")
+                logger.error("\(text). Set an address that other nodes can reach: --advertise, or [listen] advertise")
             }
         }
         let cluster = Cluster(
@@ -176,7 +176,7 @@ final class Cluster: Sendable {
             service: service, calls: calls, options: options, logger: logger, joinState: joinState,
             seedNames: SeedNames(options.seeds, addresses: seeds), reached: reached)
         cluster.begin(seeds: seeds)
-        logger.info("listening at \(bound) (UDP and TCP), known to others as \(advertised)")
+        logger.info("listening at \(bound) (UDP and TCP), advertised as \(advertised)")
         return cluster
     }
 
@@ -288,14 +288,14 @@ final class Cluster: Sendable {
     func join(_ seeds: [String], within timeout: Duration) async throws -> (through: Endpoint, members: Int) {
         let endpoints = try await Self.resolve(seeds, logger)
         guard !endpoints.isEmpty else {
-            throw AdminError.badUsage("none of the seeds has an address: \(seeds.joined(separator: ", "))")
+            throw AdminError.badUsage("none of the seeds can be resolved: \(seeds.joined(separator: ", "))")
         }
         let joined = try await joinState.join(within: timeout) { [loop] in loop.post(.join(endpoints)) }
         await calls.finishWriting()
         if let trouble = await reached.look().flatMap({ $0.text(endpoint) }) {
             throw AdminError(
                 code: "address", message: "joined through \(joined.through), but \(trouble)",
-                hint: "start the node with the address that leads to it: --advertise HOST:PORT", exitCode: 2)
+                hint: "start the node with an address that other nodes can reach: --advertise HOST:PORT", exitCode: 2)
         }
         return joined
     }
@@ -330,7 +330,7 @@ final class Cluster: Sendable {
         if !choice.alternatives.isEmpty {
             let others = choice.alternatives.joined(separator: ", ")
             logger.info(
-                "of several addresses \(choice.endpoint.host) is told to others (also there: \(others)); --advertise names another"
+                "advertising \(choice.endpoint.host) (other addresses: \(others)); use --advertise to choose another"
             )
         }
         return choice.endpoint
@@ -339,7 +339,7 @@ final class Cluster: Sendable {
     private static func failure(_ duplicate: DuplicateIdentity, _ directory: String) -> NodeFailure {
         NodeFailure(
             "another node with the same id \(duplicate.id) runs at \(duplicate.otherEndpoint), for \(Int(duplicate.otherUptime.inSeconds)) s: the data directory \(directory) is a copy of that node's",
-            hint: "start it again: this machine becomes a node of its own, with its share of the work",
+            hint: "restart it: this machine then gets a new node ID and its share of the work",
             exitCode: 3)
     }
 }
@@ -374,7 +374,7 @@ private struct ListenAddress {
                 let host = try HostAddress(
                     isAnyPort ? String(text.dropLast(2)) : text, defaultPort: Cluster.defaultPort)
                 guard let endpoint = try await host.resolve().get().first else {
-                    throw TransportFailure(.unknownHost, "\(text) has no address")
+                    throw TransportFailure(.unknownHost, "\(text) cannot be resolved")
                 }
                 return ListenAddress(
                     endpoint: isAnyPort ? endpoint.with(port: 0) : endpoint, mayChoosePort: false)

@@ -48,7 +48,7 @@ package enum ClusterFiles {
         if let text = try read(ringPath) {
             guard let ring = Keyring(text: text) else {
                 throw NodeFailure(
-                    "the keyring \(ringPath) is damaged", hint: "remove it: the key file is taken instead",
+                    "the keyring \(ringPath) is damaged", hint: "remove it: the key file will be used instead",
                     exitCode: 78)
             }
             let isOther = given.map { !ring.keys.contains($0) } ?? false
@@ -57,7 +57,8 @@ package enum ClusterFiles {
                 try write(keyring: adopted, directory: directory)
                 return (adopted, "the key in \(path) is newer than the keyring: it is used from now on")
             }
-            let warning = "the key in \(path) is not used: the keys are those of \(ringPath), which `node keys` changes"
+            let warning =
+                "the key in \(path) is ignored in favour of the keyring \(ringPath), which `node keys` manages"
             return (ring, isOther ? warning : nil)
         }
         if let given {
@@ -67,8 +68,8 @@ package enum ClusterFiles {
         }
         guard makesKey else {
             throw NodeFailure(
-                "there is no cluster key: a node that others can reach needs one",
-                hint: "`node keygen` makes one; copy it to every machine and name it with --key or [cluster] key",
+                "there is no cluster key: a node that is reachable from other machines needs one",
+                hint: "create one with `node keygen`, copy it to every machine and set --key or [cluster] key",
                 exitCode: 78)
         }
         let localPath = loopbackKeyPath(in: directory)
@@ -92,12 +93,12 @@ package enum ClusterFiles {
         guard let text = try read(path) ?? (access(path, F_OK) == 0 ? "" : nil) else {
             if !mustExist { return nil }
             throw NodeFailure(
-                "the key file \(path) is not there", hint: "`node keygen \(path)` makes one", exitCode: 78)
+                "the key file \(path) does not exist", hint: "create one with `node keygen \(path)`", exitCode: 78)
         }
         guard let key = ClusterKey(text: text) else {
             throw NodeFailure(
-                "\(path) is not a cluster key: 64 hexadecimal digits are expected",
-                hint: "`node keygen` makes one", exitCode: 78)
+                "\(path) is not a cluster key: expected 64 hexadecimal digits",
+                hint: "create one with `node keygen`", exitCode: 78)
         }
         return key
     }
@@ -112,7 +113,7 @@ package enum ClusterFiles {
             try changed.use(key.digest)
             return changed
         } catch {
-            throw NodeFailure("the new cluster key cannot be taken: \(error)", exitCode: 78)
+            throw NodeFailure("the new cluster key cannot be loaded: \(error)", exitCode: 78)
         }
     }
 
@@ -147,7 +148,7 @@ package enum ClusterFiles {
         let path = file ?? defaultKeyPath(in: directory)
         let attributes = try? FileManager.default.attributesOfItem(atPath: path)
         guard let mode = attributes?[.posixPermissions] as? NSNumber, mode.intValue & 0o044 != 0 else { return nil }
-        return "other users can read the key file \(path), and whoever has the key is a member: chmod 600 it"
+        return "other users can read the key file \(path), and anyone with the key can join the cluster: chmod 600 it"
     }
 
     // MARK: Seeds

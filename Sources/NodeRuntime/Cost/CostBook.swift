@@ -81,7 +81,7 @@ final class CostBook: Sendable {
         do throws(NodeFailure) {
             if isLast { try save(at: .now) } else { try saveWhenDue(at: .now) }
         } catch {
-            logger.warning("the costs are not written: \(error.message)")
+            logger.warning("cannot save the costs: \(error.message)")
         }
     }
 

@@ -58,7 +58,7 @@ final class CloudNotices: Sendable {
     func start(seed: UInt64) {
         guard let settings else { return }
         let place = settings.place
-        logger.info("listening to \(place.cloud.title) at \(place.endpoint) (\(place.evidence))")
+        logger.info("polling \(place.cloud.title) for interruption notices at \(place.endpoint) (\(place.evidence))")
         let watch = NoticeWatch(settings.place, interval: settings.poll, seed: seed)
         let time = NoticeWatch.systemTime()
         let task = Task { [self] in
@@ -83,14 +83,14 @@ final class CloudNotices: Sendable {
                     reason: notice.reason))
         case .caution(let text):
             state.withLock { $0.caution = text }
-            logger.notice("\(text): takes no work from others")
+            logger.notice("\(text): no longer taking work from other nodes")
             loop.post(.setStealing(false))
         case .cautionWithdrawn:
             state.withLock { $0.caution = nil }
-            logger.notice("the recommendation was withdrawn: takes work from others again")
+            logger.notice("the recommendation was withdrawn: taking work from other nodes again")
             loop.post(.setStealing(true))
-        case .unanswered(let why): logger.warning("no notice of the cloud would be heard: \(why)")
-        case .answeredAgain: logger.notice("the cloud's metadata service answers again")
+        case .unanswered(let why): logger.warning("interruption notices would be missed: \(why)")
+        case .answeredAgain: logger.notice("the cloud metadata service is reachable again")
         }
     }
 }

@@ -72,7 +72,7 @@ final class DrainControl: Sendable {
         guard departure.cancel() else { return false }
         loop.post(.cancelDrain)
         standing.note(isDraining: false)
-        logger.info("the drain was called off")
+        logger.info("the drain was cancelled")
         return true
     }
 

@@ -29,7 +29,7 @@ final class NodeEnding: Sendable {
     /// The step loop has ended by itself.
     func ledgerFailed(_ error: LedgerError) {
         state.withLock { $0.ledger = error }
-        logger.critical("the ledger failed, the node stops: \(error)")
+        logger.critical("the ledger failed, stopping the node: \(error)")
         if error.kind == .corrupt, LedgerRenewal.isPossible(options) { renewal.want(error.message) }
         departure.request(within: .zero)
     }

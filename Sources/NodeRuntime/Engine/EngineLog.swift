@@ -10,7 +10,7 @@ extension Logger {
     func note(_ event: CoordinatorEvent) {
         switch event {
         case .attemptFailed(let key, let source, let attempt, let failure, let wait):
-            let next = wait.map { ", again in \($0)" } ?? ""
+            let next = wait.map { ", retrying in \($0)" } ?? ""
             info("job \(key) attempt \(attempt) failed\(next): \(failure.text) [\(source.text)]")
         case .jobFailed(let key, let source, let failure):
             warning("job \(key) failed: \(failure.text) [\(source.text)]")
@@ -18,19 +18,19 @@ extension Logger {
         case .improved(let key, let source): debug("job \(key) has a better result [\(source.text)]")
         case .firstMissing(let key, let source):
             warning(
-                "a second pass has ended, and nobody has the result of job \(key) that it was to better [\(source.text)]"
+                "a second pass finished, but no node has the original result of job \(key) [\(source.text)]"
             )
         case .rejectedCopy(let peer, let key, let why):
-            warning("a copy of \(key) from \(peer) is refused: \(why)")
+            warning("a replica of \(key) from \(peer) was rejected: \(why)")
         case .stole(let count, let peer): debug("took \(count) jobs over from \(peer)")
         case .granted(let count, let peer): debug("gave \(count) jobs to \(peer)")
         case .leaseExpired(let key, let peer):
-            notice("job \(key) is given out again: nothing was heard of it from \(peer)")
-        case .backedUp(let key, let peer): info("job \(key) takes long: \(peer) runs it too")
+            notice("job \(key) is reassigned: no progress report from \(peer)")
+        case .backedUp(let key, let peer): info("job \(key) is slow: running it speculatively on \(peer)")
         case .shardDropped(let shard): debug("shard \(shard.rawValue) is handed over")
         case .drainPhase(let phase): info("drain: \(phase.rawValue)")
         case .watchTakenOver(let id, let source, let peer):
-            notice("watch \(id) is taken over from \(peer), which is away [\(source.text)]")
+            notice("watch \(id) is taken over from \(peer), which is unavailable [\(source.text)]")
         }
     }
 
@@ -41,7 +41,7 @@ extension Logger {
             debug("slot \(slot.rawValue): worker \(process) is ready (\(sandbox.text); \(engine.text))")
         case .fastEngineTurnedOff: break
         case .startFailed(let slot, let detail, let consecutive, let wait):
-            error("slot \(slot.rawValue): no worker (try \(consecutive), again in \(wait)): \(detail)")
+            error("slot \(slot.rawValue): no worker (try \(consecutive), retrying in \(wait)): \(detail)")
         case .died(let slot, let process, _, let failure):
             warning("slot \(slot.rawValue): worker \(process): \(failure.text)")
         case .recycled(let slot, let process, let jobs, _):

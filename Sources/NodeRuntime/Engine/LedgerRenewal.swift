@@ -22,7 +22,7 @@ final class LedgerRenewal: Sendable {
     /// Moves the ledger out of the way. Throws when that is impossible; then nothing, or some of it, has moved.
     static func setAside(_ options: NodeOptions, because reason: String, _ logger: Logger) throws(LedgerError) {
         let place = try LedgerQuarantine.setAside(directory: options.dataDirectory)
-        logger.critical("\(reason): the ledger was set aside in \(place), a new one is filled from the other nodes")
+        logger.critical("\(reason): the ledger was moved to \(place); rebuilding it from the other nodes")
     }
 
     /// Opens the ledger; a damaged one is set aside where others hold what it held.

@@ -47,9 +47,9 @@ struct NodeEngine: Sendable {
             onStep: { [departure = parts.ending.departure] in departure.note($0.drain) },
             onFailing: { [standing = parts.standing] error in
                 if let error {
-                    logger.critical("the ledger cannot be written, the node takes nothing in: \(error)")
+                    logger.critical("the ledger cannot be written, the node is not accepting work: \(error)")
                 } else {
-                    logger.notice("the ledger can be written again")
+                    logger.notice("the ledger is writable again")
                 }
                 standing.note(isFailing: error != nil)
             },
@@ -215,7 +215,7 @@ struct NodeEngine: Sendable {
                     try cases.keep(
                         assignment, image: image, engine: workerNote.engine ?? "", detail: detail)
                 } catch {
-                    logger.error("the page that the engine read differently cannot be kept: \(error)")
+                    logger.error("the page that the engine read differently cannot be saved: \(error)")
                 }
             },
             onPicture: { secondReaders.take($0, page: $1, $2) }, complete: { secondReaders.complete($0, $1) })

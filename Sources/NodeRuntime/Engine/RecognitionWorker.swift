@@ -117,7 +117,7 @@ package struct InstalledLanguages: LanguageCatalogue {
         about specification: String, models: Profile.ModelSet
     ) -> (message: String, hint: String)? {
         guard let names = LanguageSpecification.names(in: specification) else {
-            return ("'\(specification)' is not valid", "write names joined by '+', for example deu+eng")
+            return ("'\(specification)' is not valid", "join language codes with '+', for example deu+eng")
         }
         let isAutomatic = LanguageSpecification.isAutomatic(specification)
         if isAutomatic, !ModelDirectory.hasOrientationModel(in: directory) {
@@ -125,8 +125,8 @@ package struct InstalledLanguages: LanguageCatalogue {
         }
         guard let directory = models == .best ? best : directory else {
             return (
-                "no models of tessdata_best are installed",
-                "put those of github.com/tesseract-ocr/tessdata_best on each node, and name their directory: "
+                "no tessdata_best models are installed",
+                "install models from github.com/tesseract-ocr/tessdata_best on each node and set their directory: "
                     + "[ocr] tessdata_best"
             )
         }
@@ -146,13 +146,13 @@ package struct InstalledLanguages: LanguageCatalogue {
             packages.isEmpty
                 ? nil
                 : models == .best
-                    ? "take it from github.com/tesseract-ocr/tessdata_best"
+                    ? "download it from github.com/tesseract-ocr/tessdata_best"
                     : "on Debian: apt-get install \(packages.joined(separator: " "))",
             "installed: \(installed.sorted().prefix(Self.shownCount).joined(separator: ", "))"
                 + (installed.count > Self.shownCount ? ", …" : ""),
         ]
         return (
-            "the model of \(list) is not installed in \(directory)",
+            "the model for \(list) is not installed in \(directory)",
             cures.compactMap(\.self).joined(separator: "; ")
         )
     }
@@ -171,7 +171,7 @@ package struct InstalledLanguages: LanguageCatalogue {
 
     private func missingDetector(_ option: String, in directory: String) -> (message: String, hint: String) {
         (
-            "\(option) needs the model osd, which is not installed in \(directory)",
+            "\(option) needs the osd model, which is not installed in \(directory)",
             "on Debian: apt-get install tesseract-ocr-osd"
         )
     }

@@ -26,7 +26,7 @@ final class JoinState: Sendable {
     /// Why the node has not found the cluster that it was told to join; nil when it has, or was told of none.
     var trouble: String? {
         state.withLock { state in
-            state.hasJoined || state.complaints.isEmpty ? nil : "no seed has let it in: \(state.complaint)"
+            state.hasJoined || state.complaints.isEmpty ? nil : "no seed has accepted it: \(state.complaint)"
         }
     }
     private let isJoining: Bool
@@ -57,7 +57,7 @@ final class JoinState: Sendable {
             guard case .mismatch(let mismatch) = refusal, !hasJoined else { return }
             let failure = NodeFailure(
                 "the node at \(endpoint) belongs to another cluster: \(mismatch)",
-                hint: "set [cluster] name and shards as they are there, or name another seed", exitCode: 3)
+                hint: "set [cluster] name and shards to match that cluster, or use another seed", exitCode: 3)
             failWaiters(failure)
             if isJoining { onFatal(failure) }
         default: break
@@ -93,7 +93,7 @@ final class JoinState: Sendable {
                         code: "join-timeout",
                         message:
                             "no seed answered within \(Int(timeout.inSeconds)) s\(complaint.isEmpty ? "" : ": ")\(complaint)",
-                        hint: "the node goes on trying; `node doctor` tests each seed", exitCode: 2))
+                        hint: "the node keeps retrying; `node doctor` tests each seed", exitCode: 2))
             }
             begin()
         }
@@ -109,7 +109,7 @@ final class JoinState: Sendable {
                 NodeFailure(
                     "no seed answered within \(Int(timeout.inSeconds)) s (\(seeds.joined(separator: ", ")))\(complaint.isEmpty ? "" : ": ")\(complaint)",
                     hint:
-                        "are they running, with the same key, and is port 7400 open for UDP and TCP? `node doctor` tells",
+                        "check that the seeds are running with the same key and that their port is open for UDP and TCP; `node doctor` tests this",
                     exitCode: 2))
         }
     }

@@ -28,7 +28,7 @@ final class SeedNames: Sendable {
     /// Why a node that is alone has asked nobody; nil where it is not, or has.
     var trouble: String? {
         guard !names.isEmpty, state.withLock({ $0.isAlone && $0.addresses.isEmpty }) else { return nil }
-        return "none of its seeds has an address: \(names.map(\.host).joined(separator: ", "))"
+        return "none of its seeds can be resolved: \(names.map(\.host).joined(separator: ", "))"
     }
 
     /// Notes what a look has found, and returns the addresses to join: those that are new and of no member.

@@ -29,7 +29,7 @@ enum DirectoryCheck {
             try await Cluster.resolve(remembered + options.seeds, logger)
             + ClusterFiles.members(directory: directory)
         guard !endpoints.isEmpty else { return }
-        logger.info("\(doubt): the others are asked whether node \(id) runs elsewhere")
+        logger.info("\(doubt): checking whether node \(id) is running elsewhere")
         let cluster = ClusterIdentity(
             name: options.clusterName, shardCount: options.layout.count, protocolVersions: Cluster.protocolVersions)
         let former: FormerSelf
@@ -43,9 +43,9 @@ enum DirectoryCheck {
         switch answer {
         case .runs(let endpoint): try renounce(options, id, runningAt: endpoint, logger)
         case .isGone:
-            logger.info("it does not: this node goes on as \(id)")
+            logger.info("it is not: this node continues as \(id)")
             try ClusterFiles.write(double: nil, directory: directory)
-        case .isUnknown: logger.warning("nobody answers: this node goes on as \(id)")
+        case .isUnknown: logger.warning("no node responded: this node continues as \(id)")
         }
     }
 
@@ -68,8 +68,8 @@ enum DirectoryCheck {
         try ClusterFiles.forgetIdentity(directory: options.dataDirectory)
         logger.warning(
             """
-            the data directory is a copy of that of node \(id), which runs at \(endpoint): this machine becomes a node of its \
-            own. What only it has goes to the others
+            the data directory was copied from node \(id), which is running at \(endpoint): this machine gets a new \
+            node ID and replicates any data that only it has
             """)
     }
 }

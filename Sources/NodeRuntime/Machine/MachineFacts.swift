@@ -24,17 +24,17 @@ struct MachineFacts: Hashable, Sendable {
     /// Why a directory that was used under `earlier` may be in use elsewhere; nil when it is where it was.
     func doubt(since earlier: MachineFacts) -> String? {
         if !earlier.directory.isEmpty, !directory.isEmpty, earlier.directory != directory {
-            return "the data directory was copied or moved since it was used last"
+            return "the data directory was copied or moved since it was last used"
         }
         if !earlier.instance.isEmpty, !instance.isEmpty {
-            return earlier.instance == instance ? nil : "it was used last by the machine \(earlier.instance)"
+            return earlier.instance == instance ? nil : "it was last used by the machine \(earlier.instance)"
         }
         if !earlier.start.isEmpty, earlier.start == start { return nil }
         if !earlier.machine.isEmpty, !machine.isEmpty, earlier.machine != machine {
-            return "it was used last on another machine"
+            return "it was last used on another machine"
         }
         // Started anew, or started from an image of the machine.
-        return "the machine has been started since it was used last"
+        return "the machine has rebooted since it was last used"
     }
 
     // MARK: Reading

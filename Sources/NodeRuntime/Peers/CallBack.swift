@@ -14,7 +14,7 @@ struct AddressTrouble: Hashable, Sendable {
     func text(_ endpoint: Endpoint) -> String? {
         switch (tcp, udp) {
         case (nil, nil): nil
-        case (let tcp?, _): "the others do not reach this node at \(endpoint): \(tcp)"
+        case (let tcp?, _): "other nodes cannot reach this node at \(endpoint): \(tcp)"
         case (nil, let udp?): "datagrams (UDP) do not reach this node at \(endpoint): \(udp)"
         }
     }
@@ -58,7 +58,7 @@ enum CallBack {
     private static func trouble(_ outcome: ProbeOutcome) -> String {
         switch outcome {
         case .answered: ""
-        case .silent: "nobody answers there"
+        case .silent: "no response from that address"
         case .refused(let why): why
         }
     }

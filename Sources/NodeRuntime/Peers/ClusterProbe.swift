@@ -123,7 +123,7 @@ package struct ClusterProbe: Sendable {
         case .success(let response):
             do throws(PacketError) {
                 guard try GossipCodec.decode(response, cluster: cluster) != nil else {
-                    return .refused("it did not take the probe: its cluster has another name or number of shards")
+                    return .refused("it rejected the probe: its cluster has a different name or shard count")
                 }
                 return .answered(took)
             } catch {

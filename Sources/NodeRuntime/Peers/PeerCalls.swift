@@ -46,7 +46,7 @@ struct PeerCalls: Sendable {
         case .raiseBoot(let boot):
             // The ledger stays as it is: what it lacks it gets from the others, by comparison, and what only it has is kept.
             logger.notice(
-                "another process was found to have had this node's boot: this one goes on as boot \(boot.rawValue)")
+                "another process used this node's boot number: continuing as boot \(boot.rawValue)")
             write("the boot counter") { try ClusterFiles.write(boot: boot, directory: directory) }
         case .send, .replyToExchange, .replyToProbe, .event, .refuseToRun, .left: break
         }
@@ -58,7 +58,7 @@ struct PeerCalls: Sendable {
             do {
                 try work()
             } catch {
-                logger.warning("\(what) could not be kept: \(error)")
+                logger.warning("\(what) could not be saved: \(error)")
             }
         }
     }
@@ -89,7 +89,7 @@ struct PeerCalls: Sendable {
             do throws(PacketError) {
                 return .answered(try GossipCodec.decode(response))
             } catch {
-                return .failed("its answer is malformed: \(error)")
+                return .failed("its response is malformed: \(error)")
             }
         }
     }

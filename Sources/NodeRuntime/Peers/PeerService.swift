@@ -142,7 +142,7 @@ final class PeerReception: Sendable {
             let keys = request.keys.prefix(Limits.lookUpCount + 1).compactMap { Bits128(bytes: $0).map(JobKey.init) }
             guard keys.count == request.keys.count else {
                 service.malformed.add(1)
-                throw AdminError.badUsage("these are not keys of jobs, or too many")
+                throw AdminError.badUsage("invalid or too many job keys")
             }
             var response = Ocr_V1_PeerLookUpResponse()
             response.jobs = try await service.own.lookUpHere(keys, withResult: request.withResult)
@@ -184,7 +184,7 @@ extension PeerService {
         guard request.messages.count <= Limits.deliveryMessageCount else {
             malformed.add(1)
             throw AdminError.badUsage(
-                "at most \(Limits.deliveryMessageCount) messages go in one delivery")
+                "at most \(Limits.deliveryMessageCount) messages are allowed per delivery")
         }
         // One of whom nobody has heard yet tries again until membership knows it.
         guard feed.knows(peer) else {

@@ -19,7 +19,7 @@ extension ClusterQuestions {
         if request.hasAfter { _ = try NodeAnswers.position(request.after) }
         let survey = try await survey()
         guard survey.isComplete || request.partial else {
-            throw incomplete(survey, "nothing was exported; --partial accepts that their jobs are missing")
+            throw incomplete(survey, "nothing was exported; use --partial to export without their jobs")
         }
         var header = Ocr_V1_ExportMessage()
         header.header.counts = Self.status(of: batch.id, survey)
@@ -90,8 +90,8 @@ extension ClusterQuestions {
                         }
                         guard summary.value == 1 else {
                             throw AdminError(
-                                code: "export-broken", message: "node \(stream.name) broke off its export",
-                                hint: "run it again")
+                                code: "export-broken", message: "node \(stream.name) aborted its export",
+                                hint: "rerun the command")
                         }
                         stream.rows.finish(.success(()))
                     } catch {

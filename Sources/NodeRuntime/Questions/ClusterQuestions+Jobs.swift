@@ -69,8 +69,8 @@ extension ClusterQuestions {
                 if request.hasBelowConfidence, !line.hasConfidence {
                     throw AdminError(
                         code: "older-node",
-                        message: "node \(node?.name ?? facts.name) cannot tell which pages are poor",
-                        hint: "it runs an older version: update it")
+                        message: "node \(node?.name ?? facts.name) cannot list low-confidence pages",
+                        hint: "it runs an older version: upgrade it")
                 }
                 var line = line
                 line.running = Bits128(hex: line.job).map { running.contains(JobKey($0)) } ?? false

@@ -245,7 +245,7 @@ extension ClusterQuestions {
     private static func obstacle(_ survey: ClusterSurvey) -> String {
         let waits = survey.nodes.values.flatMap(\.node.waits).filter { $0.kind == "place" && $0.seconds >= shortWait }
         guard let worst = waits.max(by: { ($0.jobs, $1.what) < ($1.jobs, $0.what) }) else { return "" }
-        return worst.reason.isEmpty ? "no files come from \(worst.what)" : worst.reason
+        return worst.reason.isEmpty ? "cannot fetch files from \(worst.what)" : worst.reason
     }
 
     /// The reader that the rest of a second pass waits for, and why it does not read; empty where there is none.

@@ -57,7 +57,7 @@ extension ClusterQuestions {
         case .share(let share) where share > 0 && share <= 1:
             return min(max(1, Int((Double(done) * share).rounded())), done)
         case .count, .share, nil:
-            throw AdminError.badUsage("a sample is a number of jobs, or a part of all above 0 and up to 1")
+            throw AdminError.badUsage("a sample is a number of jobs, or a fraction above 0 and at most 1")
         }
     }
 

@@ -41,7 +41,8 @@ extension ClusterQuestions {
             } else if watch.isRunning {
                 detail.reason =
                     watch.source.isPath
-                    ? "\(detail.origin) is away, and no other node sees this folder" : "no node serves"
+                    ? "\(detail.origin) is unavailable, and no other node can access this folder"
+                    : "no node is available"
             }
             return detail
         }

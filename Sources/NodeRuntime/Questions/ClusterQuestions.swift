@@ -42,18 +42,18 @@ extension ClusterQuestions {
     private func absence(of member: MemberView) async throws -> String {
         let name = member.facts.name
         guard member.status != .left else {
-            return "node \(name) has left: it cannot be asked. What it had is elsewhere, its machine may go"
+            return "node \(name) has left the cluster. Its data is on other nodes, and its machine can be terminated"
         }
         let survey = try await survey()
         guard survey.isComplete else {
             return """
-                node \(name) is dead: it cannot be asked. Keep its disk: \(survey.choice.unknown.count) shards have no other \
-                complete copy that answers
+                node \(name) is dead. Keep its disk: \(survey.choice.unknown.count) shards have no other complete \
+                replica available
                 """
         }
         return """
-            node \(name) is dead: it cannot be asked. Every job and result that was safe is on other nodes: its machine may go. \
-            Only what it had done in its last seconds is done again
+            node \(name) is dead. All replicated jobs and results are on other nodes, so its machine can be \
+            terminated. Only the work of its last few seconds is repeated
             """
     }
 
@@ -120,10 +120,10 @@ extension ClusterQuestions {
     /// The error that a partial answer ends with.
     func incomplete(_ survey: ClusterSurvey, _ what: String) -> AdminError {
         let silent = survey.silent
-        let names = silent.isEmpty ? "" : " (no answer from \(silent.prefix(5).joined(separator: ", ")))"
+        let names = silent.isEmpty ? "" : " (no response from \(silent.prefix(5).joined(separator: ", ")))"
         return AdminError(
             code: "incomplete",
-            message: "\(survey.choice.unknown.count) of \(facts.layout.count) shards do not answer\(names): \(what)",
+            message: "\(survey.choice.unknown.count) of \(facts.layout.count) shards are unavailable\(names): \(what)",
             hint: "try again when `node status` shows the work as complete", exitCode: 2)
     }
 

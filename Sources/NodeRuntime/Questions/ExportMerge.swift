@@ -47,8 +47,8 @@ struct ExportMerge {
             throw AdminError(
                 code: "export-order", message: "the export of node \(head.stream.name) is out of order",
                 hint: order == .natural
-                    ? "it may run an older version without --order natural: update it"
-                    : "run it again; `node status` tells whether shards are being moved")
+                    ? "it may run an older version without --order natural: upgrade it"
+                    : "rerun the command; `node status` shows whether shards are being moved")
         }
         last = head.place
         return (head.row, head.stream)

@@ -109,7 +109,7 @@ struct NamedNode: Hashable, Sendable {
         guard found.count == 1 else {
             throw AdminError(
                 code: "ambiguous", message: "\(found.count) nodes are called \(text)",
-                hint: "name one by its id: \(found.prefix(5).map(\.id).joined(separator: ", "))")
+                hint: "specify one by its ID: \(found.prefix(5).map(\.id).joined(separator: ", "))")
         }
         return node
     }

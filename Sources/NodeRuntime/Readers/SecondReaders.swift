@@ -148,7 +148,7 @@ final class SecondReaders: Sendable {
         guard access(page.path, R_OK) == 0 else {
             throw ReaderFailure(
                 .unreadable,
-                "no picture of the page: it has over \(Limits.pagePictureByteCount >> 20) MiB, or the disk is full")
+                "no page image: it is larger than \(Limits.pagePictureByteCount >> 20) MiB, or the disk is full")
         }
         let outcome = BlockingCall.wait(cancellation) { () -> Result<PageReading, ReaderFailure> in
             do throws(ReaderFailure) {

@@ -15,12 +15,12 @@ enum ContentCodec {
     /// Throws for more than `Limits.contentCallCount` of either kind, and for keys of another length.
     static func decode(_ message: Ocr_V1_ContentsRequest) throws -> ContentLetter {
         guard message.wanted.count <= Limits.contentCallCount, message.notes.count <= Limits.contentCallCount else {
-            throw AdminError.badUsage("at most \(Limits.contentCallCount) contents go in one call")
+            throw AdminError.badUsage("at most \(Limits.contentCallCount) content digests are allowed per call")
         }
         let wanted = message.wanted.compactMap { Bits128(bytes: $0).map(ContentKey.init) }
         let notes = message.notes.compactMap(decode)
         guard wanted.count == message.wanted.count, notes.count == message.notes.count else {
-            throw AdminError.badUsage("these are not keys of contents and jobs")
+            throw AdminError.badUsage("invalid content or job keys")
         }
         return ContentLetter(wanted: wanted, notes: notes)
     }

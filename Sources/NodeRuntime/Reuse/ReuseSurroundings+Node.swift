@@ -35,7 +35,7 @@ struct ReuseParts: Sendable {
             ask: { post.ask($0, at: $1, cancellation: $2) }, tell: { post.note($0, to: $1) }, own: { own($0) },
             others: { others($0, $1) },
             onRefusal: { job in
-                logger.notice("the result of job \(job) is not of the image for which it was named: recognising again")
+                logger.notice("the result of job \(job) belongs to a different image: recognising again")
             })
     }
 

@@ -30,5 +30,5 @@ extension SampleWorkers {
 private struct NoPeers: SourcePeers {
     func readSource(
         _ request: SourceRequest, from node: NodeID, cancellation: SourceCancellation, into consumer: any SourceConsumer
-    ) -> SourceReadEnd { .unreachable("there is no node but this one") }
+    ) -> SourceReadEnd { .unreachable("this is the only node") }
 }

@@ -110,8 +110,8 @@ struct SinkFolder: SinkStorage {
         try await run { () throws(SinkError) in
             guard access(folder + "/" + SinkLabel.name, F_OK) == 0 else {
                 throw SinkError(
-                    "\(folder)/\(SinkLabel.name) is not seen by this node",
-                    hint: "a sink that is a folder must be the same folder on every node: mount it here")
+                    "\(folder)/\(SinkLabel.name) is not visible on this node",
+                    hint: "a folder sink must be shared by all nodes: mount it here")
             }
             try Self.write(folder, name, bytes)
         }
@@ -166,7 +166,7 @@ struct SinkFolder: SinkStorage {
             // Not made: a mount that is missing would be filled as a folder of this machine.
             guard access(parent, F_OK) == 0 else {
                 throw SinkError(
-                    "there is no folder \(parent)", hint: "make it; in a cluster it must be the same on every node")
+                    "there is no folder \(parent)", hint: "create it; in a cluster it must be shared by all nodes")
             }
             if mkdir(path, 0o777) == 0 {
                 let descriptor = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
@@ -176,7 +176,7 @@ struct SinkFolder: SinkStorage {
                 }
                 try Self.synchronise(parent)
             } else if errno != EEXIST {
-                throw Self.error("\(path) cannot be made")
+                throw Self.error("\(path) cannot be created")
             }
             try Self.write(path, name, label)
         }

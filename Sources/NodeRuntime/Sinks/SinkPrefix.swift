@@ -20,7 +20,7 @@ struct SinkPrefix: SinkStorage {
     func child(_ name: String) throws(SinkError) -> any SinkStorage {
         let place = place(name)
         guard place.key.count <= S3Location.keyByteCount / 2 else {
-            throw SinkError("\(place.source.text) is too long for the keys of a store", hint: "name a shorter prefix")
+            throw SinkError("\(place.source.text) is too long for an object key", hint: "use a shorter prefix")
         }
         return SinkPrefix(s3: s3, location: place, stores: stores)
     }

@@ -43,7 +43,7 @@ package enum Sink {
     package static func storage(_ text: String, _ stores: RemoteStores) throws(SinkError) -> any SinkStorage {
         if text.hasPrefix("/") { return SinkFolder(path: text) }
         guard let location = S3Location(SourceReference(bytes: Array(text.utf8))) else {
-            throw SinkError("\(text) is not a sink", hint: "an absolute path or s3://bucket/prefix is expected")
+            throw SinkError("\(text) is not a sink", hint: "expected an absolute path or s3://bucket/prefix")
         }
         return SinkPrefix(s3: stores.s3, location: location, stores: stores)
     }

@@ -257,9 +257,9 @@ final class SinkWriter: Sendable {
         }
         guard trouble != before, !isStopped else { return }
         if trouble.isEmpty {
-            logger.notice("the sink of batch \(batch.id) takes results again")
+            logger.notice("the sink of batch \(batch.id) is accepting results again")
         } else {
-            logger.warning("results of batch \(batch.id) stay in the cluster, and are tried again: \(trouble)")
+            logger.warning("results of batch \(batch.id) stay in the cluster; delivery will be retried: \(trouble)")
         }
     }
 }

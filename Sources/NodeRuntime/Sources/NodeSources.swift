@@ -64,7 +64,7 @@ struct NodeSources: Sendable {
             case .recognise: .success(OpenedSource(descriptor: source.descriptor, of: source))
             case .reused(let result): .success(OpenedSource(answer: result))
             case .givenBack:
-                .failure(Failure(.sourceUnreachable, "the job was given back before its turn came"))
+                .failure(Failure(.sourceUnreachable, "the job was released before it started"))
             }
         }
     }

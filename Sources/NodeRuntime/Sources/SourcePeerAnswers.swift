@@ -131,7 +131,7 @@ struct SourcePeerAnswers: Sendable {
     }
 
     private func taking() throws -> SpoolReceiver {
-        guard let receiver else { throw AdminError.refused("spool-refused", "it takes no copies") }
+        guard let receiver else { throw AdminError.refused("spool-refused", "it does not accept file copies") }
         return receiver
     }
 

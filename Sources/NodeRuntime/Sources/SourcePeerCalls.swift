@@ -98,7 +98,7 @@ final class SourcePeerCalls: SourcePeers, SpoolPeers {
 
     /// The answer to each offer. Indices that were not asked about are passed over.
     static func answers(_ message: Ocr_V1_SpoolAnswer, count: Int) -> [SpoolAnswer] {
-        var answers = Array(repeating: SpoolAnswer.refused("it was not looked at"), count: count)
+        var answers = Array(repeating: SpoolAnswer.refused("it was not checked"), count: count)
         func set(_ index: UInt32, _ answer: SpoolAnswer) {
             if Int(index) < count { answers[Int(index)] = answer }
         }
@@ -158,7 +158,7 @@ final class SourcePeerCalls: SourcePeers, SpoolPeers {
         case .failure(let failure):
             if cancellation.isCancelled { return .cancelled }
             if let answer = failure.answer { return .refused(answer.message) }
-            return .unreachable(failure.kind == .stopped ? "the connection broke" : failure.message)
+            return .unreachable(failure.kind == .stopped ? "the connection was lost" : failure.message)
         }
     }
 

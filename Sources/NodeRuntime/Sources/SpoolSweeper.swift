@@ -50,9 +50,9 @@ final class SpoolSweeper: @unchecked Sendable {
         timer.setEventHandler {
             do {
                 let count = try spool.sweep { try needs.need($0, $1) }
-                if count > 0 { logger.info("\(count) spooled files are not needed any more and were removed") }
+                if count > 0 { logger.info("removed \(count) spooled files that are no longer needed") }
             } catch {
-                logger.warning("the spool could not be looked through: \(error)")
+                logger.warning("the spool could not be scanned: \(error)")
             }
         }
     }

@@ -139,13 +139,13 @@ struct VerifyRun: Sendable {
         }
         answer.firstNode = questions.own.nodeName(job.node)
         guard let batch = batches[job.specification.batch] else {
-            answer.end(.failed, "its batch was made a moment ago")
+            answer.end(.failed, "its batch was only just created")
             return answer
         }
         let question = RecogniseQuestion(
             key: job.key, specification: job.specification, batch: batch, knownDigest: job.resultDigest)
         var candidates = Verifier.candidates(verifiers, for: job.specification.language, recognisedBy: job.node)
-        answer.end(.failed, "no node takes work now")
+        answer.end(.failed, "no node is accepting work")
         while !candidates.isEmpty {
             let (verifier, reply) = try await permits.withOne(of: candidates) { ($0, try await ask($0, question)) }
             answer.secondNode = verifier.name
@@ -154,7 +154,7 @@ struct VerifyRun: Sendable {
             case .success(.equal): answer.end(.equal)
             case .success(.other(let result)): try await compare(job, result, by: verifier, into: &answer)
             case .success(.failed(let failure)): answer.end(VerifyVerdict(failure), failure.text)
-            case .success(.working): answer.end(.failed, "\(verifier.name) broke off")
+            case .success(.working): answer.end(.failed, "\(verifier.name) aborted")
             case .failure(let error):
                 // Another one may answer.
                 answer.end(.failed, error.message)

@@ -75,14 +75,14 @@ final class VerifyWorkers: Sendable {
     }
 
     private static let unavailable = AdminError(
-        code: "stopping", message: "the node is stopping", hint: "ask another one", exitCode: 69)
+        code: "stopping", message: "the node is stopping", hint: "use another node", exitCode: 69)
 
     private func enter() throws -> (SampleWorkers, UInt32) {
         try state.withLock { state in
             guard !state.isStopped else { throw Self.unavailable }
             guard state.callCount < Limits.recogniseCallCount else {
                 throw AdminError(
-                    code: "busy", message: "\(state.callCount) jobs wait to be recognised again already",
+                    code: "busy", message: "\(state.callCount) jobs are already queued for verification",
                     hint: "try again later")
             }
             let workers: SampleWorkers

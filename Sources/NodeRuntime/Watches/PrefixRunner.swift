@@ -243,14 +243,14 @@ final class PrefixRunner: WatchRunner {
                     if !messages.isEmpty || state.note.hasPrefix("the queue") { state.note = "" }
                     if done.count < messages.count {
                         state.note =
-                            "the queue has messages that are of other places, not of a store, or not safe yet; "
-                            + "they stay in it"
+                            "the queue has messages for other locations, of an unknown kind, or not yet replicated; "
+                            + "they stay in the queue"
                     }
                 }
                 // Those that stay are hidden for a while: asking at once does not bring them again.
             } catch {
                 if error.kind == .cancelled { return }
-                state.withLock { $0.note = error.text + "; found by looks meanwhile" }
+                state.withLock { $0.note = error.text + "; falling back to rescans" }
                 do { try await sleep(Self.retryPause) } catch { return }
             }
         }

@@ -122,7 +122,7 @@ final class WatchSupervisor: Sendable {
             return ended
         }
         for (id, running) in ended {
-            logger.info("watch \(id) ends here [\(running.watch.source.text)]")
+            logger.info("watch \(id) stopped on this node [\(running.watch.source.text)]")
             running.runner.stop()
         }
     }
@@ -138,7 +138,7 @@ final class WatchSupervisor: Sendable {
                 return true
             }
             guard isKept else { return runner.stop() }
-            logger.info("watch \(watch.id) runs here, for batch \(watch.batch) [\(watch.source.text)]")
+            logger.info("watch \(watch.id) started on this node for batch \(watch.batch) [\(watch.source.text)]")
         } catch {
             let isNews = state.withLock { state in
                 defer { state.failures[watch.id] = error.description }

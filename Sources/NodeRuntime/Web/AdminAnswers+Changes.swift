@@ -33,7 +33,7 @@ extension AdminAnswers {
 
     private func retry(_ jobs: [String]) async throws -> ChangeAnswer {
         // A request without jobs means all of them.
-        guard !jobs.isEmpty else { return ChangeAnswer("None of them is failed any more.", count: 0) }
+        guard !jobs.isEmpty else { return ChangeAnswer("No failed jobs to retry.", count: 0) }
         return try await retry {
             $0.jobs = jobs
             $0.onlyFailed = true
@@ -44,9 +44,9 @@ extension AdminAnswers {
         var request = Ocr_V1_RetryRequest()
         fill(&request)
         let answer = try await client.retry(request, options: Self.options)
-        let rest = answer.unknownShards == 0 ? "" : " \(answer.unknownShards) shards did not answer: try again later."
+        let rest = answer.unknownShards == 0 ? "" : " \(answer.unknownShards) shards did not respond: try again later."
         return ChangeAnswer(
-            "\(HumanText.count(answer.count)) \(answer.count == 1 ? "job is" : "jobs are") to run again." + rest,
+            "Requeued \(HumanText.count(answer.count)) \(answer.count == 1 ? "job" : "jobs")." + rest,
             count: answer.count)
     }
 
@@ -71,17 +71,18 @@ extension AdminAnswers {
         func jobs(_ count: UInt64) -> String { "\(HumanText.count(count)) \(count == 1 ? "job" : "jobs")" }
         var said: [String] = []
         if sum(\.newCount) > 0 {
-            said.append("To be recognised again: \(jobs(sum(\.newCount))). The better result of each stays.")
+            said.append("Queued \(jobs(sum(\.newCount))) for reprocessing. The better result is kept.")
         }
-        if sum(\.knownCount) > 0 { said.append("Recognised in this way before: \(jobs(sum(\.knownCount))).") }
+        if sum(\.knownCount) > 0 { said.append("Already reprocessed with these options: \(jobs(sum(\.knownCount))).") }
         if sum(\.same) > 0 {
-            said.append("\(jobs(sum(\.same))) would be read as before: choose another language, or other models.")
+            said.append(
+                "\(jobs(sum(\.same))) would use the same options as before: choose a different language or model.")
         }
         if let skipping = passes.first(where: { $0.skipped > 0 }) {
-            said.append("Left out: \(jobs(sum(\.skipped))), because \(skipping.skippedReason).")
+            said.append("Skipped: \(jobs(sum(\.skipped))), because \(skipping.skippedReason).")
         }
         return ChangeAnswer(
-            said.isEmpty ? "There is nothing to recognise again." : said.joined(separator: " "), count: sum(\.newCount))
+            said.isEmpty ? "Nothing to reprocess." : said.joined(separator: " "), count: sum(\.newCount))
     }
 
     private func pause(_ node: String, resumes: Bool) async throws -> ChangeAnswer {
@@ -89,10 +90,10 @@ extension AdminAnswers {
         request.node = node
         if resumes {
             _ = try await client.resume(request, options: Self.options)
-            return ChangeAnswer("It takes work again.")
+            return ChangeAnswer("Node resumed.")
         }
         let answer = try await client.pause(request, options: Self.options)
-        return ChangeAnswer("It takes no more work; \(answer.running) jobs still run.")
+        return ChangeAnswer("Node paused; \(answer.running) jobs still running.")
     }
 
     private func drain(_ node: String, isTrial: Bool) async throws -> ChangeAnswer {
@@ -100,13 +101,14 @@ extension AdminAnswers {
         request.node = node
         request.dryRun = isTrial
         request.detach = !isTrial
-        request.reason = "asked for on the web page"
+        request.reason = "requested from the dashboard"
         let last = try await client.drain(request, options: Self.options) { response in
             var last = Ocr_V1_DrainProgress()
             for try await progress in response.messages { last = progress }
             return last
         }
         if last.finished, last.exitCode == 3 { throw AnswerFailure(.refused, last.message) }
-        return ChangeAnswer(last.message.isEmpty ? "It hands over what it holds, and leaves." : last.message)
+        return ChangeAnswer(
+            last.message.isEmpty ? "Drain started: the node hands over its data and leaves the cluster." : last.message)
     }
 }

@@ -9,7 +9,7 @@ extension AdminAnswers {
     func download(_ batch: String, as format: Download.Format) async throws(AnswerFailure) -> Download {
         let export = try await Self.asking {
             guard let seat = downloads.take() else {
-                throw AnswerFailure(.unavailable, "other downloads are under way", hint: "wait for their end")
+                throw AnswerFailure(.unavailable, "too many downloads in progress", hint: "wait for them to finish")
             }
             var words = [
                 "export", "--batch=" + batch, "--format=" + format.rawValue, "--output=-", "--partial",
@@ -54,7 +54,7 @@ private final class RunningExport: Sendable {
             lines.last { $0.hasPrefix(mark) }.map { String($0.dropFirst(mark.count)) }
         }
         throw AnswerFailure(
-            exitCode == 3 ? .refused : .unavailable, said("error: ") ?? "the export broke off (exit \(exitCode))",
+            exitCode == 3 ? .refused : .unavailable, said("error: ") ?? "the export failed (exit \(exitCode))",
             hint: said("  hint: ") ?? "")
     }
 }

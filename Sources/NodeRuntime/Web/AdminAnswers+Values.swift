@@ -27,14 +27,16 @@ extension Overview {
         if shards > 0 {
             doubts.append(
                 TroubleRow(
-                    text: "\(HumanText.count(shards)) of \(HumanText.count(status.cluster.shards)) shards lack copies",
-                    cure: "they are being made: take no machine away meanwhile", nodes: []))
+                    text:
+                        "\(HumanText.count(shards)) of \(HumanText.count(status.cluster.shards)) shards under-replicated",
+                    cure: "replication is in progress: do not remove any machine until it finishes", nodes: []))
         }
         if jobs > 0 {
             doubts.append(
                 TroubleRow(
-                    text: "two nodes have read \(HumanText.count(jobs)) \(jobs == 1 ? "file" : "files") differently",
-                    cure: "`node verify` says which nodes disagree, and why", nodes: []))
+                    text:
+                        "two nodes produced different results for \(HumanText.count(jobs)) \(jobs == 1 ? "file" : "files")",
+                    cure: "`node verify` shows which nodes disagree, and why", nodes: []))
         }
         return doubts
     }
@@ -96,7 +98,7 @@ extension NodeAnswer {
     init(_ node: Ocr_V1_NodeStatus) {
         let known: [(String, Bool, String)] = [
             ("Address", !node.address.isEmpty, node.address), ("Version", !node.version.isEmpty, node.version),
-            ("Up for", node.hasUptimeSeconds, HumanText.duration(node.uptimeSeconds)),
+            ("Uptime", node.hasUptimeSeconds, HumanText.duration(node.uptimeSeconds)),
             ("Engine", node.hasEngine, node.engine), ("Functions", node.hasEngineMode, node.engineMode),
             ("Languages", !node.languages.isEmpty, node.languages.joined(separator: ", ")),
             ("Sandbox", node.hasSandbox, node.sandbox), ("Memory", node.hasRssBytes, HumanText.bytes(node.rssBytes)),
@@ -105,13 +107,13 @@ extension NodeAnswer {
                 "Free disk", node.hasDiskFreeBytes,
                 "\(HumanText.bytes(node.diskFreeBytes)) of \(HumanText.bytes(node.diskBytes))"
             ), ("Ledger", !node.ledger.isEmpty, node.ledger),
-            ("Done since the start", node.hasDone, HumanText.count(node.done)),
-            ("Failed since the start", node.hasFailed, HumanText.count(node.failed)),
+            ("Done since startup", node.hasDone, HumanText.count(node.done)),
+            ("Failed since startup", node.hasFailed, HumanText.count(node.failed)),
             ("Images fetched", node.hasFetchedImages, HumanText.count(node.fetchedImages)),
-            ("Owed to others", node.hasOutbox, HumanText.count(node.outbox)),
-            ("Shards, as primary", node.hasShardsPrimary, HumanText.count(node.shardsPrimary)),
-            ("Shards in all", node.hasShardsHeld, HumanText.count(node.shardsHeld)),
-            ("Waits for images", node.hasWaitingShare, HumanText.percent(node.waitingShare)),
+            ("Replication backlog", node.hasOutbox, HumanText.count(node.outbox)),
+            ("Primary shards", node.hasShardsPrimary, HumanText.count(node.shardsPrimary)),
+            ("Total shards", node.hasShardsHeld, HumanText.count(node.shardsHeld)),
+            ("Waiting for images", node.hasWaitingShare, HumanText.percent(node.waitingShare)),
             ("Cost so far", node.hasCostSoFar, "$" + HumanText.amount(node.costSoFar)),
         ]
         let reasons = [
@@ -119,8 +121,8 @@ extension NodeAnswer {
             ("Refused connections", StatusReport.refusedText(node)),
         ]
         let readers: [Fact] = node.readers.map { reader in
-            let cost = reader.spent > 0 ? "; $\(HumanText.amount(reader.spent)) in all" : ""
-            return Fact("Reader \(reader.name)", "\(HumanText.count(reader.pages)) read since the start\(cost)")
+            let cost = reader.spent > 0 ? "; $\(HumanText.amount(reader.spent)) total" : ""
+            return Fact("Reader \(reader.name)", "\(HumanText.count(reader.pages)) read since startup\(cost)")
         }
         self.init(
             node: NodeRow(node),
@@ -171,8 +173,8 @@ extension PageAnswer {
         let number = wanted ?? first
         guard (first...last).contains(number) else {
             throw AnswerFailure(
-                .notFound, "the job has the pages \(first) to \(last), not \(number)",
-                hint: "other pages of the file are other jobs")
+                .notFound, "the job covers pages \(first) to \(last), not \(number)",
+                hint: "the file's other pages belong to other jobs")
         }
         let page = result.pages[number - first]
         self.init(

@@ -52,7 +52,7 @@ struct AdminAnswers: Answers {
             throw failure
         } catch let error as RPCError {
             throw AdminError(error).map { AnswerFailure($0) }
-                ?? AnswerFailure(.unavailable, "the node does not answer: \(error.message)")
+                ?? AnswerFailure(.unavailable, "the node is not responding: \(error.message)")
         } catch let error as AdminError {
             throw AnswerFailure(error)
         } catch {

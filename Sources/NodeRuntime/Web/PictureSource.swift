@@ -34,7 +34,7 @@ struct PictureSource: Sendable {
         switch try await workers.work(on: specification, as: key, profile: .standard) {
         case .recognised(let result), .recognisedInPart(let result, _):
             guard let format = Picture.Format(firstBytes: result.body) else {
-                throw AnswerFailure(.unavailable, "the worker made no picture")
+                throw AnswerFailure(.unavailable, "the worker produced no image")
             }
             return Picture(format: format, bytes: result.body)
         case .failed(let failure): throw AnswerFailure(.notFound, "the image cannot be shown: \(failure.text)")

@@ -43,7 +43,7 @@ struct WebSite: Sendable {
             client: .init(wrapping: client), machine: machine, pictures: pictures, own: own)
         do {
             let dashboard = try await DashboardServer.start(settings, answers, logger: logger)
-            logger.info("the web page is at \(dashboard.address)")
+            logger.info("the dashboard is at \(dashboard.address)")
             return WebSite(dashboard: dashboard, connection: connection, pictures: pictures)
         } catch {
             connection.cancel()

@@ -148,7 +148,7 @@ package final class CredentialChain: CredentialProvider {
         let looked = sources.map(\.name).joined(separator: ", ")
         return .failure(
             CredentialError(
-                "no credentials were found; looked at: \(looked). Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, "
-                    + "name a profile by AWS_PROFILE, or give the machine a role"))
+                "no credentials were found; tried: \(looked). Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, "
+                    + "select a profile with AWS_PROFILE, or attach an IAM role to the machine"))
     }
 }

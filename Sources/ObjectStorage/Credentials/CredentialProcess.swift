@@ -51,11 +51,11 @@ enum CredentialProcess {
         while process.isRunning, ContinuousClock.now < end { poll(nil, 0, 5) }
         guard !process.isRunning else {
             self.end(process)
-            return .failure(CredentialError("\(place) closed its output and did not end"))
+            return .failure(CredentialError("\(place) closed its output but did not exit"))
         }
         guard process.terminationReason == .exit, process.terminationStatus == 0 else {
             return .failure(
-                CredentialError("\(place) failed (exit \(process.terminationStatus)): run it by hand to see why"))
+                CredentialError("\(place) failed (exit \(process.terminationStatus)): run it manually to see why"))
         }
         return .success(bytes)
     }
@@ -68,7 +68,7 @@ enum CredentialProcess {
         var buffer = [UInt8](repeating: 0, count: 16 << 10)
         while true {
             let left = (end - ContinuousClock.now) / .milliseconds(1)
-            guard left > 0 else { return .failure(CredentialError("did not end in time")) }
+            guard left > 0 else { return .failure(CredentialError("timed out")) }
             var ready = pollfd(fd: file, events: Int16(POLLIN), revents: 0)
             guard poll(&ready, 1, CInt(min(left, 1_000)) + 1) > 0 else { continue }
             let count = read(file, &buffer, buffer.count)

@@ -27,8 +27,8 @@ package struct ContainerCredentials: CredentialSource {
         } else if let full = context.variable("AWS_CONTAINER_CREDENTIALS_FULL_URI") {
             guard Self.isAllowed(full) else {
                 throw CredentialError(
-                    "AWS_CONTAINER_CREDENTIALS_FULL_URI leads to another machine without encryption: only https, this "
-                        + "machine itself, and the addresses of ECS and EKS are asked")
+                    "AWS_CONTAINER_CREDENTIALS_FULL_URI points to another machine without encryption: only https, this "
+                        + "machine itself, and the ECS and EKS addresses are allowed")
             }
             url = full
         } else {
@@ -54,7 +54,7 @@ package struct ContainerCredentials: CredentialSource {
         let token: String
         if let path = context.variable("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE") {
             guard let text = try CredentialContext.text(ofFile: path) else {
-                throw CredentialError("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE: \(path) is not there")
+                throw CredentialError("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE: \(path) does not exist")
             }
             token = text.trimmingCharacters(in: .whitespacesAndNewlines)
         } else if let text = context.variable("AWS_CONTAINER_AUTHORIZATION_TOKEN") {

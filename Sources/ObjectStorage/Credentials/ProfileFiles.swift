@@ -124,7 +124,7 @@ package struct ProfileCredentials: CredentialSource {
         }
         if settings["sso_start_url"] != nil || settings["sso_session"] != nil {
             throw CredentialError(
-                "profile \(profile) signs in by SSO: that is not supported; set credential_process = "
+                "profile \(profile) uses SSO: that is not supported; set credential_process = "
                     + "aws configure export-credentials --profile \(profile)")
         }
         // One that only says a region is as good as none.

@@ -26,7 +26,7 @@ struct SecurityTokenService: Sendable {
         _ role: String, session: String?, tokenFile: String, from place: String
     ) async throws(CredentialError) -> Credentials {
         guard let text = try CredentialContext.text(ofFile: tokenFile) else {
-            throw CredentialError("\(place): the token file \(tokenFile) is not there")
+            throw CredentialError("\(place): the token file \(tokenFile) does not exist")
         }
         let token = text.trimmingCharacters(in: .whitespacesAndNewlines)
         guard (1...Self.tokenByteCount).contains(token.utf8.count) else {
@@ -58,7 +58,7 @@ struct SecurityTokenService: Sendable {
         guard let id = Self.element("AccessKeyId", of: xml), let secret = Self.element("SecretAccessKey", of: xml),
             let sessionToken = Self.element("SessionToken", of: xml),
             let expiry = Self.element("Expiration", of: xml).flatMap(WallTime.init)
-        else { throw CredentialError("\(place): \(endpoint) gave an answer without credentials") }
+        else { throw CredentialError("\(place): \(endpoint) returned no credentials") }
         return Credentials(
             accessKeyID: id, secretAccessKey: secret, sessionToken: sessionToken, expirySeconds: expiry.seconds)
     }

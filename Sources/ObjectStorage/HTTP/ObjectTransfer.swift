@@ -102,7 +102,7 @@ package final class ObjectTransfer: @unchecked Sendable {
             guard canResume || offset == 0 || fault.isCancelled else {
                 throw StoreError(
                     .unusable,
-                    "\(origin.name): \(fault.reason) after \(offset) bytes, and its server offers no way to go on there"
+                    "\(origin.name): \(fault.reason) after \(offset) bytes, and its server does not support resuming"
                 )
             }
             try await run.wait(after: fault, of: origin.name, at: endpoint, budget: gates.budget(endpoint))
@@ -127,7 +127,7 @@ package final class ObjectTransfer: @unchecked Sendable {
         let said: Int64?
         if opened.response.status == .partialContent {
             guard let range = Self.contentRange(headers.first(name: "Content-Range")), range.first == offset else {
-                throw StoreError(.unusable, "\(origin.name): its server gives another part than was asked for")
+                throw StoreError(.unusable, "\(origin.name): its server returned a different range than requested")
             }
             said = range.total
             surplus = 0

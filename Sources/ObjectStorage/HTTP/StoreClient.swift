@@ -234,7 +234,7 @@ package final class StoreClient: Sendable {
             let prepared = try await origin.request(from: offset, validator: validator)
             let budget = gates.budget(prepared.endpoint)
             guard let turn = await gates.enter(prepared.endpoint) else {
-                throw StoreError(.cancelled, "\(origin.name): given up")
+                throw StoreError(.cancelled, "\(origin.name): cancelled")
             }
             if let end = gates.pauseEnd(of: prepared.endpoint, at: options.retry.now()), run.isNews(pauseEnd: end) {
                 _ = consume turn
@@ -300,12 +300,13 @@ struct StoreFault: Sendable {
         case let error as HTTPClientError:
             switch error {
             case .connectTimeout, .getConnectionFromPoolTimeout, .tlsHandshakeTimeout:
-                return ("no connection in time", true)
-            case .readTimeout: return ("nothing came for too long", true)
+                return ("connection timed out", true)
+            case .readTimeout: return ("read timed out", true)
             case .deadlineExceeded: return ("the transfer took too long", true)
             case .remoteConnectionClosed: return ("the connection was closed", false)
-            case .proxyAuthenticationRequired: return ("the proxy wants a name and a password (HTTPS_PROXY)", false)
-            case .invalidProxyResponse: return ("the proxy (HTTPS_PROXY) does not let it through", false)
+            case .proxyAuthenticationRequired:
+                return ("the proxy requires a user name and password (HTTPS_PROXY)", false)
+            case .invalidProxyResponse: return ("the proxy (HTTPS_PROXY) rejected the request", false)
             default: return (error.shortDescription, false)
             }
         case let error as NIOConnectionError:
@@ -313,22 +314,22 @@ struct StoreFault: Sendable {
             return error.dnsAError != nil || error.dnsAAAAError != nil
                 ? ("its name cannot be resolved", false) : ("no connection", false)
         case let error as ChannelError:
-            if case .connectTimeout = error { return ("no connection in time", true) }
+            if case .connectTimeout = error { return ("connection timed out", true) }
             return ("\(error)", false)
         case let error as IOError: return (String(cString: strerror(error.errnoCode)).lowercased(), false)
         case let error as NIOSSLError:
-            guard case .handshakeFailed(let cause) = error else { return ("TLS fails there", false) }
+            guard case .handshakeFailed(let cause) = error else { return ("TLS failed on the server", false) }
             return "\(cause)".contains("CERTIFICATE_VERIFY_FAILED")
                 ? (
-                    "its certificate is not from an authority that this machine trusts; AWS_CA_BUNDLE names others",
+                    "its certificate is not signed by a trusted CA; set AWS_CA_BUNDLE for custom CA certificates",
                     false
                 )
                 : ("its TLS handshake is not valid", false)
         case let error as NIOSSLExtraError where error == .failedToValidateHostname:
-            return ("its certificate is for another name", false)
+            return ("its certificate is for a different host name", false)
         case is BoringSSLError:
             return ("TLS fails on this machine: is ca-certificates installed, or AWS_CA_BUNDLE set?", false)
-        case is HTTPParserError: return ("the answer breaks off or is not HTTP", false)
+        case is HTTPParserError: return ("the response is truncated or is not HTTP", false)
         default: return (StoreText.plain("\(error)".utf8), false)
         }
     }
@@ -370,7 +371,7 @@ struct RetryRun: Sendable {
     private mutating func turnAway(_ name: String) throws(StoreError) {
         turnCount += 1
         guard turnCount <= Self.turnLimit else {
-            throw StoreError(.unusable, "\(name): sent from one place to another \(Self.turnLimit) times")
+            throw StoreError(.unusable, "\(name): redirected \(Self.turnLimit) times")
         }
     }
 
@@ -384,13 +385,14 @@ struct RetryRun: Sendable {
         let left = end - policy.now()
         guard left <= RetryPolicy.pausePatience else {
             throw StoreError(
-                .unavailable, "\(name): \(endpoint) wants no requests for another \(Int(left.inSeconds.rounded(.up))) s"
+                .unavailable,
+                "\(name): \(endpoint) is throttling requests for another \(Int(left.inSeconds.rounded(.up))) s"
             )
         }
         do {
             try await policy.sleep(left)
         } catch {
-            throw StoreError(.cancelled, "\(name): given up")
+            throw StoreError(.cancelled, "\(name): cancelled")
         }
     }
 
@@ -398,21 +400,21 @@ struct RetryRun: Sendable {
     mutating func wait(
         after fault: StoreFault, of name: String, at endpoint: String, budget: RetryBudget
     ) async throws(StoreError) {
-        if fault.isCancelled || Task.isCancelled { throw StoreError(.cancelled, "\(name): given up") }
+        if fault.isCancelled || Task.isCancelled { throw StoreError(.cancelled, "\(name): cancelled") }
         failures += 1
-        let why = "\(name): \(endpoint) does not give it: \(fault.reason)"
+        let why = "\(name): \(endpoint) did not return it: \(fault.reason)"
         guard failures < policy.attemptCount else {
             throw StoreError(.unavailable, "\(why) (\(failures) attempts)")
         }
         guard let cost = budget.take(afterTimeout: fault.isTimeout) else {
             throw StoreError(
-                .unavailable, "\(why) (not asked again at once: too many requests to it fail)")
+                .unavailable, "\(why) (not retried immediately: too many requests to it are failing)")
         }
         lastCost = cost
         do {
             try await policy.sleep(policy.wait(failures: failures, atLeast: fault.atLeast))
         } catch {
-            throw StoreError(.cancelled, "\(name): given up")
+            throw StoreError(.cancelled, "\(name): cancelled")
         }
     }
 }

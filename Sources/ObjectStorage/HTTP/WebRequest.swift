@@ -58,12 +58,12 @@ final class WebRequest: RequestOrigin {
         switch status {
         case 301, 302, 303, 307, 308:
             guard let location = headers.first(name: "Location") else {
-                return fail(.unusable, "a redirect (\(status)) that leads nowhere")
+                return fail(.unusable, "a redirect (\(status)) without a location")
             }
             return redirect(to: location)
         case 404, 410: return fail(.missing, "there is no such file (status \(status))")
         case 401, 403, 407:
-            return fail(.denied, "access is denied (status \(status)): the server must give it without a password")
+            return fail(.denied, "access is denied (status \(status)): the server must serve it without authentication")
         case 412, 416: return fail(.changed, "the file changed while it was read (status \(status))")
         case 408, 429, 500, 502, 503, 504:
             return .retry("status \(status)", atLeast: RetryAfter.wait(headers))

@@ -56,7 +56,9 @@ package struct ListedPage: Hashable, Sendable {
             }
         }
         if !isTruncated { continuationToken = nil }
-        if isTruncated, continuationToken == nil { throw XMLReader.Malformed(text: "cut, without a way to go on") }
+        if isTruncated, continuationToken == nil {
+            throw XMLReader.Malformed(text: "truncated without a continuation token")
+        }
         // The encoding may be said after the keys.
         objects = found.compactMap { fields in
             guard let key = fields["Key"], !key.isEmpty, let size = fields["Size"],

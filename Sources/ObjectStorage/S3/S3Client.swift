@@ -60,7 +60,7 @@ package final class S3Client: Sendable {
         do throws(XMLReader.Malformed) {
             return try ListedPage(xml: body)
         } catch {
-            throw StoreError(.unusable, "\(request.name) makes no sense: \(error.text)")
+            throw StoreError(.unusable, "\(request.name) is malformed: \(error.text)")
         }
     }
 
@@ -199,7 +199,7 @@ final class S3Request: RequestOrigin {
         }
         switch (status, error.code) {
         case (404, "NoSuchBucket"): return fail(.missing, "there is no bucket \(location.bucket)")
-        case (404, _): return fail(.missing, "there is no such object (\(said)): it was deleted, or never was")
+        case (404, _): return fail(.missing, "there is no such object (\(said)): it was deleted or never existed")
         case (412, _):
             return .fail(
                 StoreError(.changed, "\(name) was overwritten since it was submitted (\(said)); submit it again"))
@@ -209,25 +209,28 @@ final class S3Request: RequestOrigin {
         case (_, "ExpiredToken"), (_, "TokenRefreshRequired"):
             return .retry("the credentials have expired (\(said))")
         case (_, "InvalidAccessKeyId"), (_, "SignatureDoesNotMatch"), (_, "InvalidToken"), (_, "AuthFailure"):
-            return fail(.unavailable, "the store does not accept the credentials (\(said)): check key and secret")
+            return fail(
+                .unavailable, "the object store does not accept the credentials (\(said)): check key and secret")
         case (_, "RequestTimeTooSkewed"):
-            return fail(.unavailable, "the clock of this machine is wrong (\(said)): start a time service")
+            return fail(.unavailable, "the clock of this machine is wrong (\(said)): enable time synchronisation (NTP)")
         case (403, "InvalidObjectState"):
             return fail(.denied, "the object is archived (\(said)): restore it first")
         case (403, _) where method != "GET", (401, _) where method != "GET":
             return fail(
                 .denied,
-                "access is denied (\(said)): the credentials need s3:PutObject, and s3:AbortMultipartUpload to give up")
+                "access is denied (\(said)): the credentials need s3:PutObject, and s3:AbortMultipartUpload to abort uploads"
+            )
         case (403, _), (401, _):
             return fail(
                 .denied,
                 "access is denied (\(said)): the credentials need s3:GetObject, and s3:ListBucket to list; "
-                    + "a bucket whose reader pays needs requester_pays"
-                    + (location.key.isEmpty ? "" : "; or it is not there, which is told only to those who may list"))
+                    + "a Requester Pays bucket needs requester_pays"
+                    + (location.key.isEmpty ? "" : "; or it does not exist, which S3 reveals only with s3:ListBucket"))
         case (500, _), (502, _), (503, _), (504, _), (429, _), (408, _), (_, "SlowDown"), (_, "RequestTimeout"):
             return .retry("\(said), status \(status)", atLeast: RetryAfter.wait(headers))
         case (300..<400, _):
-            return fail(.unavailable, "the bucket is elsewhere, and the store does not say where (\(said))")
+            return fail(
+                .unavailable, "the bucket is in another region, and the object store does not say which (\(said))")
         default:
             return fail(.denied, "status \(status) \(said) \(error.message)")
         }

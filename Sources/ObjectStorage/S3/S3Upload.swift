@@ -31,7 +31,7 @@ extension S3Client {
     package func beginUpload(_ location: S3Location) async throws(StoreError) -> String {
         let answer = try await change("POST", location, [("uploads", "")], [])
         guard let id = XMLFields.texts("UploadId", in: answer.body).first, !id.isEmpty else {
-            throw StoreError(.unusable, "\(location.source.text): the store does not name the upload that it began")
+            throw StoreError(.unusable, "\(location.source.text): the object store returned no upload ID")
         }
         return id
     }
@@ -43,7 +43,7 @@ extension S3Client {
         let answer = try await change(
             "PUT", location, [("partNumber", "\(number)"), ("uploadId", upload)], bytes)
         guard let tag = answer.headers.first(name: "ETag") else {
-            throw StoreError(.unusable, "\(location.source.text): the store gives part \(number) no ETag")
+            throw StoreError(.unusable, "\(location.source.text): the object store returned no ETag for part \(number)")
         }
         return tag
     }

@@ -61,7 +61,7 @@ package struct XMLReader {
                 return try start()
             }
         }
-        guard open.isEmpty, hasRoot else { throw Malformed(text: hasRoot ? "it breaks off" : "no element") }
+        guard open.isEmpty, hasRoot else { throw Malformed(text: hasRoot ? "it is truncated" : "no element") }
         return nil
     }
 

@@ -74,7 +74,7 @@ package struct QueueClient: Sendable {
         // Who asks comes again at once: one of the two has to wait.
         if messages.isEmpty, waitSeconds == 0 {
             do { try await client.options.retry.sleep(.seconds(1)) } catch {
-                throw StoreError(.cancelled, "the queue \(text): given up")
+                throw StoreError(.cancelled, "the queue \(text): cancelled")
             }
         }
         return messages

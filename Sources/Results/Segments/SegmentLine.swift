@@ -225,7 +225,7 @@ struct SegmentFields: Decodable {
     var result: JobResult {
         get throws(ExportError) {
             guard let sha256, let source = HexText.bytes(sha256), let engine, let models, let profile else {
-                throw ExportError("the line of job \(job) in the sink lacks its result")
+                throw ExportError("the line of job \(job) in the sink has no result")
             }
             let results = (pageResults ?? [onlyPage].compactMap(\.self)).map { read in
                 let page = read.page

@@ -57,7 +57,8 @@ package final class SegmentMerge {
 
     private static func error(_ error: any Error) -> ExportError {
         error as? ExportError
-            ?? ExportError("the lines of the sink cannot be sorted: \(error)", hint: "TMPDIR names another place")
+            ?? ExportError(
+                "the lines of the sink cannot be sorted: \(error)", hint: "set TMPDIR to use another directory")
     }
 
     // MARK: Taking

@@ -40,7 +40,7 @@ final class SegmentReader {
     private var isComplete = false
 
     init() throws(ExportError) {
-        guard let stream = ZSTD_createDCtx() else { throw ExportError("there is no memory to unpack with") }
+        guard let stream = ZSTD_createDCtx() else { throw ExportError("not enough memory to decompress") }
         self.stream = stream
         room = [UInt8](repeating: 0, count: ZSTD_DStreamOutSize())
     }
@@ -87,7 +87,7 @@ final class SegmentReader {
 
     /// Throws when the segment was cut.
     func finish() throws(ExportError) {
-        guard isComplete, line.isEmpty else { throw ExportError("it ends too early") }
+        guard isComplete, line.isEmpty else { throw ExportError("it is truncated") }
     }
 }
 

@@ -8,11 +8,11 @@ internal import Wire
 /// `node batches`.
 package struct BatchesCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "batches", abstract: "Lists batches.", discussion: "Example: node batches --json")
+        commandName: "batches", abstract: "List batches.", discussion: "Example: node batches --json")
 
     @OptionGroup package var client: ClientOptions
 
-    @Flag(help: "Write one JSON document.")
+    @Flag(help: "Print the result as JSON.")
     package var json = false
 
     package init() {}
@@ -62,7 +62,7 @@ package struct BatchesCommand: AsyncParsableCommand {
 /// `node batch`.
 package struct BatchCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "batch", abstract: "Changes a batch.", subcommands: [BatchRemoveCommand.self])
+        commandName: "batch", abstract: "Manage batches.", subcommands: [BatchRemoveCommand.self])
 
     package init() {}
 }
@@ -70,18 +70,18 @@ package struct BatchCommand: AsyncParsableCommand {
 /// `node batch rm`.
 package struct BatchRemoveCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "rm", abstract: "Removes a batch with its jobs, results and second passes; asks first.",
+        commandName: "rm", abstract: "Remove a batch with its jobs, results and second passes, after confirmation.",
         discussion: "Example: node batch rm letters --yes", aliases: ["remove"])
 
     @OptionGroup package var client: ClientOptions
 
-    @Argument(help: ArgumentHelp("The batch.", valueName: "batch"))
+    @Argument(help: ArgumentHelp("Batch name.", valueName: "batch"))
     package var name: String
 
-    @Flag(name: .shortAndLong, help: "Do not ask.")
+    @Flag(name: .shortAndLong, help: "Do not ask for confirmation.")
     package var yes = false
 
-    @Flag(help: "Write one JSON document.")
+    @Flag(help: "Print the result as JSON.")
     package var json = false
 
     package init() {}

@@ -43,10 +43,11 @@ package struct CommandFailure: Error, Sendable, CustomStringConvertible {
         switch error.code {
         case .unavailable:
             self.init(
-                "the connection to the node was lost", hint: "see whether it still runs: node status", exitCode: 69)
-        case .deadlineExceeded: self.init("the node did not answer in time", exitCode: 2)
-        case .unimplemented: self.init("the node runs a version that does not know this command")
-        default: self.init("the node answered with an error: \(error.message)")
+                "the connection to the node was lost", hint: "check that it is still running: node status", exitCode: 69
+            )
+        case .deadlineExceeded: self.init("the node did not respond in time", exitCode: 2)
+        case .unimplemented: self.init("the node runs a version that does not support this command")
+        default: self.init("the node returned an error: \(error.message)")
         }
     }
 }

@@ -7,9 +7,10 @@ internal import Wire
 /// `node drain`.
 package struct DrainCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "drain", abstract: "Hands over everything and leaves; afterwards the machine can be terminated.",
+        commandName: "drain",
+        abstract: "Move a node's work and data to other nodes so that its machine can be terminated.",
         discussion: """
-            Exit code 0: safe to terminate; 2: the deadline passed, and what is left is said; 3: refused.
+            Exit status: 0 safe to terminate; 2 the deadline passed (what remains is listed); 3 refused.
 
             Example: node drain --deadline 100s
             """)
@@ -17,31 +18,31 @@ package struct DrainCommand: AsyncParsableCommand {
     @OptionGroup package var client: ClientOptions
 
     @Argument(
-        help: ArgumentHelp("Name or id of a node; the one at the data directory when left out.", valueName: "node"))
+        help: ArgumentHelp("Node name or ID (default: the local node).", valueName: "node"))
     package var node: String?
 
     @Option(help: ArgumentHelp("How long running jobs may take to finish.", valueName: "time"))
     package var deadline: TimeSpan?
 
-    @Flag(help: "The node will come back: its data stays in place.")
+    @Flag(help: "Stop for a restart: the node keeps its data.")
     package var restart = false
 
-    @Flag(help: "Drain even the last node, or below the wanted copies.")
+    @Flag(help: "Drain even if this is the last node, or fewer nodes than the replication factor would remain.")
     package var force = false
 
-    @Flag(help: "Return at once; the drain goes on.")
+    @Flag(help: "Return immediately; the drain continues in the background.")
     package var detach = false
 
-    @Flag(help: "Follow a drain that is under way.")
+    @Flag(help: "Follow a drain in progress.")
     package var monitor = false
 
-    @Flag(help: "Stop a drain that is under way.")
+    @Flag(help: "Cancel a drain in progress.")
     package var cancel = false
 
-    @Flag(help: "Say what would happen; change nothing.")
+    @Flag(help: "Show what would happen without changing anything.")
     package var dryRun = false
 
-    @Option(help: ArgumentHelp("Why; for the log and the status.", valueName: "text"))
+    @Option(help: ArgumentHelp("Reason to show in the log and in the status.", valueName: "text"))
     package var reason: String = ""
 
     @Flag(help: "Write JSON Lines.")
@@ -51,7 +52,7 @@ package struct DrainCommand: AsyncParsableCommand {
 
     package func validate() throws {
         let modes = [detach, monitor, cancel, dryRun].filter { $0 }.count
-        if modes > 1 { throw ValidationError("--detach, --monitor, --cancel and --dry-run exclude each other.") }
+        if modes > 1 { throw ValidationError("--detach, --monitor, --cancel and --dry-run are mutually exclusive.") }
     }
 
     package func run() async throws {
@@ -78,14 +79,14 @@ package struct DrainCommand: AsyncParsableCommand {
                 }
             }
             Output.endProgress()
-            guard let last else { throw CommandFailure("the node said nothing about its drain") }
+            guard let last else { throw CommandFailure("the node did not report on its drain") }
             if !json, !last.message.isEmpty, last.finished || detach {
                 Output.resultLine(HumanText.printable(last.message))
             }
             if last.finished { return Int32(clamping: last.exitCode) }
             if detach { return 0 }
             throw CommandFailure(
-                "the node ended before its drain was verified", hint: "do not terminate it yet", exitCode: 2)
+                "the node exited before its drain was verified", hint: "do not terminate it yet", exitCode: 2)
         }
     }
 
@@ -99,8 +100,8 @@ package struct DrainCommand: AsyncParsableCommand {
         // At first nobody has been asked yet: what is here may well be elsewhere, too.
         let rest =
             progress.phase == "announcing"
-            ? "the others are asked what they have"
-            : "\(HumanText.count(progress.jobsLeft)) jobs and \(HumanText.count(progress.resultsLeft)) results only here"
+            ? "checking replicas on other nodes"
+            : "\(HumanText.count(progress.jobsLeft)) jobs and \(HumanText.count(progress.resultsLeft)) results only on this node"
                 + (progress.filesLeft > 0 ? ", \(HumanText.count(progress.filesLeft)) files" : "")
         let text = "\(progress.phase): \(progress.running) running, \(rest)\(left)"
         if Terminal.isInteractive(STDERR_FILENO) { Output.draw(text) } else if isNews { Output.message(text) }

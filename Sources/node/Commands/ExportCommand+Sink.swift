@@ -29,7 +29,7 @@ extension ExportCommand {
     ) async throws -> UInt64 {
         do {
             guard let sink = Sink.normalised(try SinkOption.absolute(text)) else {
-                throw SinkError("'\(text)' is not a sink", hint: "name a folder or s3://bucket/prefix")
+                throw SinkError("'\(text)' is not a sink", hint: "specify a folder or s3://bucket/prefix")
             }
             let stores = try StoreAccess.stores(try NodeConfiguration.found(flag: client.config))
             let (place, label) = try await find(try Sink.storage(sink, stores))
@@ -45,7 +45,7 @@ extension ExportCommand {
                 throw CommandFailure(
                     "\(place.text) has \(HumanText.count(UInt64(count))) of \(HumanText.count(UInt64(expected))) jobs: "
                         + "nothing was written",
-                    hint: "segments were removed there; --partial accepts what is left", exitCode: 2)
+                    hint: "segments are missing from the sink; use --partial to export the rest", exitCode: 2)
             }
             var plan = asked
             // The lines would have to be sorted again.
@@ -93,16 +93,16 @@ extension ExportCommand {
         if let batch {
             if let label = try await label(of: try root.child(batch)) { return (try root.child(batch), label) }
             if let label = try await label(of: root), label.batch == batch { return (root, label) }
-            throw SinkError("\(root.text) has no results of batch \(batch)")
+            throw SinkError("\(root.text) has no results for batch \(batch)")
         }
         if let label = try await label(of: root) { return (root, label) }
         let names = try await root.children(limit: Self.namedBatchCount)
         guard let only = names.first else {
-            throw SinkError("\(root.text) is not a sink: nothing that `submit --sink` wrote is there")
+            throw SinkError("\(root.text) is not a sink: it contains no output from `submit --sink`")
         }
         guard names.count == 1 else {
             throw SinkError(
-                "\(root.text) has several batches", hint: "name one with --batch: \(names.joined(separator: ", "))")
+                "\(root.text) has several batches", hint: "choose one with --batch: \(names.joined(separator: ", "))")
         }
         guard let label = try await label(of: try root.child(only)) else {
             throw SinkError("\(root.text)/\(only) has no \(SinkLabel.name)")

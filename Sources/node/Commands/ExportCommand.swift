@@ -9,79 +9,83 @@ internal import Wire
 /// `node export`.
 package struct ExportCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "export", abstract: "Writes the results of a batch, every job once, in source order.",
+        commandName: "export", abstract: "Export the results of a batch.",
         discussion: """
-            Formats: jsonl and csv (a job a line), opensearch (the body of _bulk, a page a document), dolma (a source a \
-            document), sqlite (with a full-text index); text, hocr, alto, tsv and pdf are folders with a file for each \
-            source. Beside a file stand FILE.manifest.json and FILE.failures.jsonl, inside of a folder manifest.json and \
-            failures.jsonl: counts, digests, versions, and what failed, ready for submit --manifest.
+            Each job is exported once, in source order. Single-file formats: jsonl and csv (one job per line), \
+            opensearch (a _bulk request body, one document per page), dolma (one document per source) and sqlite (with \
+            a full-text index). Folder formats, with one file per source: text, hocr, alto, tsv and pdf.
 
-            Never quietly partial: while jobs are pending nothing is written and the exit code is 2; if some failed or \
-            were cancelled or lack a page, their lines say so and the exit code is 2. --partial accepts both.
+            Every export comes with a manifest (counts, digests and versions) and a list of failures that you can pass \
+            to submit --manifest: FILE.manifest.json and FILE.failures.jsonl next to a file, or manifest.json and \
+            failures.jsonl inside a folder.
 
-            An export that was interrupted goes on where it was when the same command is repeated; a finished one that \
-            is repeated writes the same bytes.
+            If jobs are still pending, nothing is written and the exit status is 2. If jobs failed, were cancelled or \
+            are missing a page, they are marked in the output and the exit status is 2. Use --partial to accept both.
 
-            A batch with a sink is read from there. --from does that without a cluster; --batch names one of several.
+            Rerun the same command to resume an interrupted export. Repeating a finished export writes the same bytes.
+
+            A batch with a sink is read from the sink. Use --from to read a sink without a cluster, with --batch if it \
+            holds several batches.
 
             Example: node export --batch letters --format csv -o letters.csv
             """)
 
     @OptionGroup package var client: ClientOptions
 
-    @Option(help: ArgumentHelp("The batch.", valueName: "name"))
+    @Option(help: ArgumentHelp("Batch name.", valueName: "name"))
     package var batch: String?
 
     @Option(
         help: ArgumentHelp(
-            "Read what `submit --sink` wrote, without a cluster: s3://bucket/prefix, or a folder.", valueName: "place"))
+            "Export from a sink without a cluster: s3://bucket/prefix or a folder.", valueName: "place"))
     package var from: String?
 
     @Option(
         help: ArgumentHelp(
-            "jsonl, csv, opensearch, dolma, sqlite; folders: text, hocr, alto, tsv, pdf.", valueName: "format"))
+            "Output format: jsonl, csv, opensearch, dolma or sqlite; or a folder of text, hocr, alto, tsv or pdf.",
+            valueName: "format"))
     package var format: String = "jsonl"
 
     @Option(
         name: .shortAndLong,
         help: ArgumentHelp(
-            "Where to: a path or s3://bucket/key; standard output where it is left out, or -. NAME.zst is compressed, a "
-                + "folder NAME.tar is one archive.", valueName: "path"))
+            "Output path or s3://bucket/key (default: -, standard output). NAME.zst is compressed; for a "
+                + "folder format, NAME.tar is a single archive.", valueName: "path"))
     package var output: String?
 
-    @Option(help: ArgumentHelp("zstd; implied by a path that ends in .zst.", valueName: "method"))
+    @Option(help: ArgumentHelp("Compression: zstd. Implied by a path that ends in .zst.", valueName: "method"))
     package var compress: String?
 
     @Option(
         help: ArgumentHelp(
-            "Order of the sources: bytes (1, 10, 2), or natural (1, 2, 10).", valueName: "order"))
+            "Sort order of the sources: bytes (1, 10, 2) or natural (1, 2, 10).", valueName: "order"))
     package var order: String = SourceOrder.bytes.rawValue
 
-    @Option(help: ArgumentHelp("OpenSearch's index (default: the batch's name, made valid).", valueName: "name"))
+    @Option(help: ArgumentHelp("OpenSearch index name (default: derived from the batch name).", valueName: "name"))
     package var index: String?
 
-    @Flag(help: "Texts with a line for each paragraph, and without hyphens at the ends of lines.")
+    @Flag(help: "Write one line per paragraph and join words hyphenated at line ends.")
     package var paragraphs = false
 
-    @Flag(help: "A csv for Excel: with a byte order mark, and with ' before texts that would be formulas.")
+    @Flag(help: "Write CSV for Excel: add a byte order mark, and prefix text that looks like a formula with '.")
     package var excel = false
 
-    @Option(help: ArgumentHelp("Where the manifest of an export to standard output goes.", valueName: "file"))
+    @Option(help: ArgumentHelp("Path for the manifest when exporting to standard output.", valueName: "file"))
     package var manifest: String?
 
-    @Option(help: ArgumentHelp("Where the failures of an export to standard output go.", valueName: "file"))
+    @Option(help: ArgumentHelp("Path for the list of failures when exporting to standard output.", valueName: "file"))
     package var failures: String?
 
-    @Flag(help: "To s3://: an object for each file of a folder instead of one tar.")
+    @Flag(help: "Upload a folder format to S3 as one object per file instead of a tar archive.")
     package var unpacked = false
 
-    @Flag(help: "Accept an export that lacks jobs or pages.")
+    @Flag(help: "Allow an export with missing jobs or pages.")
     package var partial = false
 
     package init() {}
 
     package func validate() throws {
-        if batch == nil, from == nil { throw ValidationError("Name a --batch, or with --from a sink.") }
+        if batch == nil, from == nil { throw ValidationError("Specify --batch, or a sink with --from.") }
         guard let format = ExportFormat(rawValue: format) else {
             let names = ExportFormat.allCases.map(\.rawValue).joined(separator: ", ")
             throw ValidationError("unknown format '\(format)'; expected one of \(names).")
@@ -90,18 +94,18 @@ package struct ExportCommand: AsyncParsableCommand {
             throw ValidationError("unknown order '\(order)'; expected one of bytes, natural.")
         }
         if order == .natural, format.tree != nil {
-            throw ValidationError("--order is for formats of one file; a folder has the names of the sources.")
+            throw ValidationError("--order applies only to single-file formats.")
         }
         if let compress, compress != "zstd" {
             throw ValidationError("unknown compression '\(compress)'; expected zstd.")
         }
-        if compress != nil, format == .sqlite { throw ValidationError("A database is not compressed.") }
+        if compress != nil, format == .sqlite { throw ValidationError("--format sqlite cannot be compressed.") }
         if unpacked, format.tree == nil || !(output?.hasPrefix("s3://") ?? false) {
-            throw ValidationError("--unpacked is for a folder that goes to s3://.")
+            throw ValidationError("--unpacked requires a folder format and an s3:// output.")
         }
-        if excel, format != .csv { throw ValidationError("--excel is for --format csv.") }
-        if paragraphs, format != .text { throw ValidationError("--paragraphs is for --format text.") }
-        if index != nil, format != .opensearch { throw ValidationError("--index is for --format opensearch.") }
+        if excel, format != .csv { throw ValidationError("--excel requires --format csv.") }
+        if paragraphs, format != .text { throw ValidationError("--paragraphs requires --format text.") }
+        if index != nil, format != .opensearch { throw ValidationError("--index requires --format opensearch.") }
         if let index, index != ExportFormat.indexName(index) {
             throw ValidationError(
                 "'\(index)' is not a valid index name; try '\(ExportFormat.indexName(index))'.")
@@ -132,13 +136,13 @@ package struct ExportCommand: AsyncParsableCommand {
         let path = output.flatMap { $0 == "-" || isRemote ? nil : arguments.bytes(of: $0) }
         if output == nil, !format.isStream {
             throw CommandFailure(
-                "the format \(format.rawValue) needs a place", hint: "add -o PATH, or -o - for standard output",
+                "the format \(format.rawValue) needs an output path", hint: "add -o PATH, or -o - for standard output",
                 exitCode: 64)
         }
         if path != nil || isRemote, manifest != nil || failures != nil {
             throw CommandFailure(
-                "--manifest and --failures are for an export to standard output",
-                hint: "others have both beside them, or inside of their folder", exitCode: 64)
+                "--manifest and --failures apply only to an export to standard output",
+                hint: "other exports write both files next to the output, or inside the folder", exitCode: 64)
         }
         let name = output ?? ""
         var plan = ExportPlan(format: format, path: path)
@@ -147,7 +151,8 @@ package struct ExportCommand: AsyncParsableCommand {
         plan.isPacked = format.tree != nil && isArchive && !unpacked
         if plan.isCompressed, format.tree != nil, !plan.isPacked {
             throw CommandFailure(
-                "a folder is not compressed", hint: "an archive is: -o \(name.isEmpty ? "NAME" : name).tar.zst",
+                "a folder cannot be compressed",
+                hint: "write an archive instead: -o \(name.isEmpty ? "NAME" : name).tar.zst",
                 exitCode: 64)
         }
         plan.index = index
@@ -168,7 +173,7 @@ package struct ExportCommand: AsyncParsableCommand {
         plan.path = scratch.path + Array("/database".utf8)
         let missing = try await transfer(plan)
         guard let file = plan.path.flatMap({ InputFile($0) }) else {
-            throw CommandFailure("what was exported cannot be read")
+            throw CommandFailure("the exported data cannot be read")
         }
         while true {
             let piece = try file.read(Self.pieceByteCount)

@@ -33,9 +33,9 @@ extension ExportCommand {
             guard batch.unsunk == 0 || partial else {
                 throw CommandFailure(
                     "\(HumanText.count(batch.unsunk)) results are not in \(batch.sink) yet: nothing was written",
-                    hint: "wait for them (node wait), or accept it with --partial", exitCode: 2)
+                    hint: "wait for them (node wait), or use --partial", exitCode: 2)
             }
-            Output.message("note: the results are read from \(batch.sink)")
+            Output.message("note: reading the results from \(batch.sink)")
             return try await transfer(
                 from: batch.sink, plan, expected: partial ? nil : Int(clamping: batch.total), output: output,
                 afterRow: afterRow)
@@ -47,13 +47,13 @@ extension ExportCommand {
     ) async throws -> UInt64 {
         var state = ExportState.load(plan)
         if let found = state, found.identity != ExportIdentity(plan, found.identity.facts) {
-            Output.message("note: the interrupted export to the same path was another one; this one begins anew")
+            Output.message("note: a different export to the same path was interrupted; starting over")
             state = nil
         }
         do {
             return try await attempt(plan, state, output, afterRow)
         } catch is StaleExport {
-            Output.message("note: the batch has changed since the export was interrupted; it begins anew")
+            Output.message("note: the batch has changed since the export was interrupted; starting over")
             return try await attempt(plan, nil, output, afterRow)
         }
     }
@@ -129,14 +129,14 @@ private final class ExportReception: @unchecked Sendable {
                     progress.show(UInt64(run.tally.total), of: counts.total)
                 case .summary(let summary):
                     guard summary.rows == rows else {
-                        throw CommandFailure("the export broke off: \(rows) of \(summary.rows) jobs came")
+                        throw CommandFailure("the export was interrupted: received \(rows) of \(summary.rows) jobs")
                     }
                     isComplete = true
                 case nil: break
                 }
             }
             guard isComplete, let run else {
-                throw CommandFailure("the export broke off after \(rows) jobs", hint: "run it again")
+                throw CommandFailure("the export was interrupted after \(rows) jobs", hint: "rerun the command")
             }
             try check(run.tally)
             try run.finish()
@@ -153,13 +153,13 @@ private final class ExportReception: @unchecked Sendable {
             let failure = CommandFailure(error)
             guard isKept, failure.exitCode != 2 else { throw error }
             throw CommandFailure(
-                failure.message, hint: "repeat the command: the export goes on where it is", exitCode: failure.exitCode)
+                failure.message, hint: "rerun the command to resume the export", exitCode: failure.exitCode)
         }
     }
 
     private func begin(_ header: Ocr_V1_ExportHeader) throws {
         if header.unknownShards > 0 {
-            Output.message("note: \(header.unknownShards) shards do not answer; their jobs are missing")
+            Output.message("note: \(header.unknownShards) shards are unavailable; their jobs are missing")
         }
         counts = header.counts
         guard counts.pending + counts.running == 0 || acceptsPartial else {
@@ -203,7 +203,7 @@ extension ExportPlan {
         let names = Set(outputs).union(["text"]).sorted().joined(separator: ", ")
         throw CommandFailure(
             "the batch \(batch) has no \(kind.rawValue): its results have \(names)",
-            hint: "submit with --outputs text,\(kind.rawValue) to have it", exitCode: 3)
+            hint: "submit with --outputs text,\(kind.rawValue) to produce it", exitCode: 3)
     }
 }
 
@@ -215,7 +215,7 @@ final class ExportProgress {
     static func pendingFailure(done: UInt64, failed: UInt64, cancelled: UInt64, pending: UInt64) -> CommandFailure {
         CommandFailure(
             "\(summary(done: done, failed: failed, cancelled: cancelled, pending: pending)): nothing was written",
-            hint: "wait for the rest (node wait), or accept it with --partial", exitCode: 2)
+            hint: "wait for the rest (node wait), or use --partial", exitCode: 2)
     }
 
     func show(_ rows: UInt64, of total: UInt64) {

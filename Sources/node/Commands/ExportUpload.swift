@@ -13,7 +13,7 @@ extension ExportCommand {
     func upload(_ asked: ExportPlan, to text: String) async throws -> UInt64 {
         let source = SourceReference(bytes: RawArguments.process.bytes(of: text))
         guard let location = S3Location(source), !location.key.isEmpty, location.key.last != UInt8(ascii: "/") else {
-            throw CommandFailure("\(source.text) names no object", hint: "s3://bucket/key is expected", exitCode: 64)
+            throw CommandFailure("\(source.text) has no object key", hint: "expected s3://bucket/key", exitCode: 64)
         }
         let stores = try StoreAccess.stores(try NodeConfiguration.found(flag: client.config), isPatient: true)
         let scratch = try ScratchFolder()
@@ -45,7 +45,7 @@ extension ExportCommand {
                 try await Self.send(file: path ?? [], GrowingObject(stores.s3, beside))
             }
         } catch let error as StoreError {
-            throw CommandFailure(error.text, hint: "fix it and repeat the command; it begins anew")
+            throw CommandFailure(error.text, hint: "fix the problem and rerun the command; the export starts over")
         }
         return missing
     }
@@ -68,7 +68,7 @@ extension ExportCommand {
     }
 
     private static func send(file path: [UInt8], _ object: GrowingObject) async throws {
-        guard let file = InputFile(path) else { throw CommandFailure("what was exported cannot be read") }
+        guard let file = InputFile(path) else { throw CommandFailure("the exported data cannot be read") }
         do {
             while true {
                 let size = object.partByteCount
@@ -86,7 +86,7 @@ extension ExportCommand {
         do throws(StoreError) {
             try await object.abandon()
         } catch {
-            Output.message("note: parts that were sent are still in the store: \(error.text)")
+            Output.message("note: uploaded parts remain in the bucket: \(error.text)")
         }
     }
 
@@ -95,10 +95,10 @@ extension ExportCommand {
         do throws(StoreError) {
             for upload in try await s3.openUploads(location) {
                 try await s3.abortUpload(location, upload: upload)
-                Output.message("note: an interrupted upload to the same key was removed; the export begins anew")
+                Output.message("note: an interrupted upload to the same key was removed; the export starts over")
             }
         } catch  where error.kind == .denied {
-            Output.message("note: interrupted uploads to the same key cannot be looked for (\(error.text))")
+            Output.message("note: cannot check for interrupted uploads to the same key (\(error.text))")
         }
     }
 

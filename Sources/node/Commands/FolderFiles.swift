@@ -26,7 +26,7 @@ final class InputFile {
                 Glibc.read(descriptor, room.baseAddress?.advanced(by: position), count - position)
             }
             if given < 0, errno == EINTR { continue }
-            guard given >= 0 else { throw CommandFailure("what was exported cannot be read") }
+            guard given >= 0 else { throw CommandFailure("the exported data cannot be read") }
             if given == 0 { break }
             position += given
         }

@@ -6,22 +6,24 @@ internal import Wire
 /// `node jobs`.
 package struct JobsCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "jobs", abstract: "Lists jobs.", discussion: "Example: node jobs --batch letters --outcome failed")
+        commandName: "jobs", abstract: "List jobs.", discussion: "Example: node jobs --batch letters --outcome failed")
 
     @OptionGroup package var client: ClientOptions
 
-    @Option(help: ArgumentHelp("The batch; all when left out.", valueName: "name"))
+    @Option(help: ArgumentHelp("Batch name (default: all batches).", valueName: "name"))
     package var batch: String?
 
-    @Option(help: ArgumentHelp("pending, running, failed, cancelled or done.", valueName: "outcome"))
+    @Option(
+        help: ArgumentHelp(
+            "Only jobs with this outcome: pending, running, failed, cancelled or done.", valueName: "outcome"))
     package var outcome: String?
 
     @Option(
         help: ArgumentHelp(
-            "Only jobs that are done and have a page of lower confidence, 0 to 100.", valueName: "confidence"))
+            "Only done jobs with a page below this confidence (0 to 100).", valueName: "confidence"))
     package var below: Float?
 
-    @Flag(help: "Only jobs that are done and have a page that is damaged or was not read.")
+    @Flag(help: "Only done jobs with a damaged or unread page.")
     package var damaged = false
 
     @Option(help: ArgumentHelp("Maximum number of jobs to list.", valueName: "n"))
@@ -40,11 +42,11 @@ package struct JobsCommand: AsyncParsableCommand {
         if let below {
             guard below > 0, below <= 100 else { throw ValidationError("--below must be more than 0 and at most 100.") }
             guard outcome == nil || outcome == "done" else {
-                throw ValidationError("--below is for jobs that are done: only they have a confidence.")
+                throw ValidationError("--below applies only to done jobs: other jobs have no confidence.")
             }
         }
         if damaged, below != nil || (outcome ?? "done") != "done" {
-            throw ValidationError("--damaged is for jobs that are done, and cannot be combined with --below.")
+            throw ValidationError("--damaged applies only to done jobs, and cannot be combined with --below.")
         }
         if limit == 0 { throw ValidationError("--limit must be at least 1.") }
     }

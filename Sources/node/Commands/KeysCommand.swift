@@ -9,12 +9,13 @@ package import Wire
 /// `node keys`.
 package struct KeysCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "keys", abstract: "Lists and exchanges the cluster's keys while it runs.",
+        commandName: "keys", abstract: "List and rotate cluster keys without downtime.",
         discussion: """
-            A rotation: add the new key everywhere, use it, then remove the old one. Each step is told to every member; \
-            nothing is changed when one cannot be reached, unless --force is given.
+            To rotate the key, add the new key, use it, then remove the old one. Each step applies to every member. If \
+            a member is unreachable, nothing changes unless you pass --force.
 
-            Exit code 0: every member did it; 1: failed; 2: some members did not; 3: refused, nothing was changed.
+            Exit status: 0 applied on every member; 1 failed; 2 not applied on some members; 3 refused, nothing \
+            changed.
 
             Example: node keygen new.key && node keys add new.key && node keys list
             """,
@@ -27,7 +28,7 @@ package struct KeysCommand: AsyncParsableCommand {
 package struct KeysOptions: ParsableArguments {
     @OptionGroup package var client: ClientOptions
 
-    @Flag(help: "Write one JSON document.")
+    @Flag(help: "Print the result as JSON.")
     package var json = false
 
     package init() {}
@@ -46,7 +47,7 @@ package struct KeysOptions: ParsableArguments {
 
 package struct KeysListCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "list", abstract: "Shows which keys the members accept, and which they send with.",
+        commandName: "list", abstract: "Show which keys the members accept and which they send with.",
         discussion: "Example: node keys list")
 
     @OptionGroup package var options: KeysOptions
@@ -64,11 +65,11 @@ package struct KeysListCommand: AsyncParsableCommand {
 
 package struct KeysAddCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "add", abstract: "Lets every member accept one more key.",
+        commandName: "add", abstract: "Install an additional key on every member.",
         discussion: "Example: node keys add new.key")
 
-    @Argument(help: "The key file, as `node keygen` writes it.") package var file: String
-    @Flag(help: "Go on although some members cannot be reached.") package var force = false
+    @Argument(help: "Key file created by `node keygen`.") package var file: String
+    @Flag(help: "Continue even if some members are unreachable.") package var force = false
     @OptionGroup package var options: KeysOptions
 
     package init() {}
@@ -86,7 +87,7 @@ package struct KeysAddCommand: AsyncParsableCommand {
 
 package struct KeysUseCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "use", abstract: "Lets every member send with a key that all accept.",
+        commandName: "use", abstract: "Make an installed key the one that every member sends with.",
         discussion: "Example: node keys use 5f0c21aa")
 
     @OptionGroup package var target: KeyTarget
@@ -105,7 +106,7 @@ package struct KeysUseCommand: AsyncParsableCommand {
 
 package struct KeysRemoveCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "remove", abstract: "Lets no member accept a key any longer.",
+        commandName: "remove", abstract: "Revoke a key on every member.",
         discussion: "Example: node keys remove 5f0c21aa")
 
     @OptionGroup package var target: KeyTarget
@@ -124,10 +125,10 @@ package struct KeysRemoveCommand: AsyncParsableCommand {
 
 /// The key that is meant, by its digest.
 package struct KeyTarget: ParsableArguments {
-    @Argument(help: "The key's digest, as `node keys list` shows it, or a unique beginning of it.")
+    @Argument(help: "Key digest as shown by `node keys list`, or a unique prefix of it.")
     package var digest: String
 
-    @Flag(help: "Go on although some members cannot be reached.") package var force = false
+    @Flag(help: "Continue even if some members are unreachable.") package var force = false
 
     /// Hexadecimal digits of a digest.
     private static let digitCount = 16
@@ -138,7 +139,7 @@ package struct KeyTarget: ParsableArguments {
         guard (1...Self.digitCount).contains(digest.utf8.count), digest.allSatisfy({ $0.isASCII && $0.isHexDigit })
         else {
             throw ValidationError(
-                "'\(digest)' is not the digest of a key: at most 16 hexadecimal digits; see `node keys list`.")
+                "'\(digest)' is not a key digest: expected at most 16 hexadecimal digits; see `node keys list`.")
         }
     }
 
@@ -159,12 +160,12 @@ enum KeyFile {
         guard let handle = FileHandle(forReadingAtPath: path), let data = try? handle.read(upToCount: byteLimit) else {
             throw CommandFailure(
                 "the key file \(HumanText.printable(path)) cannot be read: \(String(cString: strerror(errno)))",
-                hint: "`node keygen FILE` makes one", exitCode: 3)
+                hint: "create one with `node keygen FILE`", exitCode: 3)
         }
         guard let key = ClusterKey(text: String(decoding: EncodedText.utf8(Array(data)), as: UTF8.self)) else {
             throw CommandFailure(
-                "\(HumanText.printable(path)) is not a cluster key: 64 hexadecimal digits are expected",
-                hint: "`node keygen FILE` makes one", exitCode: 3)
+                "\(HumanText.printable(path)) is not a cluster key: expected 64 hexadecimal digits",
+                hint: "create one with `node keygen FILE`", exitCode: 3)
         }
         return key
     }

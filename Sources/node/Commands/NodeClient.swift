@@ -46,7 +46,7 @@ enum NodeClient {
     /// Connects once and hangs up: a node that is not there is found out at once, without the retries of a channel.
     private static func knock(_ path: String, name: String) throws {
         let socket = Glibc.socket(AF_UNIX, CInt(SOCK_STREAM.rawValue) | CInt(SOCK_CLOEXEC.rawValue), 0)
-        guard socket >= 0 else { throw CommandFailure("no socket can be opened: \(String(cString: strerror(errno)))") }
+        guard socket >= 0 else { throw CommandFailure("cannot open a socket: \(String(cString: strerror(errno)))") }
         defer { close(socket) }
         var address = sockaddr_un()
         address.sun_family = sa_family_t(AF_UNIX)
@@ -66,17 +66,18 @@ enum NodeClient {
         case EACCES, EPERM:
             CommandFailure(
                 "the node at \(name) cannot be reached: permission denied",
-                hint: "run the command as the user that started it; that of the service answers root and the group ocr",
+                hint:
+                    "run the command as the user that started it; the system service accepts root and members of the group ocr",
                 exitCode: 69)
         case ENOENT, ENOTDIR, ECONNREFUSED:
             CommandFailure(
-                "no node answers at the data directory \(name)",
+                "no node is responding in the data directory \(name)",
                 hint: name == ClientSettings.serviceDirectory
-                    ? "its service may have a reason: systemctl status ocr-node"
-                    : "start one with `node start`, or name another with --data-dir", exitCode: 69)
+                    ? "check the service: systemctl status ocr-node"
+                    : "start one with `node start`, or select another with --data-dir", exitCode: 69)
         default:
             CommandFailure(
-                "no node answers at the data directory \(name): \(String(cString: strerror(code)).lowercased())",
+                "no node is responding in the data directory \(name): \(String(cString: strerror(code)).lowercased())",
                 exitCode: 69)
         }
     }

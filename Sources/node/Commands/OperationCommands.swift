@@ -8,28 +8,28 @@ internal import Wire
 /// `node retry`.
 package struct RetryCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "retry", abstract: "Runs jobs again.",
+        commandName: "retry", abstract: "Requeue jobs.",
         discussion: "Example: node retry --batch letters --failed")
 
     @OptionGroup package var client: ClientOptions
 
-    @Option(help: ArgumentHelp("The batch.", valueName: "name"))
+    @Option(help: ArgumentHelp("Batch name.", valueName: "name"))
     package var batch: String?
 
     @Flag(help: "Only failed jobs.")
     package var failed = false
 
-    @Argument(help: ArgumentHelp("Jobs or sources.", valueName: "job"))
+    @Argument(help: ArgumentHelp("Job IDs or sources.", valueName: "job"))
     package var jobs: [String] = []
 
-    @Flag(help: "Write one JSON document.")
+    @Flag(help: "Print the result as JSON.")
     package var json = false
 
     package init() {}
 
     package func validate() throws {
         if jobs.isEmpty, batch == nil, !failed {
-            throw ValidationError("Name jobs, a --batch, or --failed for every failed job.")
+            throw ValidationError("Specify jobs, --batch, or --failed for all failed jobs.")
         }
     }
 
@@ -44,7 +44,7 @@ package struct RetryCommand: AsyncParsableCommand {
                 request.sources = targets.sources
                 return try await admin.retry(request)
             }
-            return CountText.report(response, name: "retried", verb: "to run again", json: json)
+            return CountText.report(response, name: "retried", verb: "requeued", json: json)
         }
     }
 }
@@ -52,24 +52,24 @@ package struct RetryCommand: AsyncParsableCommand {
 /// `node cancel`.
 package struct CancelCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "cancel", abstract: "Cancels jobs that are not done.",
+        commandName: "cancel", abstract: "Cancel unfinished jobs.",
         discussion: "Example: node cancel --batch letters")
 
     @OptionGroup package var client: ClientOptions
 
-    @Option(help: ArgumentHelp("The batch.", valueName: "name"))
+    @Option(help: ArgumentHelp("Batch name.", valueName: "name"))
     package var batch: String?
 
-    @Argument(help: ArgumentHelp("Jobs or sources.", valueName: "job"))
+    @Argument(help: ArgumentHelp("Job IDs or sources.", valueName: "job"))
     package var jobs: [String] = []
 
-    @Flag(help: "Write one JSON document.")
+    @Flag(help: "Print the result as JSON.")
     package var json = false
 
     package init() {}
 
     package func validate() throws {
-        if jobs.isEmpty, batch == nil { throw ValidationError("Name jobs or a --batch.") }
+        if jobs.isEmpty, batch == nil { throw ValidationError("Specify jobs or --batch.") }
     }
 
     package func run() async throws {
@@ -90,9 +90,9 @@ package struct CancelCommand: AsyncParsableCommand {
 /// `node relabel`.
 package struct RelabelCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "relabel", abstract: "Sets the language of jobs that were submitted already.",
+        commandName: "relabel", abstract: "Change the language of submitted jobs.",
         discussion: """
-            Jobs that are not done get it at once; finished ones only with --redo, and run again.
+            Unfinished jobs change immediately. Finished jobs change only with --redo, which runs them again.
 
             Example: node relabel --language deu --match '*/letters/*'
             """)
@@ -101,29 +101,29 @@ package struct RelabelCommand: AsyncParsableCommand {
 
     @Option(
         name: [.long, .customShort("l"), .customLong("lang")],
-        help: ArgumentHelp("The language: eng, deu+eng, or auto.", valueName: "language"))
+        help: ArgumentHelp("New language, such as eng, deu+eng or auto.", valueName: "language"))
     package var language: String
 
     @Option(
         help: ArgumentHelp(
-            "Sources that are meant: * stands for anything, ? for one byte, over the whole source.",
+            "Pattern that must match the whole source: * matches anything, ? matches one byte.",
             valueName: "pattern"))
     package var match: String
 
-    @Option(help: ArgumentHelp("The batch; all when left out.", valueName: "name"))
+    @Option(help: ArgumentHelp("Batch name (default: all batches).", valueName: "name"))
     package var batch: String?
 
-    @Flag(help: "Finished jobs too: they run again.")
+    @Flag(help: "Also change finished jobs and run them again.")
     package var redo = false
 
-    @Flag(help: "Write one JSON document.")
+    @Flag(help: "Print the result as JSON.")
     package var json = false
 
     package init() {}
 
     package func validate() throws {
         try LanguageOption.check(language)
-        if match.isEmpty { throw ValidationError("--match needs a pattern; '*' means every source.") }
+        if match.isEmpty { throw ValidationError("--match needs a pattern; '*' matches every source.") }
     }
 
     package func run() async throws {
@@ -137,7 +137,7 @@ package struct RelabelCommand: AsyncParsableCommand {
                 request.redo = redo
                 return try await admin.relabel(request)
             }
-            return CountText.report(response, name: "relabelled", verb: "with another language", json: json)
+            return CountText.report(response, name: "relabelled", verb: "relabelled", json: json)
         }
     }
 }
@@ -175,8 +175,8 @@ enum CountText {
         if response.unknownShards > 0 {
             Output.failure(
                 CommandFailure(
-                    "\(response.unknownShards) shards did not answer: what is in them was not changed",
-                    hint: "run it again when `node status` shows the work as complete"))
+                    "\(response.unknownShards) shards did not respond: their jobs were not changed",
+                    hint: "rerun the command when `node status` shows the work as complete"))
             return 2
         }
         return response.notFound.isEmpty ? 0 : 1

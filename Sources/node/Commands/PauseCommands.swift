@@ -5,7 +5,7 @@ internal import Wire
 /// `node pause`.
 package struct PauseCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "pause", abstract: "Stops taking work, without leaving; running jobs go on.",
+        commandName: "pause", abstract: "Stop starting jobs; running jobs finish and the node stays in the cluster.",
         discussion: "Example: node pause")
 
     @OptionGroup package var options: PauseOptions
@@ -20,7 +20,7 @@ package struct PauseCommand: AsyncParsableCommand {
 /// `node resume`.
 package struct ResumeCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "resume", abstract: "Takes work again.", discussion: "Example: node resume")
+        commandName: "resume", abstract: "Resume work after a pause.", discussion: "Example: node resume")
 
     @OptionGroup package var options: PauseOptions
 
@@ -36,19 +36,19 @@ package struct PauseOptions: ParsableArguments {
     @OptionGroup package var client: ClientOptions
 
     @Argument(
-        help: ArgumentHelp("Name or id of a node; the one at the data directory when left out.", valueName: "node"))
+        help: ArgumentHelp("Node name or ID (default: the local node).", valueName: "node"))
     package var node: String?
 
-    @Flag(help: "All nodes.")
+    @Flag(help: "Apply to all nodes.")
     package var cluster = false
 
-    @Flag(help: "Write one JSON document.")
+    @Flag(help: "Print the result as JSON.")
     package var json = false
 
     package init() {}
 
     package func validate() throws {
-        if node != nil, cluster { throw ValidationError("Name a node or --cluster, not both.") }
+        if node != nil, cluster { throw ValidationError("Specify a node or --cluster, not both.") }
     }
 
     func run(
@@ -69,8 +69,8 @@ package struct PauseOptions: ParsableArguments {
                     ]).line)
             } else {
                 let state = response.paused ? "paused" : "taking work"
-                let running = response.paused && response.running > 0 ? "; \(response.running) jobs still run" : ""
-                Output.resultLine((response.changed ? state : "\(state) already") + running)
+                let running = response.paused && response.running > 0 ? "; \(response.running) jobs still running" : ""
+                Output.resultLine((response.changed ? state : "already \(state)") + running)
             }
             return 0
         }

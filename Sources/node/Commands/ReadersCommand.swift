@@ -10,7 +10,7 @@ internal import Results
 
 package struct ReadersCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "readers", abstract: "Second readers of this machine, for pages that Tesseract doubts.",
+        commandName: "readers", abstract: "Manage readers: fallback OCR engines for low-confidence pages.",
         discussion: "Example: node readers install paddle",
         subcommands: [ReadersListCommand.self, ReadersInstallCommand.self, ReadersTestCommand.self],
         defaultSubcommand: ReadersListCommand.self)
@@ -31,10 +31,10 @@ extension ClientOptions {
 
 struct ReadersListCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "list", abstract: "Lists the readers of this machine.", discussion: "Example: node readers list")
+        commandName: "list", abstract: "List the readers on this machine.", discussion: "Example: node readers list")
 
     @OptionGroup var client: ClientOptions
-    @Flag(help: "Write one JSON document.") var json = false
+    @Flag(help: "Print the result as JSON.") var json = false
 
     func run() async throws {
         try await runCommand {
@@ -58,7 +58,7 @@ struct ReadersListCommand: AsyncParsableCommand {
             }
             if definitions.isEmpty {
                 Output.message(
-                    "there is none; `node readers install paddle` makes one, and [readers.NAME] names others")
+                    "no readers; run `node readers install paddle`, or configure one in [readers.NAME]")
             }
             return 0
         }
@@ -67,15 +67,15 @@ struct ReadersListCommand: AsyncParsableCommand {
 
 struct ReadersInstallCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "install", abstract: "Installs a reader below the data directory: paddle.",
+        commandName: "install", abstract: "Install a reader in the data directory. Available: paddle.",
         discussion: """
-            Makes a virtual environment of Python 3.11 or newer with pinned versions; some 100 MB come from PyPI. A node \
-            that runs has to be restarted.
+            Creates a virtual environment (Python 3.11 or newer) with pinned versions and downloads about 100 MB from \
+            PyPI. Restart a running node afterwards.
 
             Example: node readers install paddle
             """)
 
-    @Argument(help: "The reader.") var name: String
+    @Argument(help: "Reader name.") var name: String
     @OptionGroup var client: ClientOptions
 
     func validate() throws {
@@ -95,7 +95,7 @@ struct ReadersInstallCommand: AsyncParsableCommand {
                 throw CommandFailure(error.message, hint: error.hint)
             }
             Output.resultLine("\(name) is installed in \(installation.directory)")
-            Output.message("try it: node readers test \(name) PAGE.png; then restart the node")
+            Output.message("test it: node readers test \(name) PAGE.png; then restart the node")
             return 0
         }
     }
@@ -103,12 +103,12 @@ struct ReadersInstallCommand: AsyncParsableCommand {
 
 struct ReadersTestCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "test", abstract: "Gives a page to a reader and writes its text.",
+        commandName: "test", abstract: "Run a reader on one page and print the text.",
         discussion: "Example: node readers test paddle page.png")
 
-    @Argument(help: "The reader.") var name: String
+    @Argument(help: "Reader name.") var name: String
     @Argument(help: "A PNG or JPEG file.") var page: String
-    @Option(help: "Language of the page, as Tesseract calls it.") var language = ""
+    @Option(help: "Language of the page, as a Tesseract language code.") var language = ""
     @OptionGroup var client: ClientOptions
 
     func run() async throws {
@@ -118,7 +118,7 @@ struct ReadersTestCommand: AsyncParsableCommand {
                 let names = definitions.map(\.name).joined(separator: ", ")
                 throw CommandFailure(
                     "there is no reader '\(name)' on this machine",
-                    hint: names.isEmpty ? "node readers install paddle" : "there are \(names)", exitCode: 3)
+                    hint: names.isEmpty ? "node readers install paddle" : "available: \(names)", exitCode: 3)
             }
             let path = StartCommand.absolute(page)
             if case .command(var command) = definition.access {

@@ -10,19 +10,19 @@ package struct RecognitionOptions: ParsableArguments {
     @Option(
         name: [.long, .customShort("l"), .customLong("lang")],
         help: ArgumentHelp(
-            "Language of the images: eng, or deu+eng; auto finds it out page by page.", valueName: "language"))
+            "Language of the images, such as eng or deu+eng; auto detects it for each page.", valueName: "language"))
     package var language: String?
 
     @OptionGroup package var byPath: LanguageForOptions
 
-    @Option(help: ArgumentHelp("The models: fast, or best (slower and more exact).", valueName: "models"))
+    @Option(help: ArgumentHelp("Model set: fast, or best (slower and more accurate).", valueName: "models"))
     package var model: String?
 
     @OptionGroup package var page: PageOptions
 
     @Option(
         help: ArgumentHelp(
-            "Second reader, which gets the pages that Tesseract doubts (node readers); \"\" for none.",
+            "Fallback OCR engine for low-confidence pages (node readers); \"\" for none.",
             valueName: "name"))
     package var reader: String?
 
@@ -49,7 +49,7 @@ package struct LanguageForOptions: ParsableArguments {
     @Option(
         name: .customLong("language-for"), parsing: .singleValue,
         help: ArgumentHelp(
-            "Language of the sources whose path matches; the first match wins.", valueName: "glob=language"))
+            "Language for sources whose path matches the pattern; the first match wins.", valueName: "glob=language"))
     package var languageFor: [String] = []
 
     package init() {}
@@ -74,22 +74,22 @@ package struct PageOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Tesseract's page segmentation mode.", valueName: "n"))
     package var psm: UInt32?
 
-    @Option(help: ArgumentHelp("Resolution to assume instead of the image's.", valueName: "n"))
+    @Option(help: ArgumentHelp("Override the resolution stored in the image.", valueName: "n"))
     package var dpi: UInt32?
 
-    @Flag(inversion: .prefixedNo, help: "Turn pages upright that are sideways or upside down.")
+    @Flag(inversion: .prefixedNo, help: "Automatically rotate pages that are sideways or upside down.")
     package var rotatePages: Bool?
 
-    @Flag(inversion: .prefixedNo, help: "Straighten pages that are askew.")
+    @Flag(inversion: .prefixedNo, help: "Straighten skewed pages.")
     package var deskew: Bool?
 
     @Option(
         help: ArgumentHelp(
-            "plain: Tesseract's text as it is; better: doubtful pages are prepared and read again.",
+            "plain: unmodified Tesseract output; better: enhance low-confidence pages and recognise them again.",
             valueName: "quality"))
     package var quality: String?
 
-    @Flag(inversion: .prefixedNo, help: "Read large letters, as of 600 dpi, at a smaller size: faster.")
+    @Flag(inversion: .prefixedNo, help: "Downscale pages with large text, such as 600 dpi scans, for speed.")
     package var shrink: Bool?
 
     package init() {}
@@ -123,7 +123,7 @@ enum LanguageOption {
     /// Throws `ValidationError` for what is no language.
     static func check(_ language: String?) throws {
         if let language, LanguageSpecification.written(language) == nil {
-            throw ValidationError("'\(language)' is not a language; examples: eng, deu+eng, auto")
+            throw ValidationError("'\(language)' is not a valid language; examples: eng, deu+eng, auto")
         }
     }
 }

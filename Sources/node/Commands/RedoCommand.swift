@@ -8,11 +8,10 @@ internal import Wire
 /// `node redo`.
 package struct RedoCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "redo", abstract: "Recognises poor results a second time and keeps the better ones.",
+        commandName: "redo", abstract: "Rerun OCR on low-confidence results and keep the better text.",
         discussion: """
-            Without --model, --quality, --reader and --language the better models are taken. The first results stay where \
-            they are until there is a better one; what is no better changes nothing. Running it again adds only what is \
-            new. See docs/quality.md.
+            Uses the best models unless --model, --quality, --reader or --language is given. A result is replaced only \
+            by a better one. Rerunning the command adds only new jobs. See docs/quality.md.
 
             Example: node redo --batch letters --below-confidence 60 --model best
             """)
@@ -21,33 +20,33 @@ package struct RedoCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Jobs whose words have a lower mean confidence, more than 0 and at most 100.", valueName: "n"))
+            "Select jobs whose mean word confidence is below this value (above 0, at most 100).", valueName: "n"))
     package var belowConfidence: Float
 
-    @Option(help: ArgumentHelp("The batch; all when left out.", valueName: "name"))
+    @Option(help: ArgumentHelp("Batch name (default: all batches).", valueName: "name"))
     package var batch: String?
 
     @Option(
         name: [.long, .customShort("l"), .customLong("lang")],
-        help: ArgumentHelp("Another language: eng, or deu+eng.", valueName: "language"))
+        help: ArgumentHelp("Use a different language, such as eng or deu+eng.", valueName: "language"))
     package var language: String?
 
-    @Option(help: ArgumentHelp("The models: best, or fast.", valueName: "models"))
+    @Option(help: ArgumentHelp("Model set: best or fast.", valueName: "models"))
     package var model: String?
 
-    @Option(help: ArgumentHelp("better: prepares doubtful pages and reads them again.", valueName: "quality"))
+    @Option(help: ArgumentHelp("better: enhance low-confidence pages and recognise them again.", valueName: "quality"))
     package var quality: String?
 
     @Option(
         help: ArgumentHelp(
-            "Second reader, which gets the pages that Tesseract doubts (node readers).",
+            "Fallback OCR engine for low-confidence pages (node readers).",
             valueName: "name"))
     package var reader: String?
 
-    @Flag(help: "Count what would be recognised again; change nothing.")
+    @Flag(help: "Count the matching jobs without changing anything.")
     package var dryRun = false
 
-    @Flag(help: "Write one JSON document.")
+    @Flag(help: "Print the result as JSON.")
     package var json = false
 
     package init() {}
@@ -57,7 +56,7 @@ package struct RedoCommand: AsyncParsableCommand {
             throw ValidationError("--below-confidence must be more than 0 and at most 100.")
         }
         if let language, LanguageSpecification.written(language) == nil {
-            throw ValidationError("'\(language)' is not a language; examples: eng, deu+eng")
+            throw ValidationError("'\(language)' is not a valid language; examples: eng, deu+eng")
         }
         try Profile.ModelSet.check(model, flag: "--model")
         try Profile.Quality.check(quality, flag: "--quality")
@@ -109,33 +108,34 @@ package struct RedoCommand: AsyncParsableCommand {
                     + "\(HumanText.printable(pass.secondBatch)))")
         }
         guard !dryRun, passes.contains(where: { $0.newCount > 0 }) else { return }
-        Output.message("follow it: node wait\(batch.map { " --batch \(HumanText.printable($0))" } ?? "")")
+        Output.message("follow progress: node wait\(batch.map { " --batch \(HumanText.printable($0))" } ?? "")")
         if let few = passes.first(where: { $0.copies < $0.wantedCopies }) {
-            Output.message("note: \(few.copies) of \(few.wantedCopies) copies")
+            Output.message("note: \(few.copies) of \(few.wantedCopies) replicas")
         }
     }
 
     private func end(_ passes: [Ocr_V1_RedoProgress]) throws -> Int32 {
         if let skipping = passes.first(where: { $0.skipped > 0 }) {
             throw CommandFailure(
-                "\(HumanText.count(passes.reduce(0) { $0 + $1.skipped })) jobs were left out: \(skipping.skippedReason)",
-                hint: "install it on each node and run this again", exitCode: 1)
+                "\(HumanText.count(passes.reduce(0) { $0 + $1.skipped })) jobs were skipped: \(skipping.skippedReason)",
+                hint: "install it on each node and rerun the command", exitCode: 1)
         }
         let unanswered = passes.reduce(0) { $0 + $1.unanswered }
         if unanswered > 0 {
             throw CommandFailure(
-                "nobody answered for \(HumanText.count(unanswered)) jobs in time",
-                hint: "run it again: nothing is duplicated", exitCode: 1)
+                "timed out waiting for confirmation of \(HumanText.count(unanswered)) jobs",
+                hint: "rerun the command: nothing is duplicated", exitCode: 1)
         }
         return 0
     }
 
     private static func counts(_ pass: Ocr_V1_RedoProgress) -> String {
         var parts = [
-            "\(HumanText.count(pass.found)) poor results", "\(HumanText.count(pass.newCount)) to recognise again",
+            "\(HumanText.count(pass.found)) low-confidence results",
+            "\(HumanText.count(pass.newCount)) to recognise again",
         ]
-        if pass.knownCount > 0 { parts.append("\(HumanText.count(pass.knownCount)) known before") }
-        if pass.same > 0 { parts.append("\(HumanText.count(pass.same)) recognised that way already") }
+        if pass.knownCount > 0 { parts.append("\(HumanText.count(pass.knownCount)) already submitted") }
+        if pass.same > 0 { parts.append("\(HumanText.count(pass.same)) already recognised with these options") }
         return parts.joined(separator: ", ")
     }
 
@@ -157,6 +157,6 @@ enum ReaderOption {
     static func check(_ name: String) throws {
         guard !ReaderName.isValid(name) else { return }
         throw ValidationError(
-            "--reader '\(name)' is not a valid name for a reader; `node readers` lists those of this machine.")
+            "--reader '\(name)' is not a valid reader name; `node readers` lists the readers on this machine.")
     }
 }

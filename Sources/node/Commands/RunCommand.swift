@@ -11,17 +11,17 @@ internal import Wire
 /// `node run`.
 package struct RunCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "run", abstract: "Turns scans into text: one command for a folder.",
+        commandName: "run", abstract: "Run OCR on files or folders and write the results.",
         discussion: """
-            Results appear in the folder of --to while the work goes on, in the tree of the sources. Ctrl-C is safe: the same \
-            command goes on where it was. Run again it does what is new or changed, and tries again what failed for a reason \
-            outside of the file.
+            Results are written to the --to folder as they finish, mirroring the source tree. Ctrl-C is safe: rerun \
+            the command to resume. A rerun processes new and changed files, and retries failures that were not caused \
+            by the file itself.
 
-            The node of this machine does the work if one answers and can read the sources; else one is started for as long \
-            as the command takes. See docs/cli.md#node-run.
+            Uses the local node if one is running and can read the sources; otherwise starts a temporary node. See \
+            docs/cli.md#node-run.
 
-            Exit code 0: all done; 1: some files or pages could not be read; 2: work is left, because the node stopped or \
-            nothing came from the sources or the reader.
+            Exit status: 0 all done; 1 some files or pages could not be read; 2 work remains, because the node stopped \
+            or the sources or the reader were unavailable.
 
             Example: node run scans/ --to text/ -l deu
             """)
@@ -30,14 +30,14 @@ package struct RunCommand: AsyncParsableCommand {
 
     @Argument(
         help: ArgumentHelp(
-            "Files, directories, s3://bucket/prefix, http(s)://…, or - for standard input: an image, or one source a line.",
+            "Files, directories, s3://bucket/prefix, http(s)://…, or - for standard input: an image, or one source per line.",
             valueName: "source"))
     package var sources: [String] = []
 
-    @Option(help: ArgumentHelp("The folder for the results; - is standard output.", valueName: "dir"))
+    @Option(help: ArgumentHelp("Output folder, or - for standard output.", valueName: "dir"))
     package var to: String = "-"
 
-    @Option(help: ArgumentHelp("What to write: text, hocr, alto, tsv, pdf (searchable).", valueName: "text,…"))
+    @Option(help: ArgumentHelp("Output formats: text, hocr, alto, tsv, pdf (searchable).", valueName: "text,…"))
     package var format: String = "text"
 
     @OptionGroup package var recognition: RecognitionOptions
@@ -45,35 +45,35 @@ package struct RunCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("A list of sources (as for `node submit`).", valueName: "file"))
     package var manifest: String?
 
-    @Flag(name: .customLong("null"), help: "Sources on standard input end with NUL, as `find -print0` writes them.")
+    @Flag(name: .customLong("null"), help: "Sources on standard input are NUL-separated, as from `find -print0`.")
     package var isNullSeparated = false
 
     @Option(
-        help: ArgumentHelp("Worker processes of a node that is started (default: one for each core).", valueName: "n"))
+        help: ArgumentHelp("Number of worker processes for a temporary node (default: one per core).", valueName: "n"))
     package var workers: Int?
 
     @Option(
         help: ArgumentHelp(
-            "How long to wait for stores, web servers and readers that bring nothing: 90s, 2h (default: 5m).",
+            "How long to wait for unavailable object stores, web servers and readers, such as 90s or 2h (default: 5m).",
             valueName: "time")
     )
     package var sourcePatience: TimeSpan?
 
-    @Flag(help: "Write one JSON document at the end.")
+    @Flag(help: "Print the final summary as JSON.")
     package var json = false
 
     package init() {}
 
     package func validate() throws {
-        if sources.isEmpty, manifest == nil { throw ValidationError("Name a SOURCE or a --manifest.") }
+        if sources.isEmpty, manifest == nil { throw ValidationError("Specify a SOURCE or --manifest.") }
         if to.isEmpty { throw ValidationError("--to must be a folder, or - for standard output.") }
         let kinds = try kinds()
         if to == "-", kinds.count > 1 {
-            throw ValidationError("Standard output takes one --format; name a folder: --to DIR.")
+            throw ValidationError("Standard output takes one --format; specify a folder: --to DIR.")
         }
         if to == "-", json { throw ValidationError("--json needs a folder for the results: --to DIR.") }
         if let workers, !(1...Limits.workerCount).contains(workers) {
-            throw ValidationError("--workers \(workers) is not within 1...\(Limits.workerCount).")
+            throw ValidationError("--workers \(workers) is outside the range 1...\(Limits.workerCount).")
         }
     }
 
@@ -117,7 +117,8 @@ package struct RunCommand: AsyncParsableCommand {
         let kinds = try kinds()
         if folder == nil, kinds.contains(.pdf), isatty(STDOUT_FILENO) == 1 {
             throw CommandFailure(
-                "a PDF does not go to a terminal", hint: "name a folder with --to, or a file: > out.pdf",
+                "cannot write a PDF to a terminal",
+                hint: "specify a folder with --to, or redirect to a file: > out.pdf",
                 exitCode: 64)
         }
         let place = try RunPlace(folder: folder, named: client.dataDir)
@@ -129,8 +130,8 @@ package struct RunCommand: AsyncParsableCommand {
         try checkNames(input)
         if let folder, kinds.contains(.pdf), input.contains(folder) {
             throw CommandFailure(
-                "the PDFs would be among the scans, and be read the next time",
-                hint: "name a folder beside them with --to", exitCode: 3)
+                "the output PDFs would be inside the input folder, and the next run would read them",
+                hint: "specify a separate folder with --to", exitCode: 3)
         }
         let writer: RunWriter
         do {
@@ -154,14 +155,14 @@ package struct RunCommand: AsyncParsableCommand {
         await Task {
             if let passing { try? await Self.remove(passing, directory) }
             guard let own else { return }
-            if isCancelled { Output.message("stopping: the same command goes on where it was") }
+            if isCancelled { Output.message("stopping: rerun the command to resume") }
             await own.stop(isHurried: isCancelled)
         }.value
         return try result.get()
     }
 
     private static let stopped = CommandFailure(
-        "the node stopped before everything was finished", hint: "repeat the command: it goes on where it was",
+        "the node stopped before everything was finished", hint: "rerun the command to resume",
         exitCode: 2)
 
     /// The sources. A "-" behind others is standard output, as `ocrmypdf` and `tesseract` have it.
@@ -176,7 +177,7 @@ package struct RunCommand: AsyncParsableCommand {
         guard let last = missing.last else { return }
         let name = HumanText.printable(SourceReference(bytes: last).text)
         if !input.isList, missing.count == input.named.count {
-            throw CommandFailure("there is no \(name)", hint: "name scans, a folder of them, or a URL")
+            throw CommandFailure("there is no \(name)", hint: "specify files, a folder or a URL")
         }
         if to == "-", last == input.named.last {
             Output.message("note: there is no \(name); results go to standard output, or to a folder: --to DIR")
@@ -243,7 +244,7 @@ package struct RunCommand: AsyncParsableCommand {
             if to == "-", kind != .text, tally.accepted > 1 {
                 throw CommandFailure(
                     "standard output takes one \(kind.rawValue) document, and there are \(HumanText.count(tally.accepted))",
-                    hint: "name a folder: --to DIR")
+                    hint: "specify a folder: --to DIR")
             }
             var gone = try await Self.retry("failed", of: tally.batch, admin, isAgain: tally.known > 0)
             if try await DamagedJobs.exist(in: tally.batch, admin) {
@@ -256,14 +257,14 @@ package struct RunCommand: AsyncParsableCommand {
             await report(summary, tally, writer)
             if let obstacle, summary.pending == 0 {
                 throw CommandFailure(
-                    "some doubtful pages have only their first text: \(obstacle)",
-                    hint: "repeat the command when the reader works; --source-patience waits longer", exitCode: 2)
+                    "some low-confidence pages have only Tesseract's text: \(obstacle)",
+                    hint: "rerun the command when the reader is available; --source-patience waits longer", exitCode: 2)
             }
             if let obstacle {
                 throw CommandFailure(
-                    "nothing has come from the sources of \(HumanText.count(summary.pending)) jobs for too long: \(obstacle)",
-                    hint: "see whether the server is there, and repeat the command: "
-                        + (to == "-" ? "--source-patience waits longer" : "it goes on where it was"), exitCode: 2)
+                    "timed out waiting for the sources of \(HumanText.count(summary.pending)) jobs: \(obstacle)",
+                    hint: "check that the server is reachable and rerun the command: "
+                        + (to == "-" ? "--source-patience waits longer" : "it resumes where it stopped"), exitCode: 2)
             }
             if summary.damage.unreadCount > 0 { return 1 }
             return summary.failed + summary.cancelled + tally.unanswered > 0 || tally.lacksNamed ? 1 : 0
@@ -372,7 +373,7 @@ package struct RunCommand: AsyncParsableCommand {
         let written = await writer.written
         for name in await writer.setAside {
             Output.message(
-                "note: \(HumanText.printable(name)) was there before, or was edited: it is kept under this name")
+                "note: \(HumanText.printable(name)) is a backup of a file that already existed or was edited")
         }
         for line in summary.notes { Output.message(line) }
         if json {

@@ -47,7 +47,7 @@ struct RunInput: Sendable {
         guard isatty(STDIN_FILENO) != 1 else { return nil }
         let path = RawPath.join(try directory(), Array("standard-input".utf8))
         let file = CPath.with(path) { open($0, O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0o600) }
-        guard file >= 0 else { throw failure("standard input cannot be put aside") }
+        guard file >= 0 else { throw failure("standard input cannot be saved to a temporary file") }
         defer { close(file) }
         var piece = [UInt8](repeating: 0, count: 256 << 10)
         var first: [UInt8] = []
@@ -65,7 +65,7 @@ struct RunInput: Sendable {
                     write(file, $0.baseAddress?.advanced(by: position), count - position)
                 }
                 if written < 0, errno == EINTR { continue }
-                guard written >= 0 else { throw failure("standard input cannot be put aside") }
+                guard written >= 0 else { throw failure("standard input cannot be saved to a temporary file") }
                 position += written
             }
         }

@@ -39,7 +39,7 @@ struct RunObstacle {
     /// "connection refused", with the file and the server; empty before the first source.
     var text: String {
         guard let place else { return "" }
-        return HumanText.printable(reasons[place] ?? "nothing has come from \(place) yet")
+        return HumanText.printable(reasons[place] ?? "no data from \(place) yet")
     }
 }
 

@@ -43,7 +43,7 @@ struct RunPlace {
         } catch let failure as CommandFailure {
             // Users of services often have no home.
             throw CommandFailure(
-                failure.message, hint: "name one that can be written with --data-dir", exitCode: failure.exitCode)
+                failure.message, hint: "specify a writable directory with --data-dir", exitCode: failure.exitCode)
         }
         return Array(directory.utf8)
     }

@@ -64,7 +64,7 @@ actor RunWriter {
                 }
             }
             guard isComplete else {
-                throw CommandFailure("the results broke off", hint: "repeat the command: it goes on where it was")
+                throw CommandFailure("the result stream was interrupted", hint: "rerun the command to resume")
             }
             return try await self.end()
         }

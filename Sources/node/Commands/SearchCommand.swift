@@ -7,18 +7,18 @@ internal import Wire
 /// `node search`.
 package struct SearchCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "search", abstract: "Searches the recognised texts.",
-        discussion: "Exit code 1 when nothing is found.\n\nExample: node search 'invoice AND 2019'")
+        commandName: "search", abstract: "Search the recognised text.",
+        discussion: "Exits with status 1 if nothing is found.\n\nExample: node search 'invoice AND 2019'")
 
     @OptionGroup package var client: ClientOptions
 
-    @Argument(help: ArgumentHelp("Words; AND, OR, NOT, \"a phrase\", prefix*.", valueName: "query"))
+    @Argument(help: ArgumentHelp("Search terms; supports AND, OR, NOT, \"a phrase\" and prefix*.", valueName: "query"))
     package var query: [String]
 
-    @Option(help: ArgumentHelp("Only this batch.", valueName: "name"))
+    @Option(help: ArgumentHelp("Search only this batch.", valueName: "name"))
     package var batch: String?
 
-    @Option(help: ArgumentHelp("Most hits.", valueName: "n"))
+    @Option(help: ArgumentHelp("Maximum number of results.", valueName: "n"))
     package var limit: UInt32 = 50
 
     @Flag(help: "Write JSON Lines.")
@@ -90,7 +90,7 @@ private struct IndexProgress {
     private static let lineInterval = Duration.seconds(10)
 
     mutating func show(missing: UInt64) {
-        let text = "the search index is being completed, the answer waits for about \(missing) results"
+        let text = "waiting for the search index to catch up on about \(missing) results"
         if Terminal.isInteractive(STDERR_FILENO) {
             Output.draw(text)
         } else if lineAt.map({ .now - $0 >= Self.lineInterval }) ?? true {

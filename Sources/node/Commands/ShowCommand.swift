@@ -7,24 +7,24 @@ internal import Wire
 /// `node show`.
 package struct ShowCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "show", abstract: "Everything that is known about one job.",
+        commandName: "show", abstract: "Show the details of a job.",
         discussion: "Example: node show --text scans/page-1.png")
 
     @OptionGroup package var client: ClientOptions
 
-    @Argument(help: ArgumentHelp("The job's 32 digits, or its source.", valueName: "job|source"))
+    @Argument(help: ArgumentHelp("Job ID (32 hexadecimal digits) or source.", valueName: "job|source"))
     package var job: String
 
-    @Option(help: ArgumentHelp("Only the job of this batch.", valueName: "name"))
+    @Option(help: ArgumentHelp("Look only in this batch.", valueName: "name"))
     package var batch: String?
 
-    @Flag(help: "Write the recognised text and nothing else (with --json: add it).")
+    @Flag(help: "Print only the recognised text (with --json: include it).")
     package var text = false
 
-    @Flag(help: "The same with the texts that were not kept, of pages that a second reader had.")
+    @Flag(help: "Like --text, but print the discarded text of pages that went to a fallback engine.")
     package var otherText = false
 
-    @Flag(help: "Write one JSON document (a line a job).")
+    @Flag(help: "Print JSON, one line per job.")
     package var json = false
 
     package init() {}
@@ -140,7 +140,7 @@ package struct ShowCommand: AsyncParsableCommand {
 
     private static func blank(_ result: JobResult) -> String {
         if result.isEmpty { return "yes" }
-        return result.wordCount > 0 ? "no" : "no: something is there that is not read as text"
+        return result.wordCount > 0 ? "no" : "no: the page has content, but no text was recognised"
     }
 
     /// "read by paddle in 4.2 s", "its text is kept", "also read by qwen for 0.002 dollars in 3.1 s".
@@ -163,7 +163,7 @@ package struct ShowCommand: AsyncParsableCommand {
         if care.scale < 1 { parts.append("reduced to \(Int((care.scale * 100).rounded())) %") }
         if care.readings > 1 { parts.append(care.readings == 2 ? "read again" : "read \(care.readings) times") }
         if care.droppedLines > 0 {
-            parts.append("\(care.droppedLines) \(care.droppedLines == 1 ? "line" : "lines") of dirt left out")
+            parts.append("\(care.droppedLines) \(care.droppedLines == 1 ? "line" : "lines") of noise removed")
         }
         return parts
     }
@@ -172,9 +172,9 @@ package struct ShowCommand: AsyncParsableCommand {
     private static func findings(_ pages: [PageResult], first: Int) -> [(String, String)] {
         pages.enumerated().compactMap { index, page in
             var parts: [String] = []
-            if page.rotationDegrees > 0 { parts.append("turned by \(page.rotationDegrees)°") }
+            if page.rotationDegrees > 0 { parts.append("rotated by \(page.rotationDegrees)°") }
             if let findings = page.findings {
-                if findings.skewDegrees != 0 { parts.append("straightened by \(findings.skewDegrees)°") }
+                if findings.skewDegrees != 0 { parts.append("deskewed by \(findings.skewDegrees)°") }
                 if let script = findings.script { parts.append("script \(script)") }
             }
             if let care = page.notes.care { parts += Self.care(care) }
@@ -199,8 +199,10 @@ package struct ShowCommand: AsyncParsableCommand {
         let wanted = detail.hasWantedCopies ? " (\(detail.copies.count) of \(detail.wantedCopies))" : ""
         rows.append(("copies", detail.copies.joined(separator: ", ") + wanted))
         if detail.hasNode { rows.append(("node", detail.node)) }
-        if detail.hasReused { rows.append(("reused", "the result of job \(detail.reused), of the same image")) }
-        if detail.hasSecondBatch { rows.append(("second pass", "gave this result: batch \(detail.secondBatch)")) }
+        if detail.hasReused {
+            rows.append(("reused", "the result of job \(detail.reused), which has an identical image"))
+        }
+        if detail.hasSecondBatch { rows.append(("second pass", "produced this result: batch \(detail.secondBatch)")) }
         if let result {
             rows += [
                 ("pages", pages(detail.line, result)), ("words", String(result.wordCount)),
@@ -211,8 +213,8 @@ package struct ShowCommand: AsyncParsableCommand {
             if let damage = result.damage(firstPage: line.hasFirstPage ? Int(line.firstPage) : 1) {
                 rows.append(("damaged", damage))
             }
-            if !result.isWhole { rows.append(("text", "in the sink of the batch: node export")) }
-            if let language = result.foundLanguage { rows.append(("found language", language)) }
+            if !result.isWhole { rows.append(("text", "in the batch's sink: node export")) }
+            if let language = result.foundLanguage { rows.append(("detected language", language)) }
             rows += Self.findings(result.pages, first: line.hasFirstPage ? Int(line.firstPage) : 1)
             for output in result.outputs {
                 rows.append((output.kind.rawValue, HumanText.bytes(UInt64(output.bytes.count))))

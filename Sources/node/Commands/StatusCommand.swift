@@ -7,9 +7,10 @@ internal import Wire
 /// `node status`.
 package struct StatusCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "status", abstract: "Shows members, work, progress and the time left on one screen.",
+        commandName: "status", abstract: "Show nodes, progress, throughput and ETA.",
         discussion: """
-            The node that answers is marked *. With more than 40 nodes those with a problem come first, then the busiest.
+            The node you are connected to is marked with *. With more than 40 nodes, those with problems are listed \
+            first, then the busiest.
 
             Example: node status --watch
             """)
@@ -17,16 +18,17 @@ package struct StatusCommand: AsyncParsableCommand {
     @OptionGroup package var client: ClientOptions
 
     @Argument(
-        help: ArgumentHelp("Name, id or unique beginning of the id of one node; all when left out.", valueName: "node"))
+        help: ArgumentHelp(
+            "Show one node in detail: its name, ID or a unique ID prefix (default: all nodes).", valueName: "node"))
     package var node: String?
 
-    @Flag(help: "Go on and show every change; ends with Control-C.")
+    @Flag(help: "Refresh continuously until Ctrl-C.")
     package var watch = false
 
-    @Flag(help: "Write one JSON document (a line for each refresh with --watch).")
+    @Flag(help: "Print JSON (with --watch, one line per refresh).")
     package var json = false
 
-    @Option(help: ArgumentHelp("How long to wait for the node's answer.", valueName: "time"))
+    @Option(help: ArgumentHelp("How long to wait for the node to respond.", valueName: "time"))
     package var timeout: TimeSpan = TimeSpan(.seconds(10))
 
     package init() {}

@@ -74,10 +74,10 @@ extension SubmitCommand {
         Output.resultLine(
             "batch \(HumanText.printable(batch)): \(HumanText.count(new + changed)) submitted "
                 + "(\(HumanText.count(new)) new, \(HumanText.count(changed)) changed), "
-                + "\(HumanText.count(known)) known before")
+                + "\(HumanText.count(known)) already submitted")
         for watch in watches {
             let node = watch.hasRunner ? " on \(HumanText.printable(watch.runner))" : ""
-            let isLooking = watch.progress.looks == 0 ? "; its first look goes on" : ""
+            let isLooking = watch.progress.looks == 0 ? "; its first scan is still in progress" : ""
             Output.resultLine(
                 "watch \(watch.id.prefix(8)) of \(HumanText.printable(SourceText.text(watch.source))) runs\(node)"
                     + isLooking)

@@ -8,17 +8,18 @@ internal import Wire
 /// `node submit`.
 package struct SubmitCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "submit", abstract: "Hands images to the cluster; work starts with the first.",
+        commandName: "submit", abstract: "Submit images and PDFs to the cluster.",
         discussion: """
-            Submitting the same again adds only what is new or changed. Directories are searched for images; symbolic links to \
-            directories are not followed. s3://bucket/prefix stands for all objects whose keys begin so.
+            Processing starts with the first file. Resubmitting adds only new and changed files. Directories are \
+            searched recursively; symbolic links to directories are not followed. s3://bucket/prefix selects all \
+            objects with that key prefix.
 
-            With --watch the cluster goes on to take what comes into the folders, until `node watch stop`, and survives \
-            the node that it was told to; the command returns after the first look. Sources on standard input (-) are \
-            submitted as they come, until their end. See docs/sources.md.
+            With --watch, the cluster keeps submitting new files until you run `node watch stop`, and the watch fails \
+            over if this node goes away. The command returns after the first scan. Sources on standard input (-) are \
+            submitted as they arrive, until end of input. See docs/sources.md.
 
-            With --sink results are written there as they are made, and the cluster keeps only their figures; node export \
-            reads them from there, also without a cluster (--from). See docs/export.md.
+            With --sink, results are written to the sink as they finish and the cluster keeps only their metadata. \
+            `node export` reads them from the sink, even without a cluster (--from). See docs/export.md.
 
             Example: node submit --batch letters --language deu ~/scans
             """)
@@ -27,73 +28,76 @@ package struct SubmitCommand: AsyncParsableCommand {
 
     @Argument(
         help: ArgumentHelp(
-            "Files, directories, s3://bucket/prefix, http(s)://…, or - for one source a line on standard input.",
+            "Files, directories, s3://bucket/prefix, http(s)://…, or - to read one source per line from standard input.",
             valueName: "source"))
     package var sources: [String] = []
 
     @Option(
         help: ArgumentHelp(
-            "The batch; when left out, that of the same sources and options, or a new one.", valueName: "name"))
+            "Batch name (default: the batch with the same sources and options, or a new one).", valueName: "name"))
     package var batch: String?
 
     @OptionGroup package var recognition: RecognitionOptions
 
     @Option(
         help: ArgumentHelp(
-            "CSV, as spreadsheets save it, or JSON Lines with a column 'source', if wanted 'language' and 'priority'; or the manifest.json of an S3 Inventory. A file or a URL.",
+            "File or URL that lists the sources: CSV or JSON Lines with a 'source' column and optional 'language' and 'priority' columns, or the manifest.json of an S3 Inventory.",
             valueName: "file"))
     package var manifest: String?
 
-    @Flag(name: .customLong("null"), help: "Sources on standard input end with NUL, as `find -print0` writes them.")
+    @Flag(name: .customLong("null"), help: "Sources on standard input are NUL-separated, as from `find -print0`.")
     package var isNullSeparated = false
 
     @Option(
         help: ArgumentHelp(
-            "What to produce besides the text: hocr, alto, tsv, words (JSON with boxes), pdf (searchable).",
+            "Outputs in addition to text: hocr, alto, tsv, words (JSON with boxes), pdf (searchable).",
             valueName: "text,…"))
     package var outputs: String?
 
-    @Option(parsing: .unconditional, help: ArgumentHelp("Higher runs earlier, -1000...1000.", valueName: "n"))
+    @Option(
+        parsing: .unconditional, help: ArgumentHelp("Priority from -1000 to 1000; higher runs first.", valueName: "n"))
     package var priority: Int32 = 0
 
     @Option(
         help: ArgumentHelp(
-            "Results go there as they are made, and leave the cluster: s3://bucket/prefix, or a folder that all nodes see.",
+            "Move results out of the cluster as they finish: to s3://bucket/prefix, or a folder shared by all nodes.",
             valueName: "place"))
     package var sink: String?
 
-    @Flag(help: "Go on as files arrive.")
+    @Flag(help: "Keep submitting new files as they arrive.")
     package var watch = false
 
-    @Option(help: ArgumentHelp("Time between two complete looks of --watch.", valueName: "time"))
+    @Option(help: ArgumentHelp("Rescan interval for --watch.", valueName: "time"))
     package var interval: TimeSpan?
 
-    @Option(help: ArgumentHelp("SQS queue that tells --watch of new objects.", valueName: "url"))
+    @Option(help: ArgumentHelp("SQS queue that notifies --watch of new objects.", valueName: "url"))
     package var queue: String?
 
-    @Flag(help: "Count what would be submitted; change nothing.")
+    @Flag(help: "Count what would be submitted without submitting it.")
     package var dryRun = false
 
-    @Flag(help: "Write one JSON document.")
+    @Flag(help: "Print the result as JSON.")
     package var json = false
 
     package init() {}
 
     package func validate() throws {
-        if sources.isEmpty, manifest == nil { throw ValidationError("Name a SOURCE or a --manifest.") }
+        if sources.isEmpty, manifest == nil { throw ValidationError("Specify a SOURCE or --manifest.") }
         if watch {
-            if manifest != nil { throw ValidationError("--watch goes with folders, prefixes and -, not --manifest.") }
-            if dryRun { throw ValidationError("--watch has no --dry-run.") }
+            if manifest != nil {
+                throw ValidationError("--watch works with folders, prefixes and -, not with --manifest.")
+            }
+            if dryRun { throw ValidationError("--watch cannot be combined with --dry-run.") }
         } else if interval != nil || queue != nil {
-            throw ValidationError("--interval and --queue go with --watch.")
+            throw ValidationError("--interval and --queue require --watch.")
         }
         if let interval, !Limits.watchIntervalSeconds.contains(UInt32(clamping: interval.milliseconds / 1_000)) {
-            throw ValidationError("--interval is 1s to 1d.")
+            throw ValidationError("--interval must be 1s to 1d.")
         }
         if let sink, sink.isEmpty { throw ValidationError("--sink must be a folder or s3://bucket/prefix.") }
-        if !Limits.priorityRange.contains(Int(priority)) { throw ValidationError("--priority is -1000...1000.") }
+        if !Limits.priorityRange.contains(Int(priority)) { throw ValidationError("--priority must be -1000 to 1000.") }
         if let batch, batch.isEmpty || batch.utf8.count > Limits.batchNameByteCount {
-            throw ValidationError("The name of a batch has 1 to \(Limits.batchNameByteCount) bytes.")
+            throw ValidationError("A batch name must have 1 to \(Limits.batchNameByteCount) bytes.")
         }
     }
 
@@ -119,13 +123,13 @@ package struct SubmitCommand: AsyncParsableCommand {
         Output.endProgress()
         for line in tally.leftOut.summary { Output.message(line) }
         if tally.accepted == 0, tally.skippedTotal == 0, tally.brokenOff == nil {
-            Output.message("note: nothing was named: the folder or the list is empty")
+            Output.message("note: no sources found: the folder or the list is empty")
         }
         report(tally)
         if let broken = tally.brokenOff { throw CommandFailure(broken.message, hint: broken.hint, exitCode: 1) }
         if tally.unanswered > 0 {
             throw CommandFailure(
-                "nobody answered for \(HumanText.count(tally.unanswered)) sources in time",
+                "timed out waiting for confirmation of \(HumanText.count(tally.unanswered)) sources",
                 hint: "submit again: nothing is duplicated", exitCode: 1)
         }
         return tally.accepted > 0 && !tally.lacksNamed ? 0 : 1
@@ -159,9 +163,9 @@ package struct SubmitCommand: AsyncParsableCommand {
         Output.resultLine(
             "batch \(HumanText.printable(tally.batch)): \(HumanText.count(tally.submitted)) \(verb) "
                 + "(\(HumanText.count(tally.new)) new, \(HumanText.count(tally.changed)) changed), "
-                + "\(HumanText.count(tally.known)) known before, \(HumanText.count(tally.skippedTotal)) skipped")
+                + "\(HumanText.count(tally.known)) already submitted, \(HumanText.count(tally.skippedTotal)) skipped")
         if !dryRun, tally.copies < tally.wantedCopies {
-            Output.message("note: \(tally.copies) of \(tally.wantedCopies) copies")
+            Output.message("note: \(tally.copies) of \(tally.wantedCopies) replicas")
         }
     }
 }

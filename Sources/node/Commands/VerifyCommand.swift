@@ -9,25 +9,25 @@ internal import Wire
 package struct VerifyCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "verify",
-        abstract: "Recognises a sample again on other nodes, compares, and says what differs and why.",
+        abstract: "Rerun a sample on other nodes and compare the results.",
         discussion: """
-            The same sample each time, of all that is done. Each job goes to another node than the one that recognised it; \
-            its result stays as it is. The nodes' own work goes on.
+            Takes a deterministic sample of the done jobs, reruns each on a different node and explains any \
+            differences. Stored results do not change, and regular work continues.
 
-            Exit code 0: all are equal; 1: some diverge; 2: some could not be compared.
+            Exit status: 0 all results match; 1 some differ; 2 some could not be compared.
 
             Example: node verify --sample 1% --batch letters
             """)
 
     @OptionGroup package var client: ClientOptions
 
-    @Option(help: ArgumentHelp("A part of the done jobs (1%), or their number (200).", valueName: "size"))
+    @Option(help: ArgumentHelp("Sample size: a percentage of the done jobs (1%) or a count (200).", valueName: "size"))
     package var sample = SampleSize.share(0.01)
 
-    @Option(help: ArgumentHelp("The batch; all when left out.", valueName: "name"))
+    @Option(help: ArgumentHelp("Batch name (default: all batches).", valueName: "name"))
     package var batch: String?
 
-    @Flag(help: "Write one JSON document.")
+    @Flag(help: "Print the result as JSON.")
     package var json = false
 
     package init() {}
@@ -54,7 +54,7 @@ package struct VerifyCommand: AsyncParsableCommand {
             }
             Output.endProgress()
             guard report.isComplete else {
-                throw CommandFailure("the node stopped before the sample was finished", hint: "run it again")
+                throw CommandFailure("the node stopped before the sample was finished", hint: "rerun the command")
             }
             Output.result(json ? report.json.line + "\n" : report.text)
             for note in report.notes { Output.message("note: \(note)") }

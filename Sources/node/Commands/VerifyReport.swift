@@ -113,17 +113,17 @@ struct VerifyReport: Sendable {
         if sameNodeCount > 0 {
             let which = sameNodeCount == ended ? "each job" : "\(HumanText.count(sameNodeCount)) jobs"
             notes.append(
-                "there was no other node: \(which) went to the one that had recognised it. That shows whether results can "
+                "there was no other node: \(which) ran on the node that first recognised it. This shows whether results can "
                     + "be repeated, not whether machines agree")
         }
         if let summary, summary.reused > 0 {
             notes.append(
-                "\(HumanText.count(summary.reused)) results were passed over: they repeat the recognition of another job "
+                "\(HumanText.count(summary.reused)) results were skipped: they were deduplicated from another job "
                     + "with the same image")
         }
         if let summary, summary.unknownShards > 0 {
             notes.append(
-                "\(HumanText.count(summary.unknownShards)) shards do not answer: their jobs are not in the sample")
+                "\(HumanText.count(summary.unknownShards)) shards are unavailable: their jobs are not in the sample")
         }
         return notes
     }
@@ -134,7 +134,7 @@ struct VerifyReport: Sendable {
         var heading = "\(job.verdict)  \(source): "
         switch job.verdict {
         case "divergent": heading += difference(job) + ", " + because(job)
-        case "changed": heading += job.hasReason ? HumanText.printable(job.reason) : "the file is another one now"
+        case "changed": heading += job.hasReason ? HumanText.printable(job.reason) : "the file has changed"
         default: heading += HumanText.printable(job.reason)
         }
         guard job.hasFirst, job.hasSecond else {
@@ -145,18 +145,18 @@ struct VerifyReport: Sendable {
 
     private static func difference(_ job: Ocr_V1_VerifiedJob) -> String {
         switch job.difference {
-        case "text": "another text on page \(job.first.page)"
-        case "confidence": "the same text with another confidence"
-        case "figures": "the same text with other figures (words, size or resolution)"
-        case "outputs": "the same text with other outputs"
-        default: "the same text and figures"
+        case "text": "different text on page \(job.first.page)"
+        case "confidence": "the same text with a different confidence"
+        case "figures": "the same text with different metadata (words, size or resolution)"
+        case "outputs": "the same text with different outputs"
+        default: "the same text and metadata"
         }
     }
 
     private static func because(_ job: Ocr_V1_VerifiedJob) -> String {
         if !job.causes.isEmpty { return "because of the \(job.causes.joined(separator: " and the "))" }
         guard job.first.hasInstructionSet, job.second.hasInstructionSet else {
-            return "although engine, models and profile are the same; whether the processors were is not known any more"
+            return "although engine, models and profile are the same; the original processor is unknown"
         }
         return "although engine, models, profile and processor are the same"
     }
@@ -168,7 +168,7 @@ struct VerifyReport: Sendable {
             case "engine": result.engine
             case "models": "models \(result.models)"
             case "profile": "profile \(result.profile)"
-            default: result.hasInstructionSet ? result.instructionSet : "another processor"
+            default: result.hasInstructionSet ? result.instructionSet : "different processor"
             }
         }
         if job.difference == "confidence", result.hasConfidence { parts.append("confidence \(result.confidence)") }

@@ -7,24 +7,24 @@ internal import Wire
 /// `node wait`.
 package struct WaitCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "wait", abstract: "Waits until nothing is pending and every result has its copies.",
+        commandName: "wait", abstract: "Wait until all jobs have finished and their results are replicated.",
         discussion: """
-            What a running watch brings later is not waited for.
+            Does not wait for files that a running watch submits later.
 
-            Exit code 0: all done; 1: some failed, were cancelled or lack a page; 2: the timeout passed.
+            Exit status: 0 all done; 1 some jobs failed, were cancelled or are missing a page; 2 timed out.
 
             Example: node wait --batch letters --timeout 1h
             """)
 
     @OptionGroup package var client: ClientOptions
 
-    @Option(help: ArgumentHelp("The batch; all when left out.", valueName: "name"))
+    @Option(help: ArgumentHelp("Batch name (default: all batches).", valueName: "name"))
     package var batch: String?
 
-    @Option(help: ArgumentHelp("How long to wait: 90s, 5m, 2h.", valueName: "time"))
+    @Option(help: ArgumentHelp("Maximum time to wait, such as 90s, 5m or 2h.", valueName: "time"))
     package var timeout: TimeSpan?
 
-    @Flag(help: "Write a JSON document a change.")
+    @Flag(help: "Print one JSON line per update.")
     package var json = false
 
     package init() {}
@@ -46,12 +46,12 @@ package struct WaitCommand: AsyncParsableCommand {
                     return (end, try await DamagedJobs.counted(in: batch, admin, options: callOptions))
                 }
             } catch let error as RPCError where error.code == .deadlineExceeded && timeout != nil {
-                throw CommandFailure("the timeout passed before everything was finished", exitCode: 2)
+                throw CommandFailure("timed out before everything was finished", exitCode: 2)
             }
             Output.endProgress()
             if let last, last.finished, last.watches > 0 {
                 Output.message(
-                    "note: \(HumanText.count(last.watches)) watches are running: more may come (node watch ls)")
+                    "note: \(HumanText.count(last.watches)) watches are running: more jobs may arrive (node watch ls)")
             }
             guard let last, last.finished else {
                 throw CommandFailure("the node stopped before everything was finished", exitCode: 2)
@@ -100,15 +100,15 @@ package struct WaitCommand: AsyncParsableCommand {
         if progress.cancelled > 0 { parts.append("\(HumanText.count(progress.cancelled)) cancelled") }
         if progress.pending + progress.running > 0 {
             let obstacle = progress.obstacle.isEmpty ? "" : " (\(HumanText.printable(progress.obstacle)))"
-            parts.append("\(HumanText.count(progress.pending + progress.running)) to do\(obstacle)")
+            parts.append("\(HumanText.count(progress.pending + progress.running)) remaining\(obstacle)")
         }
-        if progress.outbox > 0 { parts.append("\(HumanText.count(progress.outbox)) waiting for their copies") }
+        if progress.outbox > 0 { parts.append("\(HumanText.count(progress.outbox)) awaiting replication") }
         if progress.unsunk > 0 {
             let trouble = progress.sinkTrouble.isEmpty ? "" : " (\(HumanText.printable(progress.sinkTrouble)))"
             parts.append("\(HumanText.count(progress.unsunk)) not in their sink yet\(trouble)")
         }
         if progress.unknownShards > 0 {
-            parts.append("\(HumanText.count(progress.unknownShards)) shards do not answer")
+            parts.append("\(HumanText.count(progress.unknownShards)) shards are unavailable")
         }
         if progress.paused { parts.append("paused") }
         return parts.joined(separator: ", ")

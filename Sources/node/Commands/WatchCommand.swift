@@ -8,7 +8,7 @@ internal import Wire
 /// `node watch`.
 package struct WatchCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "watch", abstract: "Lists and stops watches; `node submit --watch` starts them.",
+        commandName: "watch", abstract: "List and stop watches (started by `node submit --watch`).",
         subcommands: [WatchListCommand.self, WatchStopCommand.self])
 
     package init() {}
@@ -17,15 +17,15 @@ package struct WatchCommand: AsyncParsableCommand {
 /// `node watch ls`.
 package struct WatchListCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "ls", abstract: "Lists watches: who runs them, what came, what keeps them from working.",
+        commandName: "ls", abstract: "List watches with their node, progress and errors.",
         discussion: "Example: node watch ls --batch letters")
 
     @OptionGroup package var client: ClientOptions
 
-    @Option(help: ArgumentHelp("The batch; all when left out.", valueName: "name"))
+    @Option(help: ArgumentHelp("Batch name (default: all batches).", valueName: "name"))
     package var batch: String?
 
-    @Flag(help: "Write one JSON document.")
+    @Flag(help: "Print the result as JSON.")
     package var json = false
 
     package init() {}
@@ -51,24 +51,24 @@ package struct WatchListCommand: AsyncParsableCommand {
 /// `node watch stop`.
 package struct WatchStopCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "stop", abstract: "Stops watches; what they have submitted stays.",
+        commandName: "stop", abstract: "Stop watches; jobs that they submitted are kept.",
         discussion: "Example: node watch stop 3fa9c1")
 
     @OptionGroup package var client: ClientOptions
 
-    @Argument(help: ArgumentHelp("Ids of watches, or unique beginnings of them.", valueName: "id"))
+    @Argument(help: ArgumentHelp("Watch IDs or unique ID prefixes.", valueName: "id"))
     package var ids: [String] = []
 
-    @Option(help: ArgumentHelp("All watches of a batch.", valueName: "name"))
+    @Option(help: ArgumentHelp("Stop all watches of this batch.", valueName: "name"))
     package var batch: String?
 
-    @Flag(help: "Write one JSON document.")
+    @Flag(help: "Print the result as JSON.")
     package var json = false
 
     package init() {}
 
     package func validate() throws {
-        if ids.isEmpty == (batch == nil) { throw ValidationError("Name ids of watches, or a --batch.") }
+        if ids.isEmpty == (batch == nil) { throw ValidationError("Specify watch IDs or --batch.") }
     }
 
     package func run() async throws {

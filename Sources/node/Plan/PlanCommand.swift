@@ -13,62 +13,63 @@ internal import Wire
 /// `node plan`.
 package struct PlanCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "plan", abstract: "Recognises a sample and predicts hours, dollars and confidence of the whole.",
+        commandName: "plan", abstract: "Estimate time, cost and confidence from a sample.",
         discussion: """
-            Reads every name, recognises a sample on this machine with the models that are installed (fast) and, where \
-            there are any, with those of tessdata_best (best), and changes nothing. No node needs to run; one that does \
-            shares the cores, and the forecast says more hours than there are.
+            Lists all sources and recognises a sample on this machine with the installed models (fast) and, if \
+            present, with tessdata_best (best). Nothing is submitted and no node is required. If a busy node shares \
+            this machine's cores, the time estimate will be too high.
 
             Example: node plan s3://scans/1914/ --language deu --cost-per-hour 0.17 --machines 50
             """)
 
     @Argument(
         help: ArgumentHelp(
-            "Files, directories, s3://bucket/prefix, http(s)://…, or - for one source a line on standard input.",
+            "Files, directories, s3://bucket/prefix, http(s)://…, or - to read one source per line from standard input.",
             valueName: "source"))
     package var sources: [String] = []
 
     @OptionGroup package var client: ClientOptions
 
-    @Option(help: ArgumentHelp("Images that are recognised, 1...100000.", valueName: "n"))
+    @Option(help: ArgumentHelp("Number of images to sample, 1 to 100000.", valueName: "n"))
     package var sample = 200
 
     @Option(
         name: [.long, .customShort("l"), .customLong("lang")],
-        help: ArgumentHelp("Language of the images: eng, deu+eng, or auto.", valueName: "language"))
+        help: ArgumentHelp(
+            "Language of the images, such as eng or deu+eng; auto detects it for each page.", valueName: "language"))
     package var language: String?
 
     @OptionGroup package var byPath: LanguageForOptions
 
-    @Option(help: ArgumentHelp("As for node submit.", valueName: "file"))
+    @Option(help: ArgumentHelp("A list of sources, as for `node submit`.", valueName: "file"))
     package var manifest: String?
 
     @OptionGroup package var page: PageOptions
 
     @Option(
         help: ArgumentHelp(
-            "Second reader of this machine: it reads the doubtful pages of the sample, at its price.",
+            "Fallback OCR engine to run on the sample's low-confidence pages; its usual charges apply.",
             valueName: "name"))
     package var reader: String?
 
     @Option(
         help: ArgumentHelp(
-            "Worker processes (default: one for each core that this machine lets it use).", valueName: "n"))
+            "Number of worker processes (default: one per available core).", valueName: "n"))
     package var workers: Int?
 
-    @Option(help: ArgumentHelp("Machines like this one that will work.", valueName: "n"))
+    @Option(help: ArgumentHelp("Number of machines like this one to estimate for.", valueName: "n"))
     package var machines = 1
 
-    @Option(help: ArgumentHelp("What one machine costs an hour (default: cost_per_hour).", valueName: "dollars"))
+    @Option(help: ArgumentHelp("Hourly cost of one machine in dollars (default: cost_per_hour).", valueName: "dollars"))
     package var costPerHour: Double?
 
-    @Flag(help: "Write one JSON document.")
+    @Flag(help: "Print the result as JSON.")
     package var json = false
 
     package init() {}
 
     package func validate() throws {
-        if sources.isEmpty, manifest == nil { throw ValidationError("Name a SOURCE or a --manifest.") }
+        if sources.isEmpty, manifest == nil { throw ValidationError("Specify a SOURCE or --manifest.") }
         try LanguageOption.check(language)
         if !(1...100_000).contains(sample) { throw ValidationError("--sample must be 1 to 100000.") }
         if !(1...1_000_000).contains(machines) { throw ValidationError("--machines must be 1 to 1000000.") }
@@ -115,7 +116,7 @@ package struct PlanCommand: AsyncParsableCommand {
         let wanted = settings.ocr.bestTessdata
         let best = ModelDirectory.locateBest(configured: wanted.isEmpty ? nil : wanted, beside: fast)
         let nothing =
-            wanted.isEmpty ? "no models of tessdata_best are installed ([ocr] tessdata_best)" : "no models in \(wanted)"
+            wanted.isEmpty ? "no tessdata_best models are installed ([ocr] tessdata_best)" : "no models in \(wanted)"
         return [
             PlanReport.Models(name: "fast", directory: fast, complaint: nil),
             PlanReport.Models(name: "best", directory: best, complaint: best == nil ? nothing : nil),
@@ -130,7 +131,8 @@ package struct PlanCommand: AsyncParsableCommand {
             share: MachineShare.current())
         guard let found = definitions.first(where: { $0.name == reader }) else {
             throw CommandFailure(
-                "this machine has no reader '\(reader)'", hint: "`node readers` lists those that it has", exitCode: 3)
+                "this machine has no reader '\(reader)'", hint: "`node readers` lists the available readers",
+                exitCode: 3)
         }
         return found
     }
@@ -173,7 +175,7 @@ package struct PlanCommand: AsyncParsableCommand {
             return true
         }
         for line in leftOut.summary { Output.message(line) }
-        guard found.count > 0 else { throw CommandFailure("there is no image to plan for") }
+        guard found.count > 0 else { throw CommandFailure("no images were found") }
         let images = found.elements
         let slots = workers ?? settings.workerCount(cores: MachineShare.current().workerCount)
         let price = costPerHour ?? (settings.costPerHour > 0 ? settings.costPerHour : nil)
@@ -202,7 +204,7 @@ package struct PlanCommand: AsyncParsableCommand {
                         guard isInteractive else { return }
                         let bar = ProgressText.bar(
                             finished: UInt64(ended), total: UInt64(images.count), width: 30)
-                        Output.draw("\(bar)  \(name): \(ended) of \(images.count) images of the sample")
+                        Output.draw("\(bar)  \(name): \(ended) of \(images.count) sample images")
                     }
                     forecast = PlanForecast(
                         run.run(
@@ -211,7 +213,7 @@ package struct PlanCommand: AsyncParsableCommand {
                             conditions: ReaderSettings.conditions),
                         imageCount: found.count, slots: slots, machines: machines, costPerHour: price)
                 } else {
-                    models.complaint = "no model of \(Set(missing).sorted().joined(separator: ", ")) in \(directory)"
+                    models.complaint = "no model for \(Set(missing).sorted().joined(separator: ", ")) in \(directory)"
                 }
             }
             report.forecasts.append((models, forecast))

@@ -108,16 +108,16 @@ struct PlanReport: Sendable {
             if let complaint = models.complaint { lines.append("\(models.name): \(complaint)") }
             guard let failures = forecast?.failures, !failures.isEmpty else { continue }
             let list = failures.map { "\($0.count) \($0.name)" }.joined(separator: ", ")
-            lines.append("\(models.name): of the sample failed \(list)")
+            lines.append("\(models.name): failures in the sample: \(list)")
         }
         if let (name, all, hours) = readings {
             lines.append(
-                "\(name) would read \(HumanText.count(UInt64(all.pages.rounded()))) doubtful pages in "
-                    + "\(HumanText.amount(hours)) hours of one machine like this, for \(HumanText.amount(all.dollars)) dollars"
-                    + (all.pages > 0 ? "; it reads \(HumanText.percent(all.kept / all.pages)) of them better" : ""))
+                "\(name) would read \(HumanText.count(UInt64(all.pages.rounded()))) low-confidence pages in "
+                    + "\(HumanText.amount(hours)) hours on one machine like this, for \(HumanText.amount(all.dollars)) dollars"
+                    + (all.pages > 0 ? "; it improves \(HumanText.percent(all.kept / all.pages)) of them" : ""))
         }
         if costPerHour == nil {
-            lines.append("no price: name one with --cost-per-hour, or cost_per_hour in cluster.conf")
+            lines.append("no cost estimate: set --cost-per-hour, or cost_per_hour in cluster.conf")
         }
         return lines.joined(separator: "\n") + "\n"
     }
