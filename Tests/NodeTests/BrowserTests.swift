@@ -16,7 +16,7 @@ struct BrowserTests {
     @Test func `the overview moves while work is done, and goes on after the node was started anew`() throws {
         let (node, browser, site) = try Self.start()
         try browser.open(site)
-        try browser.wait("an empty cluster", "document.body.innerText.includes('Nothing was submitted yet')")
+        try browser.wait("an empty cluster", "document.body.innerText.includes('No jobs yet')")
         // A page that was loaded again would not know it.
         _ = try browser.value("window.isSame = true")
         #expect(node.command("submit", Self.samples, "--batch", "b").exitCode == 0)
@@ -112,7 +112,7 @@ struct BrowserTests {
         #expect(try browser.value("document.images.length + (window.isHurt ? 1 : 0)") as? Int == 0)
         _ = try browser.value("document.querySelector('.reason button').click()")
         try browser.wait(
-            "the answer", "document.getElementById('notice').innerText.startsWith('1 job is to run again')")
+            "the answer", "document.getElementById('notice').innerText.startsWith('Requeued 1 job')")
         #expect(try #require(epoch()) > before)
         #expect(browser.complaints.isEmpty, "\(browser.complaints)")
     }

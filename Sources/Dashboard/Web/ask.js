@@ -19,11 +19,11 @@ async function load(path, options) {
   try {
     response = await fetch(path, options);
   } catch {
-    throw new Complaint("The node does not answer.", "This page goes on when it does.");
+    throw new Complaint("The node is not responding.", "This page will reconnect automatically.");
   }
   // The token was replaced: the page that asks for it comes up.
   if (response.status === 401) location.reload();
-  const answer = await response.json().catch(() => ({ error: `The node answered ${response.status}.`, hint: "" }));
+  const answer = await response.json().catch(() => ({ error: `The node returned status ${response.status}.`, hint: "" }));
   if (!response.ok) throw new Complaint(answer.error, answer.hint);
   return answer;
 }
@@ -76,7 +76,7 @@ export function follow(onNews) {
   const notice = /** @type {HTMLElement} */ (document.getElementById("notice"));
   const tell = (/** @type {boolean} */ isHere) => {
     notice.hidden = isHere;
-    notice.textContent = isHere ? "" : "The node does not answer. These are its last figures; they go on when it does.";
+    notice.textContent = isHere ? "" : "The node is not responding. Showing the last known data until it reconnects.";
   };
   const hear = (/** @type {any} */ news) => {
     heard = Date.now();

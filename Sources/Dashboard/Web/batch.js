@@ -26,15 +26,15 @@ export async function batch(main, questions) {
             new Date(answer.created_seconds * 1000).toLocaleString("en-GB", { dateStyle: "medium", timeStyle: "short" }))),
         h("div.ends", {}, `${percent(jobs)} %`), bar(jobs),
         h("div.facts", {}, figure(jobs.done, "done"), damaged(jobs), figure(jobs.failed, "failed"),
-          figure(jobs.running, "running"), figure(jobs.pending, "waiting"), figure(jobs.cancelled, "cancelled"),
-          poor > 0 && h("a", { href: address("/review", { batch: wanted }) }, figure(poor, "pages read poorly")))),
-      jobs.damaged > 0 && h("p.quiet", {}, code("`node jobs --damaged` lists the damaged files, and what each has lost.")),
-      h("p.tools", {}, "Save as", FORMATS.filter((format) => !OUTPUTS.includes(format) || answer.outputs.includes(format))
+          figure(jobs.running, "running"), figure(jobs.pending, "pending"), figure(jobs.cancelled, "cancelled"),
+          poor > 0 && h("a", { href: address("/review", { batch: wanted }) }, figure(poor, "low-confidence pages")))),
+      jobs.damaged > 0 && h("p.quiet", {}, code("`node jobs --damaged` lists the damaged files and what is missing from each.")),
+      h("p.tools", {}, "Download as", FORMATS.filter((format) => !OUTPUTS.includes(format) || answer.outputs.includes(format))
         .map((format) => h("a", { href: address("/api/export", { batch: wanted, format }) }, format)),
-        answer.sink !== null && h("span", {}, "Its results go to ", name(answer.sink), ".")),
+        answer.sink !== null && h("span", {}, "Results are written to ", name(answer.sink), ".")),
       failures(answer.failures, mayChange ? { batch: wanted, onChange: load } : null),
-      section("How sure", jobs.done > 0 && h("a", { href: address("/review", { batch: wanted, below: 100 }) }, "Look at its pages"),
-        distribution(answer.confidences, 60) ?? h("p.quiet", {}, "Nothing was read yet.")));
+      section("Confidence", jobs.done > 0 && h("a", { href: address("/review", { batch: wanted, below: 100 }) }, "Review pages"),
+        distribution(answer.confidences, 60) ?? h("p.quiet", {}, "No results yet.")));
   };
   await load();
   keepFresh(load);
@@ -55,9 +55,9 @@ export function damaged(jobs) {
  * @param {{batch: string, onChange: () => Promise<void>} | null} operating where the page may try them again
  */
 export function failures(summary, operating) {
-  if (summary.total === 0) return section("Why files failed", null, h("p.quiet", {}, "None has failed."));
+  if (summary.total === 0) return section("Failures", null, h("p.quiet", {}, "No failures."));
   const note = summary.counted < summary.total ? `the first ${count(summary.counted)} of ${count(summary.total)}` : null;
-  return section("Why files failed", note, summary.groups.map((/** @type {any} */ group) =>
+  return section("Failures", note, summary.groups.map((/** @type {any} */ group) =>
     h("details.reason", {},
       h("summary", {}, h("span", {}, group.reason.replaceAll("-", " ")), h("span.number", {}, count(group.count))),
       h("ul", {}, group.examples.map((/** @type {any} */ job) => h("li", {},

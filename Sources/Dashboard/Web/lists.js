@@ -31,15 +31,15 @@ export async function search(main, questions) {
   const q = questions.get("q") ?? "";
   if (q === "") return show(main, h("p.quiet", {}, "Search for words, or for a \"phrase\"."));
   document.title = `${printable(q)} · search`;
-  show(main, h("p.quiet", {}, "Searching …"));
+  show(main, h("p.quiet", {}, "Searching…"));
   const batch = questions.get("batch");
   const limit = Number(questions.get("limit") ?? 100);
   const { hits } = await ask("search", { q, batch, limit });
   const wordOf = (/** @type {any} */ hit) => hit.snippet.find((/** @type {any} */ part) => part.is_match)?.text;
   keep(hits.map((/** @type {any} */ hit) => ({ job: hit.job, page: hit.page, word: wordOf(hit) })));
   const isCut = hits.length === limit;
-  const sum = hits.length === 0 ? "nothing" : `${isCut ? "the first " : ""}${count(hits.length)} ${hits.length === 1 ? "page" : "pages"}`;
-  show(main, section("Found", sum,
+  const sum = hits.length === 0 ? "no matches" : `${isCut ? "the first " : ""}${count(hits.length)} ${hits.length === 1 ? "page" : "pages"}`;
+  show(main, section("Search results", sum,
     h("ol.hits", {}, hits.map((/** @type {any} */ hit) => h("li", {},
       h("a", { href: address("/page", { job: hit.job, page: hit.page, word: wordOf(hit) }) }, name(hit.source)),
       hit.pages > 1 && h("span.quiet", {}, ` page ${hit.page} of ${hit.pages}`),

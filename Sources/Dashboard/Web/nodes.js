@@ -9,7 +9,7 @@ import { button } from "./batch.js";
 export function nodeTable(nodes) {
   const sorted = [...nodes].sort((one, other) => one.name.localeCompare(other.name, "en", { numeric: true }));
   const head = h("tr", {}, h("th", {}, "Node"), h("th.optional", {}, "Zone"), h("th", {}, "Workers"),
-    h("th.number", {}, "Files/s"), h("th.number.optional", {}, "Waiting"), h("th.number.optional", {}, "Taken / given"),
+    h("th.number", {}, "Files/s"), h("th.number.optional", {}, "Pending"), h("th.number.optional", {}, "Stolen in / out"),
     h("th.optional", {}, ""));
   return h("table", {}, h("thead", {}, head), h("tbody", {}, sorted.map((node) => h("tr", {},
     h("td", {}, h("a", { href: address("/node", { name: node.id }), class: `state ${node.state}` }, name(node.name)),
@@ -34,9 +34,9 @@ function slots(node) {
 
 /** @param {any} node */
 function note(node) {
-  if (node.state === "dead") return `silent for ${duration(node.age_seconds)}; others do its work`;
+  if (node.state === "dead") return `unreachable for ${duration(node.age_seconds)}; other nodes do its work`;
   if (node.drain_deadline !== null) {
-    return `drains, ${duration(node.drain_deadline)} left${node.drain_reason ? `: ${printable(node.drain_reason)}` : ""}`;
+    return `draining, ${duration(node.drain_deadline)} left${node.drain_reason ? `: ${printable(node.drain_reason)}` : ""}`;
   }
   return node.cloud_notice ?? (node.is_paused ? "paused" : "");
 }
@@ -63,10 +63,10 @@ export async function node(main, questions) {
     show(main, section(printable(answer.node.name), answer.node.state, nodeTable([answer.node]),
       mayChange && h("p.tools", {},
         answer.node.is_paused ? act("Resume", { kind: "resume" }) : act("Pause", { kind: "pause" }),
-        act("What would a drain leave?", { kind: "drain", is_trial: true }),
+        act("Preview drain", { kind: "drain", is_trial: true }),
         button("Drain…", async () => {
           const trial = await change({ kind: "drain", node: answer.node.id, is_trial: true });
-          if (!confirm(`${trial}\n\nHand everything over and end this node?`)) return "Nothing was changed.";
+          if (!confirm(`${trial}\n\nDrain this node and shut it down?`)) return "Nothing was changed.";
           return change({ kind: "drain", node: answer.node.id, is_trial: false });
         }))),
       workerTable(answer.workers),
@@ -83,7 +83,7 @@ export async function node(main, questions) {
 function workerTable(workers) {
   if (workers.length === 0) return null;
   return section("Workers", null, h("table", {},
-    h("thead", {}, h("tr", {}, h("th", {}, "State"), h("th", {}, "Language"), h("th.number", {}, "For"), h("th.wide", {}, "File"))),
+    h("thead", {}, h("tr", {}, h("th", {}, "State"), h("th", {}, "Language"), h("th.number", {}, "Elapsed"), h("th.wide", {}, "File"))),
     h("tbody", {}, workers.map((worker) => h("tr", {}, h("td", {}, worker.state), h("td", {}, name(worker.language ?? "")),
       h("td.number", {}, worker.running_seconds === null ? "" : duration(worker.running_seconds)),
       h("td", {}, worker.job !== null && h("a", { href: address("/page", { job: worker.job }) }, name(worker.source ?? worker.job))))))));

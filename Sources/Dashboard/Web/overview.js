@@ -14,7 +14,7 @@ export function overview(main) {
     document.title = `${percent(jobs)} % · ${overview.cluster}`;
     nameCluster(overview.cluster);
     show(main, progress(overview.work, overview.readers), attention(overview.troubles), curveSection(curve),
-      section("Nodes", `${overview.nodes.filter(isHere).length} of ${overview.nodes.length} there`, nodeTable(overview.nodes)),
+      section("Nodes", `${overview.nodes.filter(isHere).length}/${overview.nodes.length} online`, nodeTable(overview.nodes)),
       h("div.columns", {}, batches(overview.batches, overview.batch_count), failures(overview.failures, null)));
   });
 }
@@ -26,10 +26,10 @@ const isHere = (node) => node.state !== "dead" && node.state !== "left";
 function progress(work, readers) {
   const { jobs } = work;
   const left = jobs.pending + jobs.running;
-  const end = jobs.total === 0 ? ["Nothing was submitted yet.", "`node submit FOLDER`"]
-    : left === 0 ? ["Everything has ended.", ""]
-    : work.eta_seconds === null ? ["No end in sight yet.", ""]
-    : [`ends ${clock(work.eta_seconds)}`, `in about ${duration(work.eta_seconds)}`];
+  const end = jobs.total === 0 ? ["No jobs yet.", "`node submit FOLDER`"]
+    : left === 0 ? ["Finished", `${count(jobs.done)} succeeded, ${count(jobs.failed)} failed`]
+    : work.eta_seconds === null ? ["Estimating time remaining…", ""]
+    : [`ETA ${clock(work.eta_seconds)}`, `in about ${duration(work.eta_seconds)}`];
   const fact = (/** @type {any} */ value, /** @type {string} */ what) => h("span", {}, h("b", {}, value), ` ${what}`);
   return h("section.progress", { "aria-label": "Progress" },
     h("div.share", {}, percent(jobs), " ", h("small", {}, "%")),
@@ -37,19 +37,19 @@ function progress(work, readers) {
     bar(jobs),
     h("div.facts", {},
       fact(count(jobs.done), "done"), damaged(jobs), fact(count(jobs.failed), "failed"), fact(count(jobs.running), "running"),
-      fact(count(jobs.pending), "waiting"), fact(rate(work.jobs_per_second), "a second"),
-      work.cost_so_far !== null && fact(money(work.cost_so_far), "so far"),
-      work.cost_to_finish !== null && left > 0 && fact(money((work.cost_so_far ?? 0) + work.cost_to_finish), "at the end"),
+      fact(count(jobs.pending), "pending"), fact(rate(work.jobs_per_second), "files/s"),
+      work.cost_so_far !== null && fact(money(work.cost_so_far), "spent so far"),
+      work.cost_to_finish !== null && left > 0 && fact(money((work.cost_so_far ?? 0) + work.cost_to_finish), "estimated total"),
       readers.map((reader) => reader.spent > 0
         && h("span", {}, h("b", {}, reader.spent < 0.01 ? `< ${money(0.01)}` : money(reader.spent)), " for the reader ", name(reader.name))),
-      work.poor_pages > 0 && h("a", { href: "/review" }, fact(count(work.poor_pages), "pages read poorly")),
-      !work.is_complete && h("span", {}, `${count(work.unknown_shards)} shards did not answer: there may be more`)));
+      work.poor_pages > 0 && h("a", { href: "/review" }, fact(count(work.poor_pages), "low-confidence pages")),
+      !work.is_complete && h("span", {}, `${count(work.unknown_shards)} shards did not respond: counts may be too low`)));
 }
 
 /** @param {any[]} troubles */
 function attention(troubles) {
   if (troubles.length === 0) return null;
-  return h("ul.attention", { "aria-label": "Needs you" }, troubles.map((trouble) =>
+  return h("ul.attention", { "aria-label": "Needs attention" }, troubles.map((trouble) =>
     h("li", {}, h("strong", {}, name(trouble.text)), " ", h("span", {}, code(trouble.cure)))));
 }
 
@@ -65,8 +65,8 @@ function curveSection(curve) {
   }).join(" ");
   const rates = curve.map((point) => point.per_second);
   const label = `between ${rate(Math.min(...rates))} and ${rate(Math.max(...rates))}`;
-  return section("Files a second", `${label} in ${duration(last - first)}`,
-    h("svg:svg.rate", { viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: "none", role: "img", "aria-label": `Files a second: ${label}` },
+  return section("Throughput", `${label} files/s over ${duration(last - first)}`,
+    h("svg:svg.rate", { viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: "none", role: "img", "aria-label": `Files per second: ${label}` },
       h("svg:path.area", { d: `${line} L${width},${height} L0,${height} Z` }), h("svg:path.curve", { d: line })));
 }
 

@@ -109,7 +109,7 @@ function wordKeys(point) {
 function stand(keys, words, index) {
   keys.max = String(words.length - 1);
   keys.value = String(index);
-  keys.setAttribute("aria-valuetext", `${printable(words[index].text)}, ${Math.round(words[index].confidence)} % sure`);
+  keys.setAttribute("aria-valuetext", `${printable(words[index].text)}, confidence ${Math.round(words[index].confidence)} %`);
 }
 
 /**
@@ -226,18 +226,18 @@ function tools(answer, words, marked, send) {
   // Tesseract's doubts say nothing about a reader's text.
   const hasDoubts = words.length > 0 && answer.reader === null;
   if (hasDoubts) color(limit);
-  const sure = answer.confidence === null ? "" : ` · ${Math.round(answer.confidence)} % sure`;
+  const sure = answer.confidence === null ? "" : ` · confidence ${Math.round(answer.confidence)} %`;
   return h("div.tools", {}, h("span", {}, answer.language, answer.reader !== null && [" · read by ", name(answer.reader)], sure),
     hasDoubts && [unsure, slider],
     send && answer.outcome === "failed" && button("Retry", () => send({ kind: "retry", job: answer.job.job })),
     answer.outcome === "done" && goodEnough(answer), steps(answer),
-    send && answer.outcome === "done" && again("Recognise again …", { job: answer.job.job }, send));
+    send && answer.outcome === "done" && again("Reprocess…", { job: answer.job.job }, send));
 }
 
 /** @param {any} answer */
 function goodEnough(answer) {
   const seen = { job: answer.job.job, page: answer.page };
-  if (isGoodEnough(seen)) return h("span", { title: "Only this browser remembers that." }, "✓ good enough");
+  if (isGoodEnough(seen)) return h("span", { title: "Saved in this browser only." }, "✓ accepted");
   const { behind } = neighbours(seen.job, seen.page);
   return h("button", {
     type: "button", "data-key": "g", title: "G",
@@ -245,7 +245,7 @@ function goodEnough(answer) {
       findGoodEnough(seen);
       location.assign(behind ? address("/page", behind) : "/review");
     },
-  }, "Good enough");
+  }, "Accept");
 }
 
 /**
@@ -277,12 +277,12 @@ function notes(answer) {
   const lines = [
     reason && `${reason.replaceAll("-", " ")}: ${detail ?? ""}`,
     answer.damage && `Damaged: ${answer.damage}`,
-    answer.is_elsewhere && "The text has left the cluster: it is where the results of the batch go.",
-    isAwaited(answer) && "It is not recognised yet.",
-    answer.has_unread_ink && "There is something on this page, but no word of it could be read.",
-    answer.reader !== null && answer.words !== null && "Only words that Tesseract read alike can be shown on the image.",
+    answer.is_elsewhere && "The text is in the batch's sink and no longer stored in the cluster.",
+    isAwaited(answer) && "Not processed yet.",
+    answer.has_unread_ink && "The page has content, but no text was recognised.",
+    answer.reader !== null && answer.words !== null && "Only words that Tesseract also found can be highlighted on the image.",
     answer.words === null && answer.outcome === "done" && !answer.is_elsewhere
-      && "Where its words are is not known: submit with --outputs text,words, or run with --format text,tsv, to see them on the image.",
+      && "No word coordinates: submit with --outputs text,words, or run with --format text,tsv, to highlight words on the image.",
   ];
   return lines.filter(Boolean).map((line) => h("p.quiet", {}, line));
 }

@@ -72,17 +72,17 @@ export async function review(main, questions) {
   });
   tell(below);
   const hidden = rows.length - left.length;
-  const note = left.length === 0 ? "Nothing is left to look at." : "The least certain first. G: good enough, and on to the next. Only this browser remembers that.";
+  const note = left.length === 0 ? "Nothing left to review." : "Lowest confidence first. Press G to accept a page and open the next. Saved in this browser only.";
   show(main);
   main.append(
     section(batch === null ? "Review" : `Review of ${printable(batch)}`, null, figure,
       h("form.limit", { action: "/review" }, batch !== null && h("input", { type: "hidden", name: "batch", value: batch }),
         slider, sum),
-      mayChange && again(`Recognise again what is below ${below} % …`, { batch, below })),
+      mayChange && again(`Reprocess files below ${below} %…`, { batch, below })),
     section("Pages", note, table(left), h("p.quiet", {},
       answer.more_count > 0 && [`${count(answer.more_count)} more files are below ${below} %. `,
-        h("a", { href: address("/review", { batch, below, offset: offset + PART }) }, "Show the next"), " "],
-      hidden > 0 && [`${count(hidden)} were found good enough in this browser. `, h("button", {
+        h("a", { href: address("/review", { batch, below, offset: offset + PART }) }, "Show more"), " "],
+      hidden > 0 && [`${count(hidden)} accepted in this browser. `, h("button", {
         type: "button", onclick: () => { localStorage.removeItem(ENOUGH); location.reload(); },
       }, "Show them")])));
 }
@@ -94,7 +94,7 @@ const total = (counts) => counts.reduce((sum, value) => sum + value, 0);
 function table(rows) {
   if (rows.length === 0) return null;
   return h("table", {},
-    h("thead", {}, h("tr", {}, h("th.number.narrow", {}, "Sure"), h("th", {}, "Page"), h("th.optional", {}, "Batch"))),
+    h("thead", {}, h("tr", {}, h("th.number.narrow", { title: "Confidence" }, "Conf."), h("th", {}, "Page"), h("th.optional", {}, "Batch"))),
     h("tbody", {}, rows.map((row) => h("tr", {},
       h("td.number", {}, row.confidence === null ? "–" : `${Math.round(row.confidence)} %`),
       h("td", {}, h("a", { href: address("/page", { job: row.job, page: row.page }) }, name(row.source)),
@@ -127,20 +127,20 @@ export function distribution(counts, limit) {
  * @param {(change: Record<string, any>) => Promise<string>} send
  */
 export function again(label, what, send = change) {
-  const language = h("input", { name: "language", placeholder: "as before", size: 10, autocomplete: "off", spellcheck: "false" });
-  const models = h("select", { name: "models" }, h("option", { value: "" }, "as before"),
+  const language = h("input", { name: "language", placeholder: "unchanged", size: 10, autocomplete: "off", spellcheck: "false" });
+  const models = h("select", { name: "models" }, h("option", { value: "" }, "unchanged"),
     h("option", { value: "best" }, "better, slower"), h("option", { value: "fast" }, "fast"));
   const [turned, prepared] = [h("input", { type: "checkbox" }), h("input", { type: "checkbox" })];
   return h("details.again", {}, h("summary", {}, label), h("div.tools", {},
-    h("label", {}, "Language ", language), h("label", {}, "Models ", models), h("label", {}, turned, " Turn upright"),
-    h("label", { title: "Enlarges small letters, and takes shadows and dirt away" }, prepared, " Prepare better"),
-    button("Recognise", () => {
+    h("label", {}, "Language ", language), h("label", {}, "Models ", models), h("label", {}, turned, " Auto-rotate"),
+    h("label", { title: "Enlarges small text and removes shadows and noise" }, prepared, " Enhance image"),
+    button("Reprocess", () => {
       const reading = {
         language: language.value.trim(), models: models.value, rotates_pages: turned.checked,
         quality: prepared.checked ? "better" : "",
       };
-      if (!Object.values(reading).some(Boolean)) return "Choose what is to be different.";
+      if (!Object.values(reading).some(Boolean)) return "Change at least one option.";
       return send({ kind: "redo", ...what, ...reading });
     }),
-    h("span", {}, "The better result of each page stays.")));
+    h("span", {}, "The better result is kept for each page.")));
 }
