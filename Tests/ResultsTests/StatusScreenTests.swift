@@ -76,7 +76,7 @@ import Wire
     @Test func `the web page is that of the node which answers, else of another`() {
         var nodes = [Self.node(1), Self.node(2)]
         func screen() -> String { StatusReport(Self.response(nodes)).screen(width: 120) }
-        #expect(!screen().contains("web page"))
+        #expect(!screen().contains("dashboard"))
         nodes[1].webAddress = "http://127.0.0.1:2"
         #expect(screen().hasSuffix("\ndashboard http://127.0.0.1:2 on scan-2\n"), "\(screen())")
         nodes[0].webAddress = "http://127.0.0.1:1"
