@@ -4,7 +4,7 @@
 
 Parts: images, smallest, exact, engine, cluster, submit, pages, s3, reuse, outputs, quality, export, search, web.
 FOLDER holds the images (default ../shared/corpus, else Samples). Settings come from the environment, see
-docs/benchmarks.md.
+Benchmarks/README.md.
 Exit codes: 0 all measured · 1 something could not be measured, or with BENCH_STRICT=1 a target is missed.
 """
 

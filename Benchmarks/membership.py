@@ -3,7 +3,7 @@ agents of serf on the same machine in the same run. Prints one table.
 
     make bench-membership        or        Benchmarks/run.sh --membership
 
-Settings come from the environment, see docs/benchmarks.md. All of it happens on the loopback of a network namespace of
+Settings come from the environment, see Benchmarks/README.md. All of it runs on the loopback of a network namespace of
 its own. Exit codes: 0 measured (serf's side may be missing) · 1 ours could not be, or with BENCH_STRICT=1 a target is
 missed.
 """

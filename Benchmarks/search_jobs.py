@@ -32,7 +32,8 @@ SHARE_OF_SMALL_BATCH = 10
 def vocabulary(settings: Settings) -> list[str]:
     """The most frequent word first."""
     folders = [settings.corpus] if settings.corpus else [ROOT / ".." / "shared" / "corpus", ROOT]
-    texts = [path for folder in folders for path in sorted(folder.rglob("*.txt")) + sorted(folder.glob("docs/*.md"))]
+    texts = [path for folder in folders
+             for path in sorted(folder.rglob("*.txt")) + sorted(folder.glob("docs/*/*.md"))]
     counts = Counter(word for path in texts
                      for word in re.findall(r"[^\W\d_]+", path.read_text(errors="ignore").lower()))
     words = [word for word, _ in counts.most_common(WORDS)]

@@ -117,7 +117,7 @@ def add_rows(settings: Settings, report: Report) -> None:
         images = within_budget([image for image in everything if image.truth and image.pages == 1],
                                settings.corpus_cpu_seconds)
         if not images:
-            raise Unavailable(f"no page in {folder} has a text to compare with: see docs/benchmarks.md, Text quality")
+            raise Unavailable(f"no page in {folder} has a text to compare with: see Benchmarks/README.md, Text quality")
         warm_page_cache(images, tessdata)
         truths = [image.truth.read_text("utf-8") for image in images if image.truth]
         found: dict[str, list[Errors]] = {}

@@ -43,6 +43,7 @@ install -m 644 "$here/grafana/ocr-cluster.json" "$own/grafana.json"
 install -m 755 "$here/opensearch/load-opensearch.sh" "$own/"
 # Messages and settings name pages of docs/.
 install -m 644 "$root/README.md" "$root/ARCHITECTURE.md" "$doc/"
-install -m 644 "$root"/docs/*.md "$doc/docs/"
-install -d "$doc/docs/images"
-install -m 644 "$root"/docs/images/*.png "$doc/docs/images/"
+for part in "$root"/docs/*/; do
+    install -d "$doc/docs/$(basename "$part")"
+    install -m 644 "$part"* "$doc/docs/$(basename "$part")/"
+done

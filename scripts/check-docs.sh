@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # What the documents and the code say of each other must hold. Prints what does not, and ends with 1 then:
 # - every relative link of every Markdown file leads to a file, and to a heading where it names one;
-# - so does every document that sources, scripts and settings mention (docs/workers.md#the-sandbox);
-# - docs/cli.md has every JSON key that the commands write.
+# - so does every document that sources, scripts and settings mention (docs/operating/security.md#the-sandbox);
+# - docs/reference/json.md has every JSON key that the commands write.
 set -euo pipefail
 export LC_ALL=C
 cd "$(dirname "$0")/.."
@@ -55,15 +55,15 @@ mapfile -t others < <(files \( -name '*.swift' -o -name '*.[ch]' -o -name '*.cpp
 while IFS=: read -r file mention; do
     mention=${mention#[^A-Za-z]}
     check "$file" "$mention" "$mention"
-done < <(grep -oE '(^|[^A-Za-z0-9/._-])[A-Z]+\.md(#[a-z0-9-]+)?|docs/[a-z-]+\.md(#[a-z0-9-]+)?' "${others[@]}" | sort -u)
+done < <(grep -oE '(^|[^A-Za-z0-9/._-])[A-Z]+\.md(#[a-z0-9-]+)?|(docs|Benchmarks)/([a-z]+/)*[A-Za-z0-9-]+\.md(#[a-z0-9-]+)?' "${others[@]}" | sort -u)
 
 # Papers and standards have numbered sections; documents of this repository are cited by their headings.
 while IFS= read -r line; do
-    complain "$line: a section of what? Name a page and its heading: docs/workers.md#the-sandbox"
+    complain "$line: a section of what? Name a page and its heading: docs/operating/security.md#the-sandbox"
 done < <(grep -noE '(^|[^A-Za-z0-9])[A-Z][A-Za-z]+ §' "${others[@]}" | grep -vE '(SWIM|Lifeguard) §' || true)
 
 while IFS= read -r key; do
-    grep -qE "\`$key\`|\"$key\"" docs/cli.md || complain "docs/cli.md: the JSON key $key is not there"
+    grep -qE "\`$key\`|\"$key\"" docs/reference/json.md || complain "docs/reference/json.md: the JSON key $key is not there"
 done < <(cat Sources/node/{,Commands/}*.swift Sources/Results/{StatusReport,StatusTroubles,ExportRecord}.swift |
     tr '\n' ' ' | grep -oE '[^A-Za-z]\( *"[a-z_0-9]+", *(\.|JSONValue|JobText|number|json\(|[a-z]+\.has)' | cut -d'"' -f2 | sort -u)
 exit $status

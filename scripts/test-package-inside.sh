@@ -215,7 +215,7 @@ if has_systemd; then
     apt purge ocr-cluster
     rm -rf "$data" /etc/ocr-cluster
     apt install "$share/new.deb"
-    # As in docs/operations.md#a-cluster-by-hand. A join that found no node would run one itself, as root.
+    # As in docs/operating/cluster.md#create-a-cluster. A join that found no node would run one itself, as root.
     install -o ocr -m 400 /srv/bucket/cluster.key "$data/"
     systemctl restart ocr-node
     timeout 60 ocr-node join 127.0.0.1:7401 --data-dir "$data" >/dev/null || fail "join ended with $?"

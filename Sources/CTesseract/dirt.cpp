@@ -27,7 +27,7 @@ public:
 
 namespace {
 
-// Thresholds that were chosen on 108 pages of 10 collections; docs/quality.md has what they win.
+// Thresholds that were chosen on 108 pages of 10 collections; docs/guides/accuracy.md has what they win.
 const double low_row = 0.7, high_row = 1.6, tall_box = 1.5;
 const float usual_confidence = 60, sure_confidence = 80;
 const double unsure_confidence = 50;

@@ -195,7 +195,7 @@ package enum Limits {
     package static let deliveryMessageCount = 1_024
     package static let deliveryByteCount = 4 << 20
 
-    /// Longest datagram, sealing included: fits every path's MTU with room for tunnels (docs/protocol.md).
+    /// Longest datagram, sealing included: fits every path's MTU with room for tunnels (docs/internals/protocol.md).
     package static let datagramByteCount = 1_400
     /// Longest label of a member: name, zone, version, cluster name; in UTF-8 bytes.
     package static let memberLabelByteCount = 63

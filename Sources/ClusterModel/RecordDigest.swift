@@ -1,4 +1,5 @@
-// Digests by which replicas compare what they hold (docs/ledger.md#digests): independent of order, kept up by adding
+// Digests by which replicas compare what they hold (docs/internals/ledger.md#digests): independent of order, kept up by
+// adding
 // and subtracting, so that a change of a record costs the same however many records there are.
 
 /// A record's key and a number that changes with everything that replicas have to agree on.

@@ -1,5 +1,5 @@
 // A place that is still filling, and the batch that takes what comes: replicated to every node
-// (docs/sources.md#places-that-are-still-filling).
+// (docs/guides/watch-folders.md).
 
 /// A watch's identity: the same place in the same batch is the same watch, however often it is started.
 package struct WatchID: Hashable, Comparable, Sendable, CustomStringConvertible {

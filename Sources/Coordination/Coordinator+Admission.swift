@@ -1,4 +1,5 @@
-// Submissions (docs/coordination.md#submitting): whoever is asked passes each job on to the primary of its shard, which
+// Submissions (docs/internals/coordination.md#submission): whoever is asked passes each job on to the primary of its
+// shard, which
 // admits it, and answers when as many copies are committed as can be.
 
 import ClusterModel

@@ -1,4 +1,5 @@
-// Second runs of jobs that take far too long elsewhere (docs/coordination.md; Dean and Ghemawat, OSDI 2004, §3.6).
+// Second runs of jobs that take far too long elsewhere (docs/internals/coordination.md; Dean and Ghemawat, OSDI 2004,
+// §3.6).
 
 import ClusterModel
 

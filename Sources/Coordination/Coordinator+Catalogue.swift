@@ -1,5 +1,5 @@
 // Batches, settings and watches: small, and on every node. A change is told to everybody at once; what somebody missed is found by
-// comparing digests with a random member (docs/coordination.md#copies).
+// comparing digests with a random member (docs/internals/coordination.md#replication).
 
 import ClusterModel
 

@@ -1,5 +1,5 @@
 // Anti-entropy: replicas of a shard compare digests, then the keys of buckets that differ, then send what is missing
-// (docs/coordination.md#copies; Merkle trees as in Dynamo, SOSP 2007, §4.7, with two fixed levels).
+// (docs/internals/coordination.md#replication; Merkle trees as in Dynamo, SOSP 2007, §4.7, with two fixed levels).
 
 import ClusterModel
 

@@ -1,4 +1,4 @@
-// From the queue to the slots: claims with attempt marks (docs/coordination.md#claims-stealing-leases).
+// From the queue to the slots: claims with attempt marks (docs/internals/coordination.md#work-stealing-and-leases).
 
 import ClusterModel
 

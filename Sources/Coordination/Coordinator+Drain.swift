@@ -1,4 +1,5 @@
-// Going away without losing anything (docs/coordination.md#drain): no new work; what runs ends; what only this node
+// Going away without losing anything (docs/internals/coordination.md#drain): no new work; what runs ends; what only
+// this node
 // holds goes to nodes that stay, and is counted until none is left.
 
 import ClusterModel

@@ -1,5 +1,5 @@
 // Shards that are not this node's any more: it keeps their records until all replicas have confirmed them, then drops
-// them (docs/coordination.md#copies). A drain is the same for all shards at once (Coordinator+Drain).
+// them (docs/internals/coordination.md#replication). A drain is the same for all shards at once (Coordinator+Drain).
 
 import ClusterModel
 

@@ -1,5 +1,5 @@
 // Second passes: a batch whose jobs recognise those of another one again, with better models or in another language. What is
-// better replaces the first result (docs/quality.md).
+// better replaces the first result (docs/guides/accuracy.md).
 //
 // Who decides: the primary of the first job, which has its result. Whoever has run the second job sends the new result there;
 // it is compared and, where it is better, stored as the job's result in a later epoch, in one transaction. So two second

@@ -1,4 +1,5 @@
-// The victim's side of stealing: grants, leases, renewals, returns (docs/coordination.md#claims-stealing-leases). A
+// The victim's side of stealing: grants, leases, renewals, returns
+// (docs/internals/coordination.md#work-stealing-and-leases). A
 // lease is a hint in memory, not a lock: if it is lost, at worst a job is run twice.
 
 import ClusterModel

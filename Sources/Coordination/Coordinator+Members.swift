@@ -1,4 +1,4 @@
-// Who is there, who holds what, and what changes hands when that changes (docs/coordination.md#placement).
+// Who is there, who holds what, and what changes hands when that changes (docs/internals/coordination.md#placement).
 
 import ClusterModel
 

@@ -4,7 +4,8 @@
 //     (queue) ──no turn──▶ (the reader's lane) ──a turn is free──▶ (a slot)
 //
 // Stolen jobs wait among those that are held. Whoever has waited gets the next turn before anything else gets that slot, as long as
-// a slot is left for what needs no reader, and nothing of higher priority is in the queue (docs/coordination.md#what-a-job-needs).
+// a slot is left for what needs no reader, and nothing of higher priority is in the queue
+// (docs/internals/coordination.md#job-requirements).
 
 import ClusterModel
 

@@ -1,5 +1,5 @@
 // What this node owes to the replicas: the outbox, filled in the transaction that changes a record and emptied by receipts
-// (docs/coordination.md#copies), and the copies that anti-entropy found to be missing somewhere.
+// (docs/internals/coordination.md#replication), and the copies that anti-entropy found to be missing somewhere.
 
 import ClusterModel
 

@@ -1,4 +1,5 @@
-// From the slots to the ledger: results, failures, retries with backoff, dead letters (ARCHITECTURE.md#a-jobs-way). Own
+// From the slots to the ledger: results, failures, retries with backoff, dead letters (ARCHITECTURE.md#life-of-a-job).
+// Own
 // and stolen work take the same path: merge here, owe to all replicas.
 
 import ClusterModel

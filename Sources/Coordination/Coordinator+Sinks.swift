@@ -1,4 +1,5 @@
-// Batches whose results leave the cluster as they are made (docs/export.md#sinks). The shell of a shard's primary writes them to
+// Batches whose results leave the cluster as they are made (docs/guides/sinks.md). The shell of a shard's primary
+// writes them to
 // the sink and says so here; then, and only then, texts and outputs are dropped, and the other replicas are told.
 //
 // Invariants:

@@ -1,5 +1,5 @@
 // The thief's side of stealing: when to ask whom, and what to do with what it gets
-// (docs/coordination.md#claims-stealing-leases).
+// (docs/internals/coordination.md#work-stealing-and-leases).
 
 import ClusterModel
 

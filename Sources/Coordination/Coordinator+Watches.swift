@@ -1,4 +1,4 @@
-// Watches: places that are still filling (docs/sources.md#places-that-are-still-filling). The core keeps which there
+// Watches: places that are still filling (docs/guides/watch-folders.md). The core keeps which there
 // are, like batches; the shell of the node that `WatchPlacement` names runs them.
 //
 // Invariants:

@@ -1,12 +1,13 @@
 // The core that decides what this node does with jobs: admission, queue, claims, results, retries, operators' changes,
-// what it owes to its replicas, and the work that it gives to and takes from other nodes (docs/coordination.md).
+// what it owes to its replicas, and the work that it gives to and takes from other nodes
+// (docs/internals/coordination.md).
 //
 // Why a core: it is synchronous, has no clock, no I/O and no chance but its seed, so that the shell, the tests and the
 // simulator run the very same code.
 //
 // How it is driven, one step at a time:
 //     ledger.begin(); coordinator.handle(input, …) for each input; coordinator.finishStep(…); ledger.commit()
-// and only then the effects are carried out, in list order (ARCHITECTURE.md#the-idea, "durable before visible").
+// and only then the effects are carried out, in list order (ARCHITECTURE.md#design, "durable before visible").
 //
 // What is done about an input stands in `Coordinator+…`; what is remembered of a subject, in a type with a file of its own.
 // What has a time of its own stands in `Timers`.

@@ -96,7 +96,7 @@ package struct CoordinatorConfiguration: Sendable {
     func hasReader(_ name: String) -> Bool { readerTurns(name) > 0 }
 }
 
-/// The times of the protocol between coordinators (docs/coordination.md).
+/// The times of the protocol between coordinators (docs/internals/coordination.md).
 package struct CoordinatorTiming: Hashable, Sendable {
     /// How long a dead member's shards wait for it before others take them over.
     package var replaceAfter = Duration.seconds(300)

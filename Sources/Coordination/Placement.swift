@@ -1,5 +1,5 @@
 // Which nodes hold a shard: rendezvous hashing (Thaler and Ravishankar, 1998) over zones and nodes, apart from who is
-// alive (docs/coordination.md#placement).
+// alive (docs/internals/coordination.md#placement).
 
 import ClusterModel
 

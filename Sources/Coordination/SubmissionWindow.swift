@@ -1,4 +1,4 @@
-// How many chunks of a submission are under way at once (docs/coordination.md#submitting).
+// How many chunks of a submission are under way at once (docs/internals/coordination.md#submission).
 //
 // Many share a commit, which is fast. But other nodes have fixed times to answer in: chunks that spend those in a queue end
 // with too few copies, or unanswered. So there are as many as the cluster takes in about a second.

@@ -1,4 +1,4 @@
-// The jobs that this node may start next: a window over the ledger's pending records (ARCHITECTURE.md#a-jobs-way).
+// The jobs that this node may start next: a window over the ledger's pending records (ARCHITECTURE.md#life-of-a-job).
 
 import ClusterModel
 

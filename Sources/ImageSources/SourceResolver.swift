@@ -1,6 +1,6 @@
 // From a job to the bytes of its image, wherever they are.
 //
-// The order (docs/workers.md#where-an-image-comes-from): the file itself when it was submitted here; a spooled copy;
+// The order (docs/internals/sources.md#locating-a-file): the file itself when it was submitted here; a spooled copy;
 // the same path, when it is proven to be the same file; the origin; a copy spooled at the shard's replicas. What is in an
 // object store or on a web server every node reads by itself.
 

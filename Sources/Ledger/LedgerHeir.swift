@@ -1,5 +1,5 @@
 // The ledger of a copied data directory goes to a node of its own: what only it has is not lost, and what others have too they
-// tell it (docs/operations.md#copied-moved-and-restored-disks).
+// tell it (docs/operating/backup.md#copied-moved-and-restored-disks).
 
 import ClusterModel
 import Glibc

@@ -1,5 +1,5 @@
 // Push/pull: two nodes compare their whole views over TCP and take over what the other one knows better
-// (docs/membership.md).
+// (docs/internals/membership.md).
 //
 // A digest goes first; only where it differs the members follow. In a cluster at rest a comparison costs some hundred
 // bytes, however many members there are.

@@ -1,5 +1,5 @@
 // Two processes with one node id: a cloned disk image, or a restored one
-// (docs/membership.md#two-processes-with-one-id).
+// (docs/internals/membership.md#duplicate-node-ids).
 //
 // A node that hears of its own id with another session and a boot that is not below its own asks the address in question:
 // "I am this one, and have run for so long." Where somebody answers, the one that has run for longer stays and takes a boot

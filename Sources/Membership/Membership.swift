@@ -1,5 +1,5 @@
 // The core that knows who is in the cluster and who is alive: SWIM (Das, Gupta, Motivala, DSN 2002) with the extensions of
-// Lifeguard (Dadgar, Phillips, Currey, DSN-W 2018): docs/membership.md.
+// Lifeguard (Dadgar, Phillips, Currey, DSN-W 2018): docs/internals/membership.md.
 //
 // A member, as seen here:
 //

@@ -44,7 +44,7 @@ package enum MembershipInput: Hashable, Sendable {
     /// Say good-bye; `.left` follows.
     case leave
     /// Say that this process ends and will come back with a greater boot; `.left` follows. The others hold this node for
-    /// dead at once, which moves its work and not its data (docs/coordination.md#placement).
+    /// dead at once, which moves its work and not its data (docs/internals/coordination.md#placement).
     case leaveForRestart
 }
 

@@ -1,5 +1,5 @@
 // From the coordination core to the membership core: how busy this node is, so that the others hear it with every probe
-// (docs/membership.md).
+// (docs/internals/membership.md).
 
 package import ClusterModel
 package import Coordination

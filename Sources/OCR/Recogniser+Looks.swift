@@ -1,5 +1,5 @@
 // Pages that are read with care: large letters at a smaller size, and a doubtful page again, prepared better. The best reading is
-// kept (docs/quality.md).
+// kept (docs/guides/accuracy.md).
 //
 // Invariants:
 // - A page that was read with certainty keeps the engine's own text.

@@ -1,4 +1,5 @@
-// What a second reader is: who reads pages again that Tesseract doubts, and under which conditions (docs/readers.md).
+// What a second reader is: who reads pages again that Tesseract doubts, and under which conditions
+// (docs/guides/fallback-engines.md).
 
 internal import ClusterModel
 

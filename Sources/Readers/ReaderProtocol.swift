@@ -1,5 +1,5 @@
 // What a node and a reader's program say to each other: one JSON object a line, one page at a time, until the node closes the
-// program's standard input (docs/readers.md#a-program-of-your-own).
+// program's standard input (docs/reference/engine-protocol.md).
 
 import Foundation
 

@@ -1,4 +1,4 @@
-// One job as exports write it: the columns of docs/cli.md#a-job, whatever the format.
+// One job as exports write it: the columns of docs/reference/json.md#jobs, whatever the format.
 
 package import ClusterModel
 package import Wire
@@ -52,7 +52,8 @@ package struct ExportRecord: Hashable, Sendable {
             result: result)
     }
 
-    /// The columns of docs/cli.md#a-job in their order. A figure of a job without a result is null; width, height, dpi
+    /// The columns of docs/reference/json.md#jobs in their order. A figure of a job without a result is null; width,
+    /// height, dpi
     /// and rotation are those of its first page.
     package var columns: [(String, JSONValue)] {
         let first = result?.pages.first

@@ -77,7 +77,7 @@ final class LineWriter: ExportWriter {
     func suspend() { output.suspend() }
 }
 
-/// The columns of docs/cli.md#a-job, with additions.
+/// The columns of docs/reference/json.md#jobs, with additions.
 struct JSONLinesFormat: LineFormat {
     func render(_ record: ExportRecord) -> [UInt8] {
         var line: [UInt8] = []
@@ -87,7 +87,7 @@ struct JSONLinesFormat: LineFormat {
     }
 }
 
-/// The columns of docs/cli.md#a-job.
+/// The columns of docs/reference/json.md#jobs.
 struct CSVFormat: LineFormat {
     /// Whether Excel is to open it by a double click: it takes a file without a byte order mark for one of its own old
     /// character set, and a text that begins like a formula for one.

@@ -112,7 +112,8 @@ extension Failure.Code {
         }
     }
 
-    /// What helps, as docs/workers.md#why-a-job-fails has it, for somebody who has the file and repeats the command.
+    /// What helps, as docs/reference/failures.md#failure-codes has it, for somebody who has the file and repeats the
+    /// command.
     package var cure: String {
         switch self {
         case .undecodable: "scan or copy the file again"

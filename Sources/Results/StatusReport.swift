@@ -1,4 +1,4 @@
-// `node status` as JSON (docs/cli.md#node-status---json). StatusScreen.swift has the screen.
+// `node status` as JSON (docs/reference/json.md#status). StatusScreen.swift has the screen.
 
 package import Wire
 

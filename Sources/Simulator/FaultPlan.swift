@@ -1,5 +1,5 @@
 // A world's fate, drawn from its seed: phase one injects faults and checks safety after every step, phase two heals all
-// and demands that all agree within a bound (docs/simulation.md).
+// and demands that all agree within a bound (docs/internals/simulation.md).
 
 package import ClusterModel
 

@@ -1,5 +1,5 @@
 // The measurements of the membership core: each makes its worlds from a seed and gives figures. The targets are those of
-// docs/membership.md.
+// docs/internals/membership.md.
 
 package import ClusterModel
 internal import Membership

@@ -1,4 +1,4 @@
-// A world of membership cores with virtual time (docs/simulation.md): one loop over a queue ordered by (time,
+// A world of membership cores with virtual time (docs/internals/simulation.md): one loop over a queue ordered by (time,
 // sequence). All chance comes from the seed; the same seed and the same calls give the same trace hash in every
 // process.
 //

@@ -1,4 +1,4 @@
-// A folder that is still filling, as a stream of complete files (docs/sources.md#places-that-are-still-filling).
+// A folder that is still filling, as a stream of complete files (docs/guides/watch-folders.md).
 //
 // A file is complete when the kernel says that its writer closed it or moved it here; or, found by a look, when nobody has
 // it open for writing; or, where that is not known (a file system that other machines write to), when its size and time

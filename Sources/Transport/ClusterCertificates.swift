@@ -1,4 +1,5 @@
-// Certificates from the cluster key (docs/protocol.md#over-tcp): who has the key can make the authority, and with it
+// Certificates from the cluster key (docs/internals/protocol.md#tcp): who has the key can make the authority, and with
+// it
 // itself a certificate. Nothing is stored and nothing is fetched.
 //
 // Invariants

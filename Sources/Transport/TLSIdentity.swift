@@ -1,7 +1,7 @@
 // A node's side of mutual TLS for one state of its keyring.
 //
 // A TLS context is immutable. A change of the ring makes a new identity; connections that are there keep theirs, new
-// ones take the new one: that is how keys are exchanged without an interruption (docs/protocol.md#the-key).
+// ones take the new one: that is how keys are exchanged without an interruption (docs/internals/protocol.md#keys).
 //
 // BoringSSL verifies chains: the trust roots are the authorities of all keys of the ring. Names are not left to it: it
 // would take any alternative name that matches, and say nothing about which node it met instead. `PeerCertificate`

@@ -1,4 +1,5 @@
-// How a refusal travels from the node to a command: code, message and hint, and the exit code (docs/cli.md#exit-codes).
+// How a refusal travels from the node to a command: code, message and hint, and the exit code
+// (docs/reference/cli.md#exit-codes).
 
 internal import ClusterModel
 package import GRPCCore
@@ -13,7 +14,7 @@ package struct AdminError: Error, Hashable, Sendable, CustomStringConvertible {
     package let message: String
     /// What to do next; empty if there is nothing to say.
     package let hint: String
-    /// Exit code of the command (docs/cli.md#exit-codes).
+    /// Exit code of the command (docs/reference/cli.md#exit-codes).
     package let exitCode: Int32
 
     package init(code: String, message: String, hint: String = "", exitCode: Int32 = 1) {

@@ -1,5 +1,5 @@
 // The secret that admits a node to a cluster, and the ring of keys that makes it exchangeable while the cluster runs
-// (docs/protocol.md#the-key).
+// (docs/internals/protocol.md#keys).
 
 internal import ClusterModel
 package import Crypto

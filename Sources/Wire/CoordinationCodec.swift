@@ -69,7 +69,7 @@ package enum CoordinationCodec {
     /// Reads a message for a cluster with this layout.
     ///
     /// Throws `unknownKind` for a message, or an operation, of a newer version; `malformed` for everything that is not
-    /// within the rules of docs/protocol.md. Nothing was changed.
+    /// within the rules of docs/internals/protocol.md. Nothing was changed.
     package static func decode(
         _ envelope: Ocr_V1_CoordinationEnvelope, layout: ShardLayout
     ) throws(PacketError) -> CoordinationMessage {

@@ -1,4 +1,5 @@
-// What stands around a packet in a datagram (docs/protocol.md), shared by the side that seals and the side that opens.
+// What stands around a packet in a datagram (docs/internals/protocol.md), shared by the side that seals and the side
+// that opens.
 //
 //     version   1   of the envelope
 //     key tag   4   names the cluster key; derived from it, tells nothing about it

@@ -1,4 +1,4 @@
-// Packets become datagrams: encoded, encrypted, and bound to their sender (docs/protocol.md).
+// Packets become datagrams: encoded, encrypted, and bound to their sender (docs/internals/protocol.md).
 //
 // Invariant: no two datagrams of one process have the same counter, whatever is replaced in between, so that no nonce
 // is used twice with one key. A copy of a sealer would break that: the type cannot be copied.

@@ -2,7 +2,7 @@
 
 /// Why bytes or a message are not what they should be. Nothing of the message was used.
 package enum PacketError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// Not within the rules of docs/protocol.md; the text says which part.
+    /// Not within the rules of docs/internals/protocol.md; the text says which part.
     case malformed(String)
     /// Of a version of the protocol that this node does not speak.
     case unknownProtocol(UInt32)

@@ -2,7 +2,7 @@
 
 import Glibc
 
-/// Whether workers enter the sandbox (docs/workers.md#the-sandbox).
+/// Whether workers enter the sandbox (docs/operating/security.md#the-sandbox).
 package enum SandboxPolicy: UInt8, Hashable, Sendable {
     /// No resource limits are lost, but a worker may do what the node's user may do. To be said loudly.
     case off = 0

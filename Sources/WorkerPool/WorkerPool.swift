@@ -1,4 +1,4 @@
-// The worker slots of a node: a thread and a child process each (docs/workers.md).
+// The worker slots of a node: a thread and a child process each (docs/internals/workers.md).
 
 import ClusterModel
 import Glibc

@@ -71,7 +71,9 @@ enum ClusterChecks {
                 return Finding(
                     "key", .warn,
                     "\(path) has mode \(String(status.permissions, radix: 8)): other users can read or write it",
-                    cure: "chmod 600 \(path); if it may have leaked, rotate it with `node keys` (docs/operations.md)")
+                    cure:
+                        "chmod 600 \(path); if it may have leaked, rotate it with `node keys` (docs/operating/security.md)"
+                )
             }
             return Finding("key", .ok, "\(path), digest \(key.digest)")
         } catch {
@@ -242,7 +244,8 @@ enum ClusterChecks {
         return findings
     }
 
-    /// What to do about the most frequent reason. The names of the reasons are those of docs/protocol.md.
+    /// What to do about the most frequent reason. The names of the reasons are those of
+    /// docs/operating/troubleshooting.md#dropped-datagrams.
     private static func cure(_ node: Ocr_V1_NodeStatus) -> String {
         let most = node.droppedDatagrams.max { ($0.value, $1.key) < ($1.value, $0.key) }?.key
         return switch most {

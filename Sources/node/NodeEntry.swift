@@ -1,4 +1,4 @@
-// The one binary: a worker when the node starts it as one, otherwise the commands of docs/cli.md.
+// The one binary: a worker when the node starts it as one, otherwise the commands of docs/reference/commands.md.
 
 import ArgumentParser
 internal import ClusterModel

@@ -48,7 +48,7 @@ enum StoreChecks {
             }
             return Finding("s3 credentials", .ok, "\(credentials), region \(await s3.firstRegion())")
         } catch {
-            return Finding("s3 credentials", .fail, error.text, cure: "docs/sources.md lists the credential sources")
+            return Finding("s3 credentials", .fail, error.text, cure: "docs/guides/s3.md lists the credential sources")
         }
     }
 
@@ -91,7 +91,7 @@ enum StoreChecks {
             case nil: return Finding("source", .fail, "\(text) is not an s3://, http:// or https:// URL")
             }
         } catch {
-            return Finding("source", .fail, error.text, cure: "docs/sources.md explains what each error means")
+            return Finding("source", .fail, error.text, cure: "docs/guides/s3.md explains what each error means")
         }
     }
 }

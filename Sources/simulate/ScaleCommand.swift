@@ -1,4 +1,5 @@
-// `simulate scale`: what a large cluster makes of its slots. docs/simulation.md#large-clusters explains the figures.
+// `simulate scale`: what a large cluster makes of its slots. docs/internals/simulation.md#large-clusters explains the
+// figures.
 
 import ArgumentParser
 internal import ClusterModel

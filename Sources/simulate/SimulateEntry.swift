@@ -1,4 +1,4 @@
-// `simulate`: figures of the membership core from worlds with virtual time. docs/membership.md explains them.
+// `simulate`: figures of the membership core from worlds with virtual time. docs/internals/membership.md explains them.
 
 import ArgumentParser
 internal import ClusterModel

@@ -1,4 +1,5 @@
-// `simulate targets`: every target of docs/membership.md, measured and called met or missed. `simulate trade-offs`: the
+// `simulate targets`: every target of docs/internals/membership.md, measured and called met or missed. `simulate
+// trade-offs`: the
 // figures that pull against each other, from which the defaults were chosen.
 
 import ArgumentParser

@@ -1,4 +1,4 @@
-// Five real nodes, each with a network of its own: who is seen alive, and who is not (docs/membership.md).
+// Five real nodes, each with a network of its own: who is seen alive, and who is not (docs/internals/membership.md).
 //
 // What must never happen is read from the nodes' logs: a death that was declared and taken back between two looks at
 // the status has happened all the same.

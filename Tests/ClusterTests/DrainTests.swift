@@ -1,4 +1,5 @@
-// Real nodes that are drained and whose machines are taken away at once (docs/coordination.md#drain). The verdict is
+// Real nodes that are drained and whose machines are taken away at once (docs/internals/coordination.md#drain). The
+// verdict is
 // that of scripts/check-export.py, which sees what the commands print and nothing else.
 
 import Foundation

@@ -1,5 +1,5 @@
 // Going away, and what concerns the whole cluster: drains, the catalogue, operators' changes
-// (docs/coordination.md#drain).
+// (docs/internals/coordination.md#drain).
 
 import ClusterModel
 import Coordination

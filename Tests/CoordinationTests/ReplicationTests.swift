@@ -1,4 +1,4 @@
-// Copies of records: outbox, receipts, anti-entropy, hand-over (docs/coordination.md#copies).
+// Copies of records: outbox, receipts, anti-entropy, hand-over (docs/internals/coordination.md#replication).
 
 import ClusterModel
 import Coordination

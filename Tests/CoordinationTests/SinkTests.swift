@@ -1,4 +1,4 @@
-// Results that leave the cluster: texts go when the sink has them, never before (docs/export.md#sinks).
+// Results that leave the cluster: texts go when the sink has them, never before (docs/guides/sinks.md).
 
 import ClusterModel
 import Coordination

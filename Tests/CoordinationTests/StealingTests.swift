@@ -1,4 +1,5 @@
-// Work that moves: grants, leases, renewals, returns, inheritance (docs/coordination.md#claims-stealing-leases).
+// Work that moves: grants, leases, renewals, returns, inheritance
+// (docs/internals/coordination.md#work-stealing-and-leases).
 
 import ClusterModel
 import Coordination

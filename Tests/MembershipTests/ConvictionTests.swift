@@ -1,5 +1,5 @@
 // Where the core goes beyond the papers: what must be there before a member is declared dead
-// (docs/membership.md#where-it-departs-from-the-papers-and-why).
+// (docs/internals/membership.md#differences-from-the-papers).
 
 import ClusterModel
 import Testing

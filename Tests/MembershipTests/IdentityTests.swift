@@ -1,4 +1,4 @@
-// Restarts, clones and restored disks: identity is (node id, boot); docs/membership.md#two-processes-with-one-id.
+// Restarts, clones and restored disks: identity is (node id, boot); docs/internals/membership.md#duplicate-node-ids.
 
 import ClusterModel
 import Testing

@@ -1,5 +1,5 @@
 // What operators do to machines, with real nodes: copied images, moved disks, silent web servers, missing languages, keys that
-// were changed meanwhile, wrong addresses (docs/operations.md).
+// were changed meanwhile, wrong addresses (docs/operating/cluster.md).
 
 import Foundation
 import Glibc

@@ -6,9 +6,9 @@ import Testing
 
 @Suite(.waitsForPrograms)
 struct RecipeTests {
-    /// The first command of a section of docs/operations.md that begins with a word.
+    /// The first command of a section of docs/operating/backup.md that begins with a word.
     private func recipe(_ section: String, _ word: String) throws -> String {
-        let text = try String(contentsOfFile: Places.repository + "/docs/operations.md", encoding: .utf8)
+        let text = try String(contentsOfFile: Places.repository + "/docs/operating/backup.md", encoding: .utf8)
         let part = try #require(text.range(of: "\n\(section)\n")).upperBound
         return try #require(text[part...].split(separator: "\n").first { $0.hasPrefix(word + " ") }.map(String.init))
     }

@@ -1,5 +1,5 @@
 // Ledgers that are not what they were: a damaged one is set aside, and the replicas fill a new one; one that is older than
-// the cluster remembers is brought up to date (docs/coordination.md).
+// the cluster remembers is brought up to date (docs/internals/coordination.md).
 
 import Foundation
 import Glibc

@@ -1,5 +1,5 @@
 // Results that leave the cluster as they are made: a real node, real segments in a folder and in a store, the export that is
-// made of them alone (docs/export.md#sinks).
+// made of them alone (docs/guides/sinks.md).
 
 import Foundation
 import Glibc

@@ -1,4 +1,4 @@
-// The commands of docs/export.md that make Parquet of an export, run as they stand there.
+// The commands of docs/guides/export.md that make Parquet of an export, run as they stand there.
 
 import ClusterModel
 import Foundation
@@ -16,7 +16,7 @@ import Testing
 
     /// What stands in the code blocks that write a Parquet file.
     private static let commands: [String] = {
-        let document = (try? String(contentsOfFile: repository + "/docs/export.md", encoding: .utf8)) ?? ""
+        let document = (try? String(contentsOfFile: repository + "/docs/guides/export.md", encoding: .utf8)) ?? ""
         return document.components(separatedBy: "\n```\n").enumerated()
             .filter { $0.offset % 2 == 1 && $0.element.contains("'x.parquet'") }.map(\.element)
     }()

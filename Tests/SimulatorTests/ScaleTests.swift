@@ -1,4 +1,4 @@
-// The targets of docs/simulation.md#large-clusters at a small scale; `simulate scale` measures them in full.
+// The targets of docs/internals/simulation.md#large-clusters at a small scale; `simulate scale` measures them in full.
 
 import ClusterModel
 import Simulator

@@ -1,4 +1,4 @@
-// The targets of docs/membership.md at a small scale; `simulate targets` measures them in full.
+// The targets of docs/internals/membership.md at a small scale; `simulate targets` measures them in full.
 
 import ClusterModel
 import Simulator

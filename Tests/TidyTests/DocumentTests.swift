@@ -17,10 +17,10 @@ import Testing
         #expect(check.terminationStatus == 0, "\(complaints)")
     }
 
-    @Test func `every failure code is explained in docs-workers`() throws {
-        let text = try SourceTree.text("docs/workers.md")
+    @Test func `every failure code is explained in the reference`() throws {
+        let text = try SourceTree.text("docs/reference/failures.md")
         for code in Failure.Code.allCases {
-            #expect(text.contains("| `\(code.name)` |"), "docs/workers.md has no row for \(code.name)")
+            #expect(text.contains("| `\(code.name)` |"), "docs/reference/failures.md has no row for \(code.name)")
         }
     }
 

@@ -15,7 +15,9 @@ import Testing
             })
     }
 
-    @Test(arguments: ["packaging/prometheus/alerts.yml", "packaging/grafana/ocr-cluster.json", "docs/web.md"])
+    @Test(arguments: [
+        "packaging/prometheus/alerts.yml", "packaging/grafana/ocr-cluster.json", "docs/reference/http.md",
+    ])
     func `each metric that is named is written by the node`(path: String) throws {
         let written = try Self.names(in: "Sources/Dashboard/Metrics/Exposition.swift")
         let named = try Self.names(in: path)
@@ -24,7 +26,7 @@ import Testing
 
     @Test func `each metric is documented`() throws {
         let written = try Self.names(in: "Sources/Dashboard/Metrics/Exposition.swift")
-        #expect(written.subtracting(try Self.names(in: "docs/web.md")).isEmpty)
+        #expect(written.subtracting(try Self.names(in: "docs/reference/http.md")).isEmpty)
     }
 
     @Test func `the dashboard is JSON`() throws {

@@ -36,7 +36,7 @@ import Wire
         }
     }
 
-    /// A datagram with any content, sealed as docs/protocol.md says and not by the code under test.
+    /// A datagram with any content, sealed as docs/operating/troubleshooting.md says and not by the code under test.
     private func sealedByHand(
         _ content: [UInt8], from sender: MemberIdentity, counter: UInt64, key: ClusterKey = .sample(1)
     ) throws -> [UInt8] {
@@ -275,12 +275,14 @@ import Wire
         }
     }
 
-    @Test func `every reason is explained in docs-protocol`() throws {
+    @Test func `every reason is explained in the troubleshooting page`() throws {
         let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .deletingLastPathComponent()
-        let text = try String(contentsOf: root.appending(path: "docs/protocol.md"), encoding: .utf8)
+        let text = try String(contentsOf: root.appending(path: "docs/operating/troubleshooting.md"), encoding: .utf8)
         for reason in DroppedDatagram.allCases {
-            #expect(text.contains("\n| `\(reason.rawValue)` |"), "docs/protocol.md has no row for \(reason.rawValue)")
+            #expect(
+                text.contains("\n| `\(reason.rawValue)` |"),
+                "docs/operating/troubleshooting.md has no row for \(reason.rawValue)")
         }
     }
 

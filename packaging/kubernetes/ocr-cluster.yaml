@@ -1,7 +1,7 @@
 # A cluster of nodes with a disk each: kubectl apply -f packaging/kubernetes/ocr-cluster.yaml
 #
 # Before: ocr-node keygen cluster.key && kubectl create secret generic ocr-cluster-key --from-file=cluster.key
-# docs/deployment.md has how work gets in and out.
+# docs/operating/containers.md has how work gets in and out.
 apiVersion: v1
 kind: Service
 metadata:

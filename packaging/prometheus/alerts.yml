@@ -1,4 +1,4 @@
-# Alerts on the metrics of docs/web.md#metrics. Every node tells the figures of the whole cluster: hence max, not sum.
+# Alerts on the metrics of docs/reference/http.md#metrics. Every node tells the figures of the whole cluster: hence max, not sum.
 groups:
   - name: ocr-cluster
     rules:

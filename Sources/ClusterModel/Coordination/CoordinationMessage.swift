@@ -281,7 +281,7 @@ package struct AdmitAnswer: Hashable, Sendable {
     }
 }
 
-/// A thief asks for work (docs/coordination.md#claims-stealing-leases).
+/// A thief asks for work (docs/internals/coordination.md#work-stealing-and-leases).
 package struct StealRequest: Hashable, Sendable {
     package let number: UInt64
     package var boot: Boot

@@ -92,7 +92,7 @@ package enum ClusterMismatch: Hashable, Sendable, CustomStringConvertible {
     }
 }
 
-/// Half of a push/pull exchange of all that a node knows about members (over TCP; docs/membership.md).
+/// Half of a push/pull exchange of all that a node knows about members (over TCP; docs/internals/membership.md).
 package struct StateExchange: Hashable, Sendable {
     package var cluster: ClusterIdentity
     /// The sender as it describes itself, with facts: alive, or what it said when it began to leave.

@@ -1,4 +1,4 @@
-// How busy a node is, as it says itself; carried by every probe and its answer (docs/membership.md).
+// How busy a node is, as it says itself; carried by every probe and its answer (docs/internals/membership.md).
 
 /// The figures of a node's load.
 package struct LoadFigures: Hashable, Sendable {

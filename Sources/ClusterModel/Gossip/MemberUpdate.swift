@@ -21,7 +21,7 @@ package struct MemberIdentity: Hashable, Comparable, Sendable {
     }
 }
 
-/// Whether a member takes part in holding data (docs/coordination.md#placement).
+/// Whether a member takes part in holding data (docs/internals/coordination.md#placement).
 package enum MemberStanding: UInt8, Hashable, Sendable, CaseIterable {
     case serving = 0
     /// On its way out: others take its shards over at once.

@@ -1,4 +1,4 @@
-// Who may ask a node over HTTP (docs/web.md#who-may-see-it).
+// Who may ask a node over HTTP (docs/guides/dashboard.md#access-control).
 //
 // A browser sends requests to this machine for any page that it shows. So a request has to name this node as its host,
 // which no name of another page does, and a change has to come from one of the node's own pages. Whatever browsers say to come

@@ -2,7 +2,7 @@
 
 /// A file that is made while it is sent.
 package struct Download: Sendable {
-    /// Those of `node export` (docs/export.md#formats).
+    /// Those of `node export` (docs/guides/export.md#formats).
     package enum Format: String, CaseIterable, Hashable, Sendable {
         case jsonl, csv, text, hocr, alto, tsv, pdf, sqlite, opensearch, dolma
 

@@ -1,4 +1,4 @@
-// The run at a glance. Names of fields are those of `node status --json` (docs/cli.md#node-status---json).
+// The run at a glance. Names of fields are those of `node status --json` (docs/reference/json.md#status).
 
 /// The whole cluster, as one node sees it now.
 package struct Overview: Encodable, Hashable, Sendable {

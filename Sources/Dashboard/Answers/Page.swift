@@ -74,7 +74,7 @@ package struct PagePlace: Encodable, Hashable, Sendable {
     }
 }
 
-/// A word as the output `words` has it (docs/outputs.md).
+/// A word as the output `words` has it (docs/reference/formats.md#output-formats).
 package struct WordBox: Codable, Hashable, Sendable {
     package var text: String
     package var confidence: Float

@@ -1,4 +1,4 @@
-// What one node counts for `/metrics` (docs/web.md#metrics).
+// What one node counts for `/metrics` (docs/reference/http.md#metrics).
 
 /// Figures of one node. Nil where it is not known.
 package struct NodeFigures: Sendable {

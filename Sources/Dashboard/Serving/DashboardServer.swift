@@ -1,4 +1,4 @@
-// The web page of a node and its `/metrics`: an HTTP server that shows answers (docs/web.md).
+// The web page of a node and its `/metrics`: an HTTP server that shows answers (docs/guides/dashboard.md).
 
 import Hummingbird
 import HummingbirdCore
@@ -23,7 +23,7 @@ package struct DashboardSettings: Sendable {
     /// Where the curve of the overview is kept for the next start; nil keeps nothing.
     package var curveFile: String?
     /// Between two looks at the cluster while a page is open.
-    /// What open pages cost grows with the number of looks (docs/web.md#what-it-costs).
+    /// What open pages cost grows with the number of looks (docs/guides/dashboard.md#pages).
     package var interval = Duration.seconds(4)
 
     package init(host: String, port: Int, rules: AccessRules, certificate: (chain: String, key: String)? = nil) {

@@ -5,7 +5,7 @@ import NIOCore
 import Synchronization
 
 /// Sends a file while it is made, and ends with a reader who takes nothing any more: a download that somebody has paused
-/// would keep others from theirs (docs/web.md#json).
+/// would keep others from theirs (docs/reference/http.md#routes).
 struct Delivery: Sendable {
     let connection: any Channel
     /// So long a reader may take nothing.

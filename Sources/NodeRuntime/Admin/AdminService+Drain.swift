@@ -1,4 +1,5 @@
-// `node drain`: refuses what would lose something, orders the rest, and tells how it goes (docs/coordination.md#drain).
+// `node drain`: refuses what would lose something, orders the rest, and tells how it goes
+// (docs/internals/coordination.md#drain).
 
 internal import ClusterModel
 internal import Coordination

@@ -1,5 +1,5 @@
 // Second passes: what was recognised poorly is found and submitted again, to a batch of its own that knows which one it
-// betters (docs/quality.md). What is better then replaces the first result: Coordinator+Improving.
+// betters (docs/guides/accuracy.md). What is better then replaces the first result: Coordinator+Improving.
 
 internal import ClusterModel
 internal import Coordination

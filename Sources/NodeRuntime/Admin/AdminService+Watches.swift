@@ -1,5 +1,5 @@
 // `node submit --watch`, `node watch ls` and `node watch stop`; and what watches submit
-// (docs/sources.md#places-that-are-still-filling).
+// (docs/guides/watch-folders.md).
 
 internal import ClusterModel
 internal import Coordination

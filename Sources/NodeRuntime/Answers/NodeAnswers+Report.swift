@@ -1,4 +1,4 @@
-// What this node tells about itself and its jobs: its part of every status (docs/cli.md#node-status---json).
+// What this node tells about itself and its jobs: its part of every status (docs/reference/json.md#status).
 
 internal import ClusterModel
 internal import Coordination

@@ -3,7 +3,7 @@
 //
 // All are small text files that are replaced as a whole (written beside, synced, renamed), so that a crash leaves the
 // old or the new one. Losing the members costs a seed; losing the boot is noticed by the cluster
-// (docs/membership.md#two-processes-with-one-id).
+// (docs/internals/membership.md#duplicate-node-ids).
 
 internal import ClusterModel
 import Foundation

@@ -1,4 +1,5 @@
-// What a cloud's notices do to this node (docs/preemption.md): one of an end drains it as SIGTERM does, in the time
+// What a cloud's notices do to this node (docs/operating/scaling-down.md#spot-interruptions): one of an end drains it
+// as SIGTERM does, in the time
 // that is left; a mere recommendation stops it from taking others' work.
 
 package import CloudMetadata

@@ -1,4 +1,5 @@
-// How a node goes, from the first wish to the end of the process (docs/operations.md#stopping). There is one machine, and
+// How a node goes, from the first wish to the end of the process (docs/operating/scaling-down.md#drain-a-node). There
+// is one machine, and
 // everybody who wants to know how far it is asks it, or is told of its changes.
 //
 //     serving ──begin──▶ draining ──end──▶ finishing ──▶ leaving ──▶ left ──▶ over

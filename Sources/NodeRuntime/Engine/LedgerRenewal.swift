@@ -1,4 +1,5 @@
-// When a node's ledger is damaged, it is set aside and a new one is filled from the replicas (docs/coordination.md). Only
+// When a node's ledger is damaged, it is set aside and a new one is filled from the replicas
+// (docs/internals/coordination.md). Only
 // where there are others to fill it: a node alone has no other copy, and refuses to start instead.
 
 internal import ClusterModel

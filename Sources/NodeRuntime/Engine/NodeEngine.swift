@@ -1,4 +1,5 @@
-// The first stage of a node: its ledger, the step loop over it, and the workers (ARCHITECTURE.md#a-jobs-way). All others
+// The first stage of a node: its ledger, the step loop over it, and the workers (ARCHITECTURE.md#life-of-a-job). All
+// others
 // are made of it.
 
 internal import ClusterModel

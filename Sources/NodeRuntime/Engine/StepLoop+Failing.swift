@@ -1,5 +1,5 @@
 // What the step loop does when the ledger cannot be written: a full disk, an I/O error
-// (docs/coordination.md#a-ledger-that-cannot-be-written).
+// (docs/internals/coordination.md#ledger-failures).
 //
 // The node neither accepts nor acknowledges anything any more, and goes on with what needs no commit: a core of its own
 // compares, hands over and sends what is owed, in transactions that are rolled back. Every few seconds it is tried to

@@ -1,5 +1,5 @@
 // The thread that runs the coordination core: a batch of inputs, one transaction, then the effects
-// (ARCHITECTURE.md#the-idea, rule 2).
+// (ARCHITECTURE.md#design, rule 2).
 //
 // Invariants:
 // - The ledger and the core are touched by this thread alone.

@@ -1,4 +1,4 @@
-// The thread that runs the membership core over a real socket (docs/membership.md).
+// The thread that runs the membership core over a real socket (docs/internals/membership.md).
 //
 // Why a thread of its own: it must answer probes within milliseconds while every core is busy with recognition and the
 // ledger's disk is slow. Nothing on it waits for anything but its socket.

@@ -1,4 +1,5 @@
-// Tells the membership core how busy this node is, so that the others hear it with every probe (docs/membership.md).
+// Tells the membership core how busy this node is, so that the others hear it with every probe
+// (docs/internals/membership.md).
 
 internal import ClusterModel
 internal import Coordination

@@ -1,4 +1,4 @@
-// How members appear in `node status` (docs/cli.md#node-status---json).
+// How members appear in `node status` (docs/reference/json.md#status).
 
 internal import ClusterModel
 import Foundation

@@ -4,7 +4,7 @@ internal import ClusterModel
 import Synchronization
 internal import Transport
 
-/// Looks the names of seeds up again while the node runs (docs/operations.md#seeds).
+/// Looks the names of seeds up again while the node runs (docs/operating/cluster.md#seeds).
 final class SeedNames: Sendable {
     private struct State {
         /// Those of the latest look that found any.

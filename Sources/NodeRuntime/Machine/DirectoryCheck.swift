@@ -1,4 +1,4 @@
-// What a node does with a data directory that may be a copy (docs/operations.md):
+// What a node does with a data directory that may be a copy (docs/operating/backup.md):
 //
 // - the node runs elsewhere: this is a copy of it. It becomes a node of its own, with the records that it has;
 // - it does not: the disk was moved, or a backup restored. The node goes on with what it has, and gets from the others what it

@@ -1,5 +1,5 @@
 // Messages of this node's coordination core on their way to those of other nodes
-// (docs/protocol.md#messages-of-coordination).
+// (docs/internals/protocol.md#coordination-messages).
 //
 // Invariants:
 // - `post` never waits: a queue that is full loses its oldest messages. The cores ask again for what they miss.

@@ -1,4 +1,5 @@
-// Questions to the cluster (ARCHITECTURE.md#a-questions-way): which nodes there are, who answers for which jobs, and what
+// Questions to the cluster (ARCHITECTURE.md#cluster-wide-queries): which nodes there are, who answers for which jobs,
+// and what
 // they say together. Any node can be asked; nothing here changes anything.
 
 internal import ClusterModel

@@ -1,5 +1,5 @@
 // What every node knows, put together: each is asked for its own figures and for the jobs of the shards that fall to it,
-// so that every job is counted exactly once (ARCHITECTURE.md#a-questions-way).
+// so that every job is counted exactly once (ARCHITECTURE.md#cluster-wide-queries).
 //
 // One round of calls is enough while everybody agrees: each node is asked for the shards of which it is primary as far as
 // this one knows. Where the answers say otherwise, those whose shards are others are asked again.

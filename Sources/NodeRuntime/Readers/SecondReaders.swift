@@ -1,4 +1,4 @@
-// The second readers of this node, and what becomes of a page that one of them gets (docs/readers.md).
+// The second readers of this node, and what becomes of a page that one of them gets (docs/guides/fallback-engines.md).
 //
 //     worker: pictures, doubts ──▶ reader ──▶ choice ──▶ result with both texts
 //                                     └──cannot read any page now──▶ the job waits, here or elsewhere

@@ -1,4 +1,4 @@
-// Questions and notes about contents on their way to other nodes (docs/protocol.md, `Contents`).
+// Questions and notes about contents on their way to other nodes (docs/internals/protocol.md, `Contents`).
 //
 // Invariants:
 // - One call to a peer at a time, with all that has gathered meanwhile. Notes alone wait a little for company.

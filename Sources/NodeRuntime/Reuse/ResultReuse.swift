@@ -1,5 +1,5 @@
 // The same image twice is recognised once: from an image whose bytes are here to a result that somebody has already
-// (docs/workers.md#the-same-image-again).
+// (docs/internals/workers.md#deduplication).
 //
 //     expected ──prepare──▶ looked up ──answer──▶ reused
 //                               │            ├──▶ recognised here, as the first of its content

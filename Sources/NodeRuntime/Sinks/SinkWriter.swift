@@ -1,5 +1,5 @@
 // Writes what has ended to the sinks of its batches: the records of the shards of which this node is primary
-// (docs/export.md#sinks).
+// (docs/guides/sinks.md).
 //
 //     unsunk ──read──▶ segment in memory ──write──▶ durable in the sink ──the core is told──▶ sunk
 //       ▲                                  │

@@ -1,5 +1,5 @@
 // A watch of a prefix of an object store: looks, and where there is a queue, messages between them
-// (docs/sources.md#places-that-are-still-filling).
+// (docs/guides/watch-folders.md).
 //
 // A complete look lists every key. Between two of them the end of the listing is looked at, behind the last key that was
 // seen: one request, which finds what is named by date or number. The pause between complete looks grows while they find

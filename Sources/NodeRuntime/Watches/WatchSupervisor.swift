@@ -1,5 +1,5 @@
 // Runs the watches that fall to this node, gives up those that do not, and takes over folders whose node is away
-// (docs/sources.md#places-that-are-still-filling). Looks at the core's snapshot a few times a second.
+// (docs/guides/watch-folders.md). Looks at the core's snapshot a few times a second.
 //
 //     stands ──placement──▶ runs ──stopped, removed, placement, drain──▶ stands
 //     stands ──origin away, folder seen──▶ (claims it in the catalogue) ──▶ runs

@@ -4,7 +4,8 @@ internal import Dashboard
 import Synchronization
 internal import Wire
 
-/// What `/metrics` tells of the whole cluster (docs/web.md#metrics). Every node is scraped, and each of them has to ask all
+/// What `/metrics` tells of the whole cluster (docs/reference/http.md#metrics). Every node is scraped, and each of them
+/// has to ask all
 /// others: the more there are, the less often they do.
 final class ClusterFigures: Sendable {
     private struct Known {

@@ -1,4 +1,4 @@
-"""One JSON request a line in, one JSON answer a line out (docs/readers.md)."""
+"""One JSON request a line in, one JSON answer a line out (docs/reference/engine-protocol.md)."""
 
 import contextlib
 import json

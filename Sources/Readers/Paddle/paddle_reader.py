@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Reads pages with PP-OCRv6 (PyPI rapidocr 3.10.0, onnxruntime) on one thread.
 
-The version matters: this uses private parts of rapidocr. Protocol: docs/readers.md.
+The version matters: this uses private parts of rapidocr. Protocol: docs/reference/engine-protocol.md.
 """
 
 from collections import Counter

@@ -1,4 +1,4 @@
-// Segments: files of a sink, each some lines under Zstandard. Written as a whole, never changed; docs/export.md#sinks.
+// Segments: files of a sink, each some lines under Zstandard. Written as a whole, never changed; docs/guides/sinks.md.
 
 internal import CZstandard
 internal import ClusterModel

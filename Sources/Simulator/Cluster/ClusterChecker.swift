@@ -1,4 +1,5 @@
-// What must hold in a simulated cluster, whatever happens to it. docs/simulation.md says what each checker stands for.
+// What must hold in a simulated cluster, whatever happens to it. docs/internals/simulation.md says what each checker
+// stands for.
 
 internal import ClusterModel
 internal import Coordination

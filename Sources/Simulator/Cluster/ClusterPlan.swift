@@ -1,5 +1,5 @@
 // The fate of a simulated cluster, drawn from its seed: phase one injects faults and checks after every step, phase two
-// heals all and demands that everything finishes within a bound (docs/simulation.md#faults).
+// heals all and demands that everything finishes within a bound (docs/internals/simulation.md#faults).
 
 internal import ClusterModel
 package import Coordination

@@ -1,4 +1,5 @@
-// A world of whole nodes (docs/simulation.md#whole-nodes): membership core, coordination core, ledger, workers, and
+// A world of whole nodes (docs/internals/simulation.md#whole-nodes): membership core, coordination core, ledger,
+// workers, and
 // clients that submit and change things. It owns a `World` for membership and shares its clock, its queue, its network
 // and its cuts.
 //

@@ -44,7 +44,7 @@ package struct ScalePlan: Sendable, CustomStringConvertible {
     /// A step that only read.
     static let idleStep = Duration.microseconds(100)
     /// Others' loads that a node hears in a second: with 10 nodes they are 1.7 s old in the mean, with 100 nodes 17 s, as
-    /// docs/membership.md has them.
+    /// docs/internals/membership.md has them.
     static let freshLoads = 6
     /// How long a change is on its way to each node: joins, leaves and drains; deaths.
     static let news: (Duration, Duration) = (.milliseconds(300), .milliseconds(1_200))

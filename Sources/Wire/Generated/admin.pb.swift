@@ -9,7 +9,7 @@
 //   https://github.com/apple/swift-protobuf/
 
 /// The admin interface of a node: gRPC over the Unix socket DATA_DIR/node.sock (mode 0600), spoken by the commands of
-/// docs/cli.md.
+/// docs/reference/cli.md.
 ///
 /// Conventions:
 /// - A refused or failed call ends with a gRPC status whose message says what is wrong, and with the metadata

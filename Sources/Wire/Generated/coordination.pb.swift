@@ -8,7 +8,7 @@
 // For information on using the generated types, please see the documentation:
 //   https://github.com/apple/swift-protobuf/
 
-/// What the coordination cores of two nodes say to each other (docs/protocol.md, target Wire: CoordinationCodec). All are
+/// What the coordination cores of two nodes say to each other (docs/internals/protocol.md, target Wire: CoordinationCodec). All are
 /// one-way and travel in Peer.Deliver.
 ///
 /// Ids of nodes, keys of jobs and digests of results have 16 bytes. Keys and numbers that come in thousands are packed:

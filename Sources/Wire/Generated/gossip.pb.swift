@@ -8,7 +8,7 @@
 // For information on using the generated types, please see the documentation:
 //   https://github.com/apple/swift-protobuf/
 
-/// Datagrams between nodes, before they are sealed (docs/protocol.md). The values they carry are documented in
+/// Datagrams between nodes, before they are sealed (docs/internals/protocol.md). The values they carry are documented in
 /// Sources/ClusterModel/Gossip; field numbers are never used again for something else.
 
 #if canImport(FoundationEssentials)

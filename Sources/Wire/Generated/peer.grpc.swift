@@ -1,4 +1,4 @@
-/// What nodes say to each other over TCP: gRPC under mutual TLS 1.3 (docs/protocol.md).
+/// What nodes say to each other over TCP: gRPC under mutual TLS 1.3 (docs/internals/protocol.md).
 
 // DO NOT EDIT.
 // swift-format-ignore-file

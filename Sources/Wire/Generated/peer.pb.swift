@@ -8,7 +8,7 @@
 // For information on using the generated types, please see the documentation:
 //   https://github.com/apple/swift-protobuf/
 
-/// What nodes say to each other over TCP: gRPC under mutual TLS 1.3 (docs/protocol.md).
+/// What nodes say to each other over TCP: gRPC under mutual TLS 1.3 (docs/internals/protocol.md).
 
 #if canImport(FoundationEssentials)
 package import FoundationEssentials

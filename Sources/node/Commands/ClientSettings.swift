@@ -25,7 +25,7 @@ package struct ClientOptions: ParsableArguments {
     }
 }
 
-/// Finds the data directory: a flag beats the environment, which beats the configuration file (docs/cli.md).
+/// Finds the data directory: a flag beats the environment, which beats the configuration file (docs/reference/cli.md).
 package enum ClientSettings {
     /// Reads `data_dir` of a configuration file: gets the path of `--config` or NODE_CONFIG (nil: the usual places),
     /// returns nil when nothing is set.

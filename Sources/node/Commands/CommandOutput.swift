@@ -110,7 +110,7 @@ enum Output {
     }
 }
 
-/// Runs a command's body: every error becomes a message and an exit code of docs/cli.md#exit-codes.
+/// Runs a command's body: every error becomes a message and an exit code of docs/reference/cli.md#exit-codes.
 func runCommand(_ body: () async throws -> Int32) async throws {
     signal(SIGPIPE, SIG_IGN)
     let code: Int32

@@ -1,4 +1,4 @@
-// `node readers`: second readers of this machine (docs/readers.md). Works without a running node.
+// `node readers`: second readers of this machine (docs/guides/fallback-engines.md). Works without a running node.
 
 import ArgumentParser
 internal import ClusterConfiguration
@@ -134,7 +134,8 @@ struct ReadersTestCommand: AsyncParsableCommand {
                 let cost = reading.costMicros > 0 ? ", \(Double(reading.costMicros) / 1e6) dollars" : ""
                 Output.message("\(Double(reading.milliseconds) / 1_000) s\(confidence)\(cost)")
             } catch {
-                throw CommandFailure("\(name) did not read the page: \(error.text)", hint: "see docs/readers.md")
+                throw CommandFailure(
+                    "\(name) did not read the page: \(error.text)", hint: "see docs/guides/fallback-engines.md")
             }
             return 0
         }

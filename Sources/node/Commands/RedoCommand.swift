@@ -11,7 +11,7 @@ package struct RedoCommand: AsyncParsableCommand {
         commandName: "redo", abstract: "Rerun OCR on low-confidence results and keep the better text.",
         discussion: """
             Uses the best models unless --model, --quality, --reader or --language is given. A result is replaced only \
-            by a better one. Rerunning the command adds only new jobs. See docs/quality.md.
+            by a better one. Rerunning the command adds only new jobs. See docs/guides/accuracy.md.
 
             Example: node redo --batch letters --below-confidence 60 --model best
             """)

@@ -18,7 +18,7 @@ package struct RunCommand: AsyncParsableCommand {
             by the file itself.
 
             Uses the local node if one is running and can read the sources; otherwise starts a temporary node. See \
-            docs/cli.md#node-run.
+            docs/guides/run.md.
 
             Exit status: 0 all done; 1 some files or pages could not be read; 2 work remains, because the node stopped \
             or the sources or the reader were unavailable.

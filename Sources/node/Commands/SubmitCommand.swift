@@ -16,10 +16,10 @@ package struct SubmitCommand: AsyncParsableCommand {
 
             With --watch, the cluster keeps submitting new files until you run `node watch stop`, and the watch fails \
             over if this node goes away. The command returns after the first scan. Sources on standard input (-) are \
-            submitted as they arrive, until end of input. See docs/sources.md.
+            submitted as they arrive, until end of input. See docs/guides/inputs.md.
 
             With --sink, results are written to the sink as they finish and the cluster keeps only their metadata. \
-            `node export` reads them from the sink, even without a cluster (--from). See docs/export.md.
+            `node export` reads them from the sink, even without a cluster (--from). See docs/guides/sinks.md.
 
             Example: node submit --batch letters --language deu ~/scans
             """)
