@@ -2,6 +2,7 @@
 # What the documents and the code say of each other must hold. Prints what does not, and ends with 1 then:
 # - every relative link of every Markdown file leads to a file, and to a heading where it names one;
 # - so does every document that sources, scripts and settings mention (docs/operating/security.md#the-sandbox);
+# - README.md links to every page of docs/;
 # - docs/reference/json.md has every JSON key that the commands write.
 set -euo pipefail
 export LC_ALL=C
@@ -55,7 +56,12 @@ mapfile -t others < <(files \( -name '*.swift' -o -name '*.[ch]' -o -name '*.cpp
 while IFS=: read -r file mention; do
     mention=${mention#[^A-Za-z]}
     check "$file" "$mention" "$mention"
-done < <(grep -oE '(^|[^A-Za-z0-9/._-])[A-Z]+\.md(#[a-z0-9-]+)?|(docs|Benchmarks)/([a-z]+/)*[A-Za-z0-9-]+\.md(#[a-z0-9-]+)?' "${others[@]}" | sort -u)
+done < <(grep -oE '((^|[^A-Za-z0-9/._-])[A-Z]+|(docs|Benchmarks)/([a-z]+/)*[A-Za-z0-9-]+)\.md(#[a-z0-9-]+)?' "${others[@]}" |
+    sort -u)
+
+for page in docs/*/*.md; do
+    grep -qF "]($page" README.md || complain "README.md: add $page to the table of pages"
+done
 
 # Papers and standards have numbered sections; documents of this repository are cited by their headings.
 while IFS= read -r line; do
