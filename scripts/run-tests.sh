@@ -90,7 +90,8 @@ start services --no-parallel --filter "$services"
 finish services ${processes[exchanges]:+exchanges}
 finish kernels cores
 launch benchmarks python3 -B -m unittest discover -v -s Benchmarks/tests
-finish benchmarks
+launch manual scripts/test-docs.py
+finish benchmarks manual
 start busy --filter "$busy"
 finish busy
 
