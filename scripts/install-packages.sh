@@ -13,7 +13,7 @@ build) wanted=("${build[@]}") ;;
 check) wanted=(python3 python3-venv shellcheck) ;;
 test)
     wanted=("${build[@]}" chromium curl g++-aarch64-linux-gnu gzip iproute2 jq libxml2-utils nftables poppler-utils python3
-        python3-venv python3-yaml qemu-user-static qpdf sqlite3 systemd zstd)
+        python3-venv python3-yaml qemu-user-static qpdf shellcheck sqlite3 systemd zstd)
     for language in spa frk ita nld lat heb ara hin jpn chi-sim por script-frak; do
         wanted+=("tesseract-ocr-$language")
     done

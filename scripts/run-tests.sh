@@ -92,6 +92,8 @@ finish kernels cores
 launch benchmarks python3 -B -m unittest discover -v -s Benchmarks/tests
 launch manual scripts/test-docs.py
 finish benchmarks manual
+launch deployment .build/moto/bin/python -B -m unittest discover -v -s Tests/Deployment
+finish deployment
 start busy --filter "$busy"
 finish busy
 

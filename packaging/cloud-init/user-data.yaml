@@ -28,6 +28,7 @@ write_files:
       address = "0.0.0.0:7400"
 
       [cloud]
+      # The node takes its zone from the cloud and spreads replicas across zones. Elsewhere, set `zone` above [cluster].
       provider = "auto"
   - path: /usr/local/sbin/ocr-node-setup
     owner: root:root

@@ -32,6 +32,16 @@ data:
     # For SIGTERM, where the drain of preStop was refused.
     stop_deadline = "150s"
 ---
+# Machine maintenance evicts one pod at a time, so each has the others to hand over to.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: ocr-cluster
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: ocr-cluster}
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -48,6 +58,19 @@ spec:
     spec:
       # Longer than the drain below.
       terminationGracePeriodSeconds: 180
+      # At most one pod per machine, so that no machine holds two replicas of a shard. Use larger pods, not more of them.
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {app: ocr-cluster}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app: ocr-cluster}
       securityContext:
         runAsNonRoot: true
         runAsUser: 7400
@@ -59,7 +82,7 @@ spec:
       initContainers:
         # The service's name gets a new pod's address only after some seconds. When it has this one, it has all earlier ones.
         - name: wait-for-name
-          image: &image CHANGE-ME/ocr-cluster:0.1.0
+          image: &image CHANGE-ME/ocr-cluster:CHANGE-ME
           command: [sh, -c, 'until getent ahosts ocr-cluster | grep -q "^$POD_IP "; do sleep 1; done']
           env:
             - name: POD_IP
@@ -72,10 +95,16 @@ spec:
       containers:
         - name: node
           image: *image
-          # A worker for each core and 400 MB.
+          args: [start, --zone, $(ZONE)]
+          env:
+            # Kubernetes 1.35 and later copy this label from the machine. If it is empty, the node asks its cloud.
+            - name: ZONE
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
+          # The node runs one worker per core and divides the memory limit among them, because Kubernetes kills the whole
+          # container when it runs out. The request equals the limit so that a machine under memory pressure evicts others first.
           resources:
-            requests: {cpu: "4", memory: 2Gi}
-            limits: {cpu: "4", memory: 4Gi}
+            requests: {cpu: "4", memory: 6Gi}
+            limits: {cpu: "4", memory: 6Gi}
           securityContext:
             allowPrivilegeEscalation: false
             capabilities: {drop: [ALL]}

@@ -9,8 +9,20 @@ variable "cores" {
   type        = number
 }
 
+variable "zone" {
+  description = "Failure domain of each machine, such as $${meta.rack}. Empty takes the availability zone from the cloud."
+  type        = string
+  default     = "$${node.datacenter}"
+}
+
 job "ocr-cluster" {
   type = "system"
+
+  # An update restarts one node at a time, so the other replicas stay available.
+  update {
+    max_parallel     = 1
+    min_healthy_time = "1m"
+  }
 
   group "node" {
     network {
@@ -27,7 +39,7 @@ job "ocr-cluster" {
 
       config {
         command = "/usr/bin/ocr-node"
-        args    = ["start", "--config", "/etc/ocr-cluster/cluster.conf", "--data-dir", "/var/lib/ocr"]
+        args    = ["start", "--config", "/etc/ocr-cluster/cluster.conf", "--data-dir", "/var/lib/ocr", "--zone", var.zone]
       }
 
       resources {

@@ -3,6 +3,7 @@
 #
 # SEED is a node that stays, on a login machine for instance: submit there. KEY is the file with the cluster's key, on a disk
 # that all machines have. Three minutes before the end Slurm sends SIGTERM: each node hands over what only it has, and ends.
+# To end a job early, use `scancel --signal=TERM JOB`: plain scancel allows only KillWait, commonly 30 s.
 #SBATCH --job-name=ocr
 #SBATCH --ntasks-per-node=1
 #SBATCH --exclusive
@@ -12,11 +13,14 @@
 #SBATCH --no-kill
 set -eu
 export seed=${1:?name the SEED} key=${KEY:-$HOME/cluster.key}
-# On a local disk, and short. It stays, for the case that something could not be handed over.
-export data=/tmp/ocr-$SLURM_JOB_ID
+# An allocation ends all at once, so all lent machines are one failure domain. SEED, which is outside it, then holds a replica
+# of every shard.
+export zone=slurm
+# SCRATCH_DISK must be a local disk with a short path. Some sites delete /tmp when a job ends.
+export data=${SCRATCH_DISK:-/tmp}/ocr-$SLURM_JOB_ID
 # A node that ends does not end the others. A job that was requeued finds its folder again; another user's is not taken.
 # shellcheck disable=SC2016 # The shells of the tasks have the variables.
 srun --no-kill --kill-on-bad-exit=0 --wait=0 --cpu-bind=none sh -ec '
     [ ! -L "$data" ] && [ -O "$data" ] || mkdir -m 700 "$data"
     printf "[work]\nstop_deadline = \"150s\"\n" >"$data/cluster.conf"
-    exec ocr-node join "$seed" --key "$key" --data-dir "$data" --config "$data/cluster.conf"'
+    exec ocr-node join "$seed" --key "$key" --zone "$zone" --data-dir "$data" --config "$data/cluster.conf"'
