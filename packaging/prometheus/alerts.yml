@@ -2,6 +2,18 @@
 groups:
   - name: ocr-cluster
     rules:
+      # The other rules need a node that answers. A fleet that finished its work and left service discovery is not an outage.
+      - alert: OCRClusterDown
+        expr: >-
+          (
+            last_over_time(max by (job) (ocr_cluster_jobs{outcome="pending"})[1d:1m]) > 0
+            or on (job) (max by (job) (up) and on (job) last_over_time(ocr_members[1d]))
+          )
+          unless on (job) max_over_time(up[5m]) == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "No node has answered for 5 minutes"
+          description: "Start the nodes again. If their disks are gone, repeat the `node submit` command to resume from the sink."
       - alert: OCRNothingDone
         expr: >-
           max by (job) (min_over_time(ocr_cluster_jobs{outcome="pending"}[5m])) > 0
