@@ -215,7 +215,7 @@ import Wire
         var response = Self.response([Self.node(1)])
         response.nodes[0].readers = [reader]
         let detail = StatusReport(response).detail(width: 200)
-        #expect(detail.contains("1,204 pages, 2 now, 0.2500 dollars; rests: busy: HTTP 429\n"), "\(detail)")
+        #expect(detail.contains("1,204 pages, 2 running, 0.2500 dollars; unavailable: busy: HTTP 429\n"), "\(detail)")
         let json = StatusReport(response).json.line
         let figures = #""pages":1204,"failed":3,"running":2,"spent":0.25,"trouble":"busy: HTTP 429""#
         #expect(json.contains(#""readers":[{"reader":"qwen",\#(figures)}]"#), "\(json)")
