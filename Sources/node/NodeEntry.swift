@@ -52,7 +52,5 @@ struct RootCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: ProgramName.current, abstract: "Distributed OCR for millions of scanned pages.",
         version: NodeFacts.version,
-        subcommands: [
-            StartCommand.self, JoinCommand.self, KeygenCommand.self, HTTPTokenCommand.self, DoctorCommand.self,
-        ] + clientCommands)
+        groupedSubcommands: groups)
 }

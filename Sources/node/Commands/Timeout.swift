@@ -1,6 +1,7 @@
 // Durations as users write them: "100s", "5m", "1h30m", "250ms", or a number of seconds.
 
 import ArgumentParser
+internal import ClusterConfiguration
 
 /// A duration of a command line.
 package struct TimeSpan: ExpressibleByArgument, Hashable, Sendable {
@@ -27,6 +28,9 @@ package struct TimeSpan: ExpressibleByArgument, Hashable, Sendable {
         guard total <= 1e9 else { return nil }
         duration = .seconds(total)
     }
+
+    /// How help shows a default: as it would be typed.
+    package var defaultValueDescription: String { Quantity.text(duration) }
 
     package var milliseconds: Int64 {
         let (seconds, attoseconds) = duration.components

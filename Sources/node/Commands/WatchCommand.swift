@@ -96,7 +96,7 @@ enum WatchText {
     static func lines(_ watches: [Ocr_V1_WatchDetail]) -> [String] {
         var table = TextTable([
             .text("WATCH"), .text("BATCH"), .text("STATE"), .text("NODE"), .number("NEW"), .number("KNOWN"),
-            .number("WAITING"), .text("LOOKED"), .text("SOURCE"),
+            .number("WAITING"), .text("LAST SCAN"), .text("SOURCE"),
         ])
         var remarks: [String] = []
         for watch in watches {
