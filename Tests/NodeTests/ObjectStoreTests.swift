@@ -54,7 +54,8 @@ struct ObjectStoreTests {
         #expect(gets.count == 5 && Set(gets).count == 5, "\(gets)")
         // Nothing is new, and nothing is asked for but the listing.
         #expect(
-            submit(node, "--batch", "cloud", "s3://scans/in").output.contains("0 submitted (0 new, 0 changed), 5 known")
+            submit(node, "--batch", "cloud", "s3://scans/in").output.contains(
+                "0 submitted (0 new, 0 changed), 5 already submitted")
         )
         #expect(moto.requests.filter { $0.hasPrefix("GET /scans/in/") }.count == 5)
     }
@@ -102,7 +103,7 @@ struct ObjectStoreTests {
                 + "submit it again")
         #expect(jobs.filter { $0["outcome"] as? String == "failed" }.allSatisfy { $0["attempts"] as? Int == 1 })
         #expect(jobs.count { $0["outcome"] as? String == "done" } == 1)
-        #expect(submit(node, "--batch", "b", "s3://scans").output.contains("1 submitted (0 new, 1 changed), 1 known"))
+        #expect(submit(node, "--batch", "b", "s3://scans").output.contains("1 submitted (0 new, 1 changed), 1 already"))
         node.command("wait", "--batch", "b")
         #expect(node.command("jobs", "--batch", "b", "--outcome", "done", "--json").lines.count == 2)
     }
