@@ -20,7 +20,7 @@ RELEASE = $(BUILD) -c release -Xlinker "$$(scripts/commit-object.sh)" $(RELEASE_
 # starts comes with it.
 DEBUG = $(BUILD) --product ocr-clusterPackageTests
 
-.PHONY: help demo test test-long fuzz check bench bench-membership build package test-package install clean toolchain \
+.PHONY: help demo test test-long fuzz check reference bench bench-membership build package test-package install clean toolchain \
     packages-build packages-check packages-test packages-bench packages-bench-membership packages-package
 .DEFAULT_GOAL := help
 
@@ -50,6 +50,11 @@ check: toolchain packages-build packages-check ## format, linters, warnings (err
 	$(BUILD) --product bench-engine
 	$(BUILD) --product ledger-bench
 	@scripts/check-docs.sh
+	@scripts/generate-reference.py --check
+
+reference: toolchain packages-build packages-check ## regenerate the command and configuration references in docs/reference
+	$(BUILD) --product node
+	@scripts/generate-reference.py
 
 bench: toolchain packages-bench ## measure against other ways to do the same work
 	@[ -x .build/release/node ] || echo "Building for release: some 25 minutes on two cores the first time."
