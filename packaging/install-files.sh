@@ -42,7 +42,7 @@ install -m 644 "$root/cluster.conf.example" "$root/LICENSE" "$here/cloud-init/us
 install -m 644 "$here/grafana/ocr-cluster.json" "$own/grafana.json"
 install -m 755 "$here/opensearch/load-opensearch.sh" "$own/"
 # Messages and settings name pages of docs/.
-install -m 644 "$root/README.md" "$root/ARCHITECTURE.md" "$doc/"
+install -m 644 "$root/README.md" "$root/ARCHITECTURE.md" "$root/SECURITY.md" "$root/NOTICE" "$doc/"
 for part in "$root"/docs/*/; do
     install -d "$doc/docs/$(basename "$part")"
     install -m 644 "$part"* "$doc/docs/$(basename "$part")/"
