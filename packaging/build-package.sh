@@ -29,7 +29,14 @@ if readelf -d "$binary" | grep -q 'NEEDED.*libswift'; then
     echo "package: $binary needs a Swift toolchain to run: build it with --static-swift-stdlib" >&2
     exit 1
 fi
-SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git -C "$root" log -1 --format=%ct)}
+if [ -z "${SOURCE_DATE_EPOCH:-}" ]; then
+    # `git archive` gives every file the commit's time.
+    if [ -e "$root/.git" ]; then
+        SOURCE_DATE_EPOCH=$(git -C "$root" log -1 --format=%ct)
+    else
+        SOURCE_DATE_EPOCH=$(stat -c %Y "$root/CHANGELOG.md")
+    fi
+fi
 export SOURCE_DATE_EPOCH
 
 work=$(mktemp -d)
@@ -38,6 +45,8 @@ stage=$work/stage
 usr=$stage/usr
 doc=$usr/share/doc/ocr-cluster
 mkdir -p "$dist" "$stage/etc/ocr-cluster"
+# Instructions and tests name the package as dist/ocr-cluster_*.deb, which must not match an earlier version too.
+rm -f "$dist"/ocr-cluster_*.deb "$dist"/ocr-cluster-*-linux-*.zst
 
 # The program, its symbols in a file of their own.
 program=$work/ocr-node
@@ -49,13 +58,17 @@ strip --strip-all -o "$program" "$binary"
 # The copyright file has it.
 rm "$usr/share/ocr-cluster/LICENSE"
 gzip -9n "$usr"/share/man/man1/*.1
-version=$("$program" --version)
+reported=$("$program" --version)
+version=${reported%%+*}
+# Commits do not sort, so the commit's time comes first: apt then sees every later build as an upgrade.
+package_version=$version+$(date -u -d "@$SOURCE_DATE_EPOCH" +%Y%m%d%H%M%S)
+if [ "$reported" != "$version" ]; then package_version+=.${reported#*+}; fi
 arch=$(dpkg --print-architecture)
 
 install -m 644 "$root/cluster.conf.example" "$stage/etc/ocr-cluster/cluster.conf"
 install -m 644 "$root/CHANGELOG.md" "$doc/"
 gzip -9nc >"$doc/changelog.gz" <<END
-ocr-cluster ($version) stable; urgency=medium
+ocr-cluster ($package_version) stable; urgency=medium
 
   * What has changed is in CHANGELOG.md beside this file.
 
@@ -91,7 +104,7 @@ depends=$(cd "$work/source" && dpkg-shlibdeps -O "$usr/bin/ocr-node" | sed -n 's
     exit 1
 }
 size=$(du -k --apparent-size -s "$usr" | cut -f1)
-sed -e "s|@VERSION@|$version|;s|@ARCH@|$arch|;s|@SIZE@|$size|;s|@DEPENDS@|$depends|" "$here/debian/control.in" \
+sed -e "s|@VERSION@|$package_version|;s|@ARCH@|$arch|;s|@SIZE@|$size|;s|@DEPENDS@|$depends|" "$here/debian/control.in" \
     >"$stage/DEBIAN/control"
 install -m 755 "$here"/debian/{postinst,prerm,postrm} "$stage/DEBIAN/"
 install -m 644 "$here"/debian/{triggers,conffiles} "$stage/DEBIAN/"

@@ -3,7 +3,7 @@
 #
 #   DEB      the package; the one in dist/ when left out
 #   FORMER   that of an earlier version, which DEB upgrades; when left out, DEB itself under a lower version
-#   SUITE=bookworm   the release of Debian, that for which DEB was made
+#   SUITE=trixie   the release of Debian that DEB was built on; by default this machine's
 #   MODES="plain systemd"   all is tried without an init system, as in a container, and in a system that systemd has booted
 # Needs root, mmdebstrap, unshare and ip. Debian's packages are fetched first. What is tested then runs in namespaces that
 # have no network but their own loopback interface, in a temporary folder which is removed at the end.
@@ -26,6 +26,8 @@ else
 fi
 [ -f "$package" ] || fail "$package is not there: make package"
 
+suite=${SUITE:-$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)}
+
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 chmod 755 "$work"
@@ -44,13 +46,13 @@ fi
 cp -r "$root/Samples" "$share/scans"
 cp "$root/packaging/cloud-init/user-data.yaml" "$root/scripts/test-package-inside.sh" "$share/"
 
-echo "== A fresh ${SUITE:-bookworm}, and the packages that it will need"
+echo "== A fresh $suite, and the packages that it will need"
 # shellcheck disable=SC2016 # $1 is the new system's folder, which mmdebstrap names.
 mmdebstrap --quiet --variant=apt --include=mount --skip=cleanup/apt \
     --customize-hook="cp -r '$share' \"\$1/srv/share\"" \
     --customize-hook='chroot "$1" apt-get -qq -o APT::Install-Recommends=true install --download-only \
         /srv/share/new.deb tesseract-ocr-deu tesseract-ocr-fra nodejs systemd </dev/null >/dev/null' \
-    "${SUITE:-bookworm}" "$system"
+    "$suite" "$system"
 
 enter=$root/scripts/test-package-enter.sh
 for mode in ${MODES:-plain systemd}; do
