@@ -126,7 +126,7 @@ struct ClusterWorkTests {
         }
         let refused = b.command("drain")
         #expect(refused.exitCode == 3)
-        #expect(refused.errors.contains("fewer than the 2 copies"))
+        #expect(refused.errors.contains("fewer than the replication factor of 2"))
         // Back again with its data, for a while.
         c.words = ["join", try cluster.address(of: a)]
         try c.start()

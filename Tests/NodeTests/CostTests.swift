@@ -79,7 +79,7 @@ import Testing
         let rate = try #require(work(a)["images_per_dollar"] as? Double)
         #expect(before > 0 && rate > 0 && rate <= 1 / before)
         #expect(work(a)["cost_to_finish"] as? Double == 0)
-        #expect(a.command("status").output.contains("$7,200 an hour"))
+        #expect(a.command("status").output.contains("$7,200 per hour"))
         let ofB = try #require(
             RunningCluster.members(b).first { $0["name"] as? String == "b" }?["cost_so_far"]
                 as? Double)

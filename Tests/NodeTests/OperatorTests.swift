@@ -51,7 +51,7 @@ struct OperatorTests {
         try original.wait("both are there") {
             RunningCluster.states(original) == ["original": "alive", "clone": "alive"]
         }
-        #expect(!original.log.contains("set aside"))
+        #expect(!original.log.contains("the ledger was moved"))
         try original.wait("all is there") { work(original)["complete"] as? Bool == true }
         #expect(original.command("export", "--batch", "first", "--format", "jsonl").output == before)
     }
@@ -298,6 +298,6 @@ struct OperatorTests {
         #expect(doctor.output.contains("127.0.0.1:1"), "\(doctor.output)")
         // Others are told an address that leads nowhere.
         let lost = try cluster.add("lost", flags: ["--advertise", "127.0.0.1:1"])
-        try a.wait("the status names the address") { troubles(lost).contains("do not reach this node at 127.0.0.1:1") }
+        try a.wait("the status names the address") { troubles(lost).contains("cannot reach this node at 127.0.0.1:1") }
     }
 }

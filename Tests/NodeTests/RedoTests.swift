@@ -112,7 +112,7 @@ struct RedoTests {
         let sets = try ModelSets(in: directory)
         let node = try RunningNode(configuration: sets.configuration(fast: sets.good, best: nil))
         let submitted = node.command("submit", Self.image, "--batch", "letters", "--language", "eng", "--model", "best")
-        #expect(submitted.exitCode == 3 && submitted.errors.contains("no models of tessdata_best"))
+        #expect(submitted.exitCode == 3 && submitted.errors.contains("no tessdata_best models"))
         #expect(node.command("submit", Self.image, "--batch", "letters", "--language", "eng").exitCode == 0)
         let redo = node.command("redo", "--batch", "letters", "--below-confidence", "60", "--model", "best")
         #expect(redo.exitCode == 3 && redo.errors.contains("[ocr] tessdata_best"), "\(redo.errors)")
