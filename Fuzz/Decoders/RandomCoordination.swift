@@ -5,7 +5,7 @@ package import Wire
 
 extension SeededGenerator {
     /// Kinds of messages that `coordinationMessage` makes.
-    package static let coordinationKindCount = 20
+    package static let coordinationKindCount = 21
 
     private mutating func count(_ range: ClosedRange<Int>) -> Int { Int.random(in: range, using: &self) }
     private mutating func isLucky() -> Bool { Bool.random(using: &self) }
@@ -95,7 +95,7 @@ extension SeededGenerator {
                 failures: hasFailed ? UInt32.random(in: 0...attempts, using: &self) : 0,
                 lastFailure: hasFailed
                     ? AttemptFailure(attempt: UInt32.random(in: 1...attempts, using: &self), failure: failure()) : nil,
-                resultDigest: result?.digest),
+                resultDigest: result?.digest, cohorts: attempts % 2 == 0 ? .any : CohortRange(attempts)),
             result
         )
     }
@@ -271,8 +271,44 @@ extension SeededGenerator {
             return .improve(
                 ImproveRequest(
                     number: next(), key: record.key, specification: record.specification, result: storedResult()))
+        case 20: return .inventory(inventoryMessage(layout))
         default: return .improved(next())
         }
+    }
+
+    private mutating func inventoryMessage(_ layout: ShardLayout) -> InventoryMessage {
+        switch count(0...5) {
+        case 0: return .digest(next())
+        case 1: return .receipt(next())
+        case 2: return .list(list(0...4) { BatchDigest(batch: $0.batchID(), digest: $0.next()) })
+        default:
+            var batch = batch()
+            let removal = batch.isRemoved ? BatchRemoval(seconds: Int64(number32()), nodeName: "n\(count(0...9))") : nil
+            batch.creations = list(0...3) {
+                BatchCreation(seconds: Int64($0.number32()), nonce: $0.next(), removal: removal)
+            }
+            return .update(
+                InventoryUpdate(batch: batch, inventory: inventory(layout), number: next(), isWhole: isLucky()))
+        }
+    }
+
+    private mutating func inventory(_ layout: ShardLayout) -> Inventory {
+        let submissions = list(0...3) { generator in
+            SubmissionRecord(
+                id: generator.next(), run: generator.number32(), state: generator.isLucky() ? .open : .finished,
+                owner: generator.node(), boot: Boot(generator.next()), command: generator.label(),
+                recipe: generator.source().bytes)
+        }
+        var inventory = Inventory(submissions: submissions)
+        for shard in someShards(layout) {
+            let marks = list(1...3) { generator in
+                Mark(
+                    cohort: generator.number32(), revision: UInt32(generator.count(0...1)),
+                    tally: KeyTally(count: generator.count(0...9_000), checksum: generator.next()))
+            }
+            inventory[InventoryCell(rawValue: 2 * shard.rawValue + count(0...1))] = CellMarks(marks)
+        }
+        return inventory
     }
 
     package mutating func sourceQuestion() -> SourceRequest {

@@ -15,11 +15,14 @@ package struct Batch: Hashable, Sendable {
     package var sink: String?
     /// The batch of which this one recognises jobs a second time; what is better replaces their results there.
     package var improves: BatchID?
+    /// Empty for a batch that only earlier releases have written; see `allCreations`.
+    package var creations: [BatchCreation]
 
     package init(
         id: BatchID, profile: Profile, language: String, version: UInt64, writer: NodeID, createdSeconds: Int64,
-        isRemoved: Bool = false, sink: String? = nil, improves: BatchID? = nil
+        isRemoved: Bool = false, sink: String? = nil, improves: BatchID? = nil, creations: [BatchCreation] = []
     ) {
+        self.creations = creations
         self.id = id
         self.profile = profile
         self.language = language
@@ -41,14 +44,20 @@ package struct Batch: Hashable, Sendable {
     /// The second pass that gives a batch's doubtful pages to a reader, as `node redo` calls it, too.
     package static func readerPass(of batch: String, reader: String) -> String { "\(batch).redo-\(reader)" }
 
-    /// The later write of one batch; ties go to the greater node id. A tombstone wins over everything.
+    /// The later write of one batch; ties go to the greater node id. The batch is removed once all its creations are.
     package static func merge(_ left: Batch, _ right: Batch) -> Batch {
         precondition(left.id == right.id, "merge of two different batches")
-        if left.isRemoved != right.isRemoved { return left.isRemoved ? left : right }
+        if left == right { return left }
+        let creations = BatchCreation.merge(left.allCreations, right.allCreations)
+        let isRemoved = creations.allSatisfy { $0.removal != nil }
         let isLater =
             (left.version, left.writer, left.profile.laterOptionCount)
             >= (right.version, right.writer, right.profile.laterOptionCount)
-        return isLater ? left : right
+        let takesLeft = left.isRemoved == right.isRemoved ? isLater : left.isRemoved == isRemoved
+        var merged = takesLeft ? left : right
+        merged.isRemoved = isRemoved
+        merged.creations = creations == [merged.impliedCreation] ? [] : creations
+        return merged
     }
 }
 

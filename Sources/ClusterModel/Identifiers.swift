@@ -129,6 +129,9 @@ package struct BatchID: Hashable, Comparable, Sendable, CustomStringConvertible 
 
     package var description: String { generation == 0 ? name : "\(name)#\(generation)" }
 
+    /// Names this batch in a command even where another live batch has the same name.
+    package var selector: String { "\(name)#\(generation)" }
+
     package static func < (left: BatchID, right: BatchID) -> Bool {
         (left.name, left.generation) < (right.name, right.generation)
     }

@@ -127,6 +127,17 @@ package protocol Ledger: AnyObject {
     /// Counts of one shard, all batches together.
     func counts(_ shard: ShardIndex) throws(LedgerError) -> OutcomeCounts
 
+    // MARK: Inventories
+
+    /// What a batch must contain, as far as this node knows. Empty for a batch that is unknown or removed.
+    func inventory(of batch: BatchID) throws(LedgerError) -> Inventory
+    /// Merges an update into a batch's inventory and returns what changed. Ignored for a batch that is unknown or removed.
+    func merge(_ update: Inventory, into batch: BatchID) throws(LedgerError) -> Inventory
+    /// What is here of a batch, kept exact in the same transaction as the records.
+    func holdings(of batch: BatchID) throws(LedgerError) -> Holdings
+    /// The jobs of one cell in order of arrival. Takes time with the number of records in the cell's shard.
+    func keys(of batch: BatchID, in cell: InventoryCell) throws(LedgerError) -> [HeldKey]
+
     // MARK: Comparing and handing over
 
     /// The digests of a shard's buckets (`ShardLayout.bucketCount`), kept up in the same transaction as the records.

@@ -89,12 +89,15 @@ package struct Record: Hashable, Sendable {
     package var lastFailure: AttemptFailure?
     /// Digest of the result; set exactly when the outcome is `done`.
     package var resultDigest: Bits128?
+    /// The admissions that the job counts for in its batch's `Inventory`; kept across epochs.
+    package var cohorts: CohortRange
 
     package init(
         key: JobKey, specification: JobSpecification, epoch: UInt32 = 0, outcome: Outcome = .pending,
         attempts: UInt32 = 0, runner: NodeID? = nil, failures: UInt32 = 0, lastFailure: AttemptFailure? = nil,
-        resultDigest: Bits128? = nil
+        resultDigest: Bits128? = nil, cohorts: CohortRange = .any
     ) {
+        self.cohorts = cohorts
         self.key = key
         self.specification = specification
         self.epoch = epoch
@@ -164,6 +167,12 @@ extension Record {
     /// Commutative, associative, idempotent; `merge(a, b) >= a, b`. The keys must be equal.
     package static func merge(_ left: Record, _ right: Record) -> Record {
         precondition(left.key == right.key, "merge of two different jobs")
+        var merged = mergeState(left, right)
+        merged.cohorts = left.cohorts.union(right.cohorts)
+        return merged
+    }
+
+    private static func mergeState(_ left: Record, _ right: Record) -> Record {
         if left.epoch != right.epoch { return left.epoch > right.epoch ? left : right }
         var merged = prefers(right, over: left) ? right : left
         merged.specification =

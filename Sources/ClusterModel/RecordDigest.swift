@@ -79,6 +79,8 @@ extension Record {
             mix.add(origin.bits.high)
             mix.add(origin.bits.low)
         }
+        // Only where there are any, so that a record keeps the stamp that nodes of earlier versions give it.
+        if cohorts != .any { mix.add(cohorts.packed) }
         return RecordStamp(key: key, value: mix.value)
     }
 }

@@ -9,6 +9,9 @@ struct CatalogueState: Sendable {
     /// Equal catalogues have equal digests.
     var digest = emptyDigest
     var settings: [ClusterSetting.Name: ClusterSetting] = [:]
+    /// The history that this node belongs to, 0 before it has one, and the pause of each known one (Coordinator+Pauses).
+    var lineage: UInt64 = 0
+    var pauses: [UInt64: ClusterSetting] = [:]
     var watches: [WatchID: Watch] = [:] {
         didSet { orderedWatches = watches.values.sorted { $0.id < $1.id } }
     }
@@ -23,7 +26,10 @@ struct CatalogueState: Sendable {
 
     /// Neither batches, removed ones included, nor settings nor watches.
     var isEmpty: Bool { digest == Self.emptyDigest }
-    var isPaused: Bool { settings[.paused]?.value == "yes" }
+    var isPaused: Bool { (pauses[lineage] ?? settings[.paused])?.value == "yes" }
+    var pausesDigest: UInt64 {
+        pauses.reduce(0) { $0 ^ InventoryHash.of($1.key ^ $1.value.writer.bits.low, $1.value.version) }
+    }
 
     /// What a batch's jobs are done with.
     mutating func jobProfile(of id: BatchID, ledger: some Ledger) throws(LedgerError) -> Profile {

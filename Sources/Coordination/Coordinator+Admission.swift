@@ -35,7 +35,7 @@ extension Coordinator {
             try step.ledger.noteOrigin(of: ownFiles.map(\.key), batch: id)
             let number = takeNumber()
             pending.parts[number] = PendingSubmission.Part(entries: part, primary: primary)
-            send(.admit(AdmitRequest(number: number, batch: batch, entries: part)), to: primary, in: &step)
+            try ask(primary, toAdmit: part, to: batch, number: number, in: &step)
         }
         submissions.byRequest[request] = pending
         if !own.isEmpty {
@@ -44,6 +44,14 @@ extension Coordinator {
         } else if others.isEmpty {
             settle(request, in: &step)
         }
+    }
+
+    private mutating func ask(
+        _ primary: NodeID, toAdmit entries: [Submission], to batch: Batch, number: UInt64,
+        in step: inout Step<some Ledger>
+    ) throws(LedgerError) {
+        let floor = try floor(of: entries, in: batch.id, ledger: step.ledger)
+        send(.admit(AdmitRequest(number: number, batch: batch, entries: entries, floor: floor)), to: primary, in: &step)
     }
 
     /// Jobs by who admits them: this node, and others in their order. Where nobody is there for a shard, the job is kept here
@@ -84,7 +92,7 @@ extension Coordinator {
                     let isSame = primary == part.primary && entries.count == part.entries.count
                     let used = isSame ? number : takeNumber()
                     submissions.byRequest[request]?.parts[used] = .init(entries: entries, primary: primary)
-                    send(.admit(AdmitRequest(number: used, batch: batch, entries: entries)), to: primary, in: &step)
+                    try ask(primary, toAdmit: entries, to: batch, number: used, in: &step)
                 }
                 guard !own.isEmpty else { continue }
                 submissions.byRequest[request]?.ownParts += 1
@@ -94,10 +102,13 @@ extension Coordinator {
     }
 
     /// A primary's answer.
-    mutating func handleAdmitted(_ answer: AdmitAnswer, from peer: NodeID, in step: inout Step<some Ledger>) {
+    mutating func handleAdmitted(_ answer: AdmitAnswer, from peer: NodeID, in step: inout Step<some Ledger>)
+        throws(LedgerError)
+    {
         guard let (request, pending) = submissions.byRequest.first(where: { $0.value.parts[answer.number] != nil }),
             pending.parts[answer.number]?.primary == peer
         else { return }
+        try merge(answer.marks, into: pending.batch, isOwn: true, in: &step)
         submissions.byRequest[request]?.parts[answer.number] = nil
         submissions.byRequest[request]?.add(
             new: answer.new, known: answer.known, changed: answer.changed, copies: answer.copies)
@@ -131,24 +142,28 @@ extension Coordinator {
             return send(
                 .admitted(AdmitAnswer(number: request.number, copies: 0, refusal: refusal)), to: peer, in: &step)
         }
-        try admit(request.entries, batch, for: asker, in: &step)
+        try admit(request.entries, batch, for: asker, floor: request.floor, in: &step)
     }
 
     /// Admits jobs: new ones become pending, known ones stay as they are, and those whose file changed since become
     /// pending in the next epoch.
     private mutating func admit(
-        _ entries: [Submission], _ batch: Batch, for asker: PendingAdmission.Asker, in step: inout Step<some Ledger>
+        _ entries: [Submission], _ batch: Batch, for asker: PendingAdmission.Asker, floor: UInt32 = 0,
+        in step: inout Step<some Ledger>
     ) throws(LedgerError) {
         var admission = Admission()
         admission.wantedCopies = wantedCopies
         var owed: [NodeID: [JobKey: Int64]] = [:]
         var shards = ShardSet(layout: layout)
+        var choice = try CohortChoice(batch: batch.id, floor: floor, ledger: step.ledger)
         if entries.count > 1 { step.ledger.expect(entries.map(\.key), of: batch.id) }
         for entry in entries where entry.specification.batch == batch.id {
             var record = Record(key: entry.key, specification: entry.specification, epoch: entry.fileEpoch)
             let existing = try step.ledger.record(entry.key)
             if existing == nil, entry.isBeyondEnd { continue }
             shards.insert(layout.shard(of: entry.key))
+            let cell = InventoryCell(key: entry.key, pages: entry.specification.pages, layout: layout)
+            choice.touched.insert(cell)
             if let existing {
                 guard let epoch = Self.nextEpoch(of: existing, for: entry) else {
                     admission.known += 1
@@ -168,10 +183,17 @@ extension Coordinator {
                     continue
                 }
                 record.epoch = epoch
+                record.cohorts = existing.cohorts
                 if entry.isBeyondEnd { withdraw(&record) }
                 admission.changed += 1
             } else {
+                record.cohorts = cohorts(in: cell, by: &choice)
                 admission.new += 1
+            }
+            if let rejection = entry.rejection {
+                record.outcome = .failed
+                record.lastFailure = AttemptFailure(attempt: 0, failure: rejection)
+                step.report(.jobFailed(record.key, record.specification.source, rejection))
             }
             let effect = try merge(record, result: nil, ledger: step.ledger)
             for (peer, sequence) in try owe(record.key, ledger: step.ledger) {
@@ -179,17 +201,19 @@ extension Coordinator {
             }
             try enqueue(effect, ledger: step.ledger)
         }
-        awaitCopies(
+        let marks = try marks(of: choice.touched, in: batch.id, in: &step)
+        try awaitCopies(
             PendingAdmission(
                 asker: asker, admission: admission, owed: isBroken(by: .confirmWithoutCopies) ? [:] : owed,
-                shards: shards, table: placement.table, deadline: step.now + timing.copies),
+                shards: shards, table: placement.table, deadline: step.now + timing.copies, batch: batch.id,
+                marks: marks),
             in: &step)
     }
 
     /// Answers when the copies are there.
-    mutating func awaitCopies(_ pending: PendingAdmission, in step: inout Step<some Ledger>) {
+    mutating func awaitCopies(_ pending: PendingAdmission, in step: inout Step<some Ledger>) throws(LedgerError) {
         if pending.owed.isEmpty {
-            answer(pending, in: &step)
+            try answer(pending, in: &step)
         } else {
             submissions.admitted.append(pending)
         }
@@ -197,6 +221,13 @@ extension Coordinator {
 
     /// The epoch in which a known job begins anew as it is submitted now; nil when it stays as it is.
     private static func nextEpoch(of existing: Record, for entry: Submission) -> UInt32? {
+        if entry.rejection != nil { return nil }
+        // What was rejected at submission has never run, and is now given in a form that can.
+        if existing.outcome == .failed, existing.attempts == 0, !entry.isBeyondEnd,
+            existing.reason?.code != .sourceUnreachable
+        {
+            return NextEpoch.changedFile(after: existing.epoch)
+        }
         if let before = existing.specification.fingerprint, let after = entry.specification.fingerprint,
             after.isOther(than: before)
         {
@@ -219,7 +250,7 @@ extension Coordinator {
     }
 
     /// Answers those whose copies are committed at every replica that is there, or that have waited for long enough.
-    mutating func settleAdmissions(in step: inout Step<some Ledger>) {
+    mutating func settleAdmissions(in step: inout Step<some Ledger>) throws(LedgerError) {
         var index = 0
         while index < submissions.admitted.count {
             let pending = submissions.admitted[index]
@@ -227,12 +258,13 @@ extension Coordinator {
                 index += 1
                 continue
             }
-            answer(pending, in: &step)
+            try answer(pending, in: &step)
             submissions.admitted.remove(at: index)
         }
     }
 
-    private mutating func answer(_ pending: PendingAdmission, in step: inout Step<some Ledger>) {
+    private mutating func answer(_ pending: PendingAdmission, in step: inout Step<some Ledger>) throws(LedgerError) {
+        if let batch = pending.batch { try merge(pending.marks, into: batch, isOwn: true, in: &step) }
         var admission = pending.admission
         // The job with the fewest copies counts.
         admission.copies =
@@ -251,9 +283,10 @@ extension Coordinator {
                 new: admission.new, known: admission.known, changed: admission.changed, copies: admission.copies)
             settle(request, in: &step)
         case .peer(let peer, let number):
-            let answer = AdmitAnswer(
+            var answer = AdmitAnswer(
                 number: number, new: admission.new, known: admission.known, changed: admission.changed,
                 copies: admission.copies)
+            answer.marks = pending.marks
             submissions.keep(answer, to: peer)
             send(.admitted(answer), to: peer, in: &step)
         case .secondPass(let runner, let number): answerImprovement(number, of: runner, in: &step)

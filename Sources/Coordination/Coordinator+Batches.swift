@@ -8,34 +8,55 @@ extension Coordinator {
     mutating func open(_ draft: BatchDraft, in step: inout Step<some Ledger>) throws(LedgerError) -> BatchOpening {
         if let complaint = BatchName.complaint(about: draft.name) { return .invalidName(complaint) }
         let known = try step.ledger.batches().filter { $0.id.name == draft.name }
-        if let latest = known.max(by: { $0.id.generation < $1.id.generation }), !latest.isRemoved {
+        // Clusters that have merged may have several live batches of one name.
+        let live = known.filter { !$0.isRemoved }
+        let alike = live.last { $0.profile == draft.profile && $0.sink == draft.sink }
+        if let latest = alike ?? live.last {
             // Who submits to a second pass by its name names none of what it betters.
             guard draft.improves == nil || draft.improves == latest.improves else {
                 return .passDiffers(existing: latest)
             }
             return latest.profile == draft.profile ? .opened(latest, isNew: false) : .profileDiffers(existing: latest)
         }
-        let generation = known.map(\.id.generation).max().map { $0 + 1 } ?? 0
+        try beginLineage(ledger: step.ledger)
+        // Every node may create the pass of a reader on its own. They must all mean the same creation, or one that is late
+        // would bring back a pass that was removed.
+        let nonce = InventoryHash.of(configuration.seed ^ node.bits.low, takeNumber()) | 1
+        let creations = draft.improves == nil ? [BatchCreation(seconds: draft.createdSeconds, nonce: nonce)] : []
         let batch = Batch(
-            id: BatchID(name: draft.name, generation: generation), profile: draft.profile, language: draft.language,
-            version: 1, writer: node, createdSeconds: draft.createdSeconds, sink: draft.sink, improves: draft.improves)
+            id: BatchID(name: draft.name, generation: Self.generation(for: draft, after: known.last?.id.generation)),
+            profile: draft.profile, language: draft.language, version: 1, writer: node,
+            createdSeconds: draft.createdSeconds, sink: draft.sink, improves: draft.improves, creations: creations)
         try merge(Catalogue(batches: [batch]), in: &step)
         publish(Catalogue(batches: [batch]), in: &step)
         return .opened(batch, isNew: true)
     }
 
+    /// The generation of a new batch. It depends on the options, so that nodes which do not know of each other create the
+    /// same batch for the same options and different batches for different ones.
+    private static func generation(for draft: BatchDraft, after latest: UInt32?) -> UInt32 {
+        let next = latest.map { $0 + 1 } ?? 0
+        guard draft.improves == nil, draft.profile != .standard || draft.sink != nil, next < 1 << 30 else {
+            return next
+        }
+        let options = "\(draft.profile.canonicalText(language: "")) \(draft.profile.reader ?? "") \(draft.sink ?? "")"
+        return next + 1 + UInt32(InventoryHash.of(options.utf8) % 0xFFFF)
+    }
+
     /// Removes a batch and its second passes: tombstones now, everywhere; their records in bounded steps.
-    mutating func remove(_ name: String, in step: inout Step<some Ledger>) throws(LedgerError) -> CoordinatorReply {
+    ///
+    /// - Parameter generation: nil for the latest live batch of that name.
+    mutating func remove(
+        _ name: String, generation: UInt32?, _ removal: BatchRemoval, in step: inout Step<some Ledger>
+    ) throws(LedgerError) -> CoordinatorReply {
         let known = try step.ledger.batches().filter { !$0.isRemoved }
-        let named = known.filter { $0.id.name == name }.map(\.id).max { $0.generation < $1.generation }
+        let named = known.map(\.id).last { $0.name == name && $0.generation == (generation ?? $0.generation) }
         guard let named else { return .refused("there is no batch \(name)") }
         // One at a time: there may be more of them than one message holds.
-        for var batch in known where batch.id == named || batch.improves == named {
-            batch.isRemoved = true
-            batch.version += 1
-            batch.writer = node
-            try merge(Catalogue(batches: [batch]), in: &step)
-            publish(Catalogue(batches: [batch]), in: &step)
+        for batch in known where batch.id == named || batch.improves == named {
+            let news = Catalogue(batches: [batch.removed(removal, by: node)])
+            try merge(news, in: &step)
+            publish(news, in: &step)
         }
         return .done
     }

@@ -14,15 +14,17 @@ extension Coordinator {
         }
         try readWatches(ledger: ledger)
         try computeDigest(ledger: ledger)
+        try readPauses(ledger: ledger)
+        try readInventories(ledger: ledger)
     }
 
     private static func settingKey(_ name: ClusterSetting.Name) -> String { "cluster.\(name.rawValue)" }
 
-    private static func encode(_ setting: ClusterSetting) -> String {
+    static func encode(_ setting: ClusterSetting) -> String {
         "\(setting.version) \(setting.writer) \(setting.value)"
     }
 
-    private static func decode(_ name: ClusterSetting.Name, _ text: String) -> ClusterSetting? {
+    static func decode(_ name: ClusterSetting.Name, _ text: String) -> ClusterSetting? {
         let parts = text.split(separator: " ", maxSplits: 2, omittingEmptySubsequences: false)
         guard parts.count == 3, let version = UInt64(parts[0]), let writer = Bits128(hex: parts[1]) else { return nil }
         return ClusterSetting(name: name, value: String(parts[2]), version: version, writer: NodeID(writer))
@@ -48,14 +50,17 @@ extension Coordinator {
     mutating func set(
         _ name: ClusterSetting.Name, to value: String, in step: inout Step<some Ledger>
     ) throws(LedgerError) {
-        let setting = ClusterSetting(
-            name: name, value: value, version: (catalogue.settings[name]?.version ?? 0) + 1, writer: node)
+        try beginLineage(ledger: step.ledger)
+        let latest = catalogue.pauses.values.reduce(catalogue.settings[name]?.version ?? 0) { max($0, $1.version) }
+        let setting = ClusterSetting(name: name, value: value, version: latest + 1, writer: node)
+        try applyToKnownLineages(setting, ledger: step.ledger)
         try merge(Catalogue(batches: [], settings: [setting]), in: &step)
         publish(Catalogue(batches: [], settings: [setting]), in: &step)
     }
 
     /// Tells every member that is there.
     mutating func publish(_ news: Catalogue, in step: inout Step<some Ledger>) {
+        let news = withPauses(news)
         for peer in members.alivePeers { send(.catalogue(news, wantsAnswer: false), to: peer, in: &step) }
     }
 
@@ -67,9 +72,15 @@ extension Coordinator {
             let merged = try step.ledger.merge(batch)
             guard merged != known else { continue }
             hasChanged = true
+            inventories.note(merged, inventoryDigest: try step.ledger.inventory(of: batch.id).digest)
+            spreadSoon(at: step.now)
             if merged.isRemoved, known?.isRemoved != true {
                 dropWork(of: batch.id)
                 try dropWatches(of: batch.id, ledger: step.ledger)
+                if known != nil { step.report(.batchRemoved(merged)) }
+            } else if !merged.isRemoved, batch.isRemoved || known?.isRemoved == true {
+                queue.rescan()
+                step.report(.removalSparedBatch(merged))
             }
         }
         for setting in incoming.settings {
@@ -81,7 +92,9 @@ extension Coordinator {
             try step.ledger.setSetting(Self.settingKey(setting.name), to: Self.encode(merged))
         }
         if try merge(watches: incoming.watches, ledger: step.ledger) { hasChanged = true }
-        if hasChanged { try computeDigest(ledger: step.ledger) }
+        guard hasChanged else { return }
+        try computeDigest(ledger: step.ledger)
+        try storeLineage(ledger: step.ledger)
     }
 
     /// A batch was removed: its waiting jobs are forgotten, its records dropped in bounded steps.
@@ -107,7 +120,7 @@ extension Coordinator {
                 .send(
                     peer,
                     .catalogue(
-                        Catalogue(batches: Array(batches[start..<end]), settings: isLast ? settings : []),
+                        withPauses(Catalogue(batches: Array(batches[start..<end]), settings: isLast ? settings : [])),
                         wantsAnswer: wantsAnswer && isLast && watches.isEmpty)))
             start = end
         } while start < batches.count
@@ -129,7 +142,7 @@ extension Coordinator {
         guard !timers.isAhead(.catalogue, at: step.now) else { return }
         timers[.catalogue] = step.now + jittered(timing.catalogue)
         guard let peer = members.alivePeers.randomElement(using: &generator) else { return }
-        send(.catalogueDigest(catalogue.digest), to: peer, in: &step)
+        synchronise(with: [peer], in: &step)
     }
 
     /// A duration ± 25 %, so that nodes do not fall into step.

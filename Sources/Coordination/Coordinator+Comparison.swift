@@ -184,7 +184,7 @@ extension Coordinator {
         }
     }
 
-    private mutating func repair(_ keys: [JobKey], to peer: NodeID) {
+    mutating func repair(_ keys: [JobKey], to peer: NodeID) {
         var state = peers[peer] ?? PeerState()
         for key in keys where !state.addRepair(key) { break }
         peers[peer] = state

@@ -12,6 +12,8 @@ struct Claim: Hashable, Sendable {
     let position: QueuePosition?
     let batch: BatchID
     let claimedAt: Instant
+    /// Kept for a result whose record is no longer here when it arrives.
+    var cohorts = CohortRange.any
 }
 
 /// A committed attempt mark whose attempt never began.
@@ -143,7 +145,7 @@ extension Coordinator {
     ) -> Assignment {
         claims[record.key] = Claim(
             slot: slot, epoch: record.epoch, attempt: record.attempts, position: position,
-            batch: record.specification.batch, claimedAt: now)
+            batch: record.specification.batch, claimedAt: now, cohorts: record.cohorts)
         unsuited.remove(record.key)
         counters.claims += 1
         slots.add(record, reader: profile.reader, isSuspect: isSuspect, to: slot, at: now)

@@ -170,7 +170,8 @@ extension Coordinator {
 
     private func isSafe(_ drain: Drain, at now: Instant) -> Bool {
         if isBroken(by: .drainWithoutProof) { return true }
-        guard claims.isEmpty, drain.jobsLeft == 0, drain.resultsLeft == 0, submissions.isEmpty
+        guard claims.isEmpty, drain.jobsLeft == 0, drain.resultsLeft == 0, submissions.isEmpty,
+            inventories.announcements.isEmpty
         else { return false }
         if drain.order.mode == .restart { return drain.outboxLeft == 0 }
         guard hasOtherHolders || !hasRecords else { return false }
@@ -197,7 +198,7 @@ extension Coordinator {
             let shard = ShardIndex(index)
             let counts = try ledger.counts(shard)
             guard counts.total > 0 else { continue }
-            let alive = placement.replicas(of: shard).filter { $0 != node && placement.alive.contains($0) }
+            let alive = receivers(of: shard)
             let wanted = max(1, min(configuration.replicas - 1, alive.count))
             let holders = alive.filter { !drain.silent.contains($0) }
             let digests = try ledger.digests(shard)

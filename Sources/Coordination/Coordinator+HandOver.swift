@@ -43,9 +43,33 @@ extension Coordinator {
         drain != nil || handOver.moved.contains(shard) || now - state.since >= timing.strayPatience
     }
 
-    /// Replicas of a shard that are there, in their order.
-    private func receivers(of shard: ShardIndex) -> [NodeID] {
-        placement.replicas(of: shard).filter { $0 != node && placement.alive.contains($0) }
+    /// Replicas of a shard that are there, in their order; its keeper if there are none.
+    func receivers(of shard: ShardIndex) -> [NodeID] {
+        let replicas = placement.replicas(of: shard).filter { $0 != node && placement.alive.contains($0) }
+        return replicas.isEmpty ? keeper(of: shard).map { [$0] } ?? [] : replicas
+    }
+
+    /// The live node that takes a shard from a leaving one while all its replicas are dead. It holds the records as strays
+    /// until the replicas return or are replaced.
+    private func keeper(of shard: ShardIndex) -> NodeID? {
+        guard drain?.order.mode == .leave else { return nil }
+        return servingNodes.filter { $0 != node }.max {
+            PlacementTable.weight(shard, $0) < PlacementTable.weight(shard, $1)
+        }
+    }
+
+    /// Sends a keeper what it has not confirmed. Only a replica compares digests, so each record is sent.
+    private mutating func entrust(
+        _ shard: ShardIndex, _ digests: [RecordDigest], to keeper: NodeID, in step: inout Step<some Ledger>
+    ) throws(LedgerError) {
+        handOver.shards[shard]?.nextOffer[keeper] = step.now + timing.resend
+        for bucket in digests.indices
+        where digests[bucket].count > 0 && !handOver.isConfirmed(shard, bucket, digests[bucket], by: keeper) {
+            guard peers[keeper]?.repairs.count ?? 0 < Limits.repairCount else { return }
+            let stamps = try step.ledger.stamps(in: layout.keyRange(shard: shard, bucket: bucket), limit: .max)
+            handOver.note(shard, bucket, stamps, wanted: stamps.map(\.key), by: keeper)
+            repair(stamps.map(\.key), to: keeper)
+        }
     }
 
     /// Whether each record that this node holds of a shard is held by a replica that is there.
@@ -88,8 +112,11 @@ extension Coordinator {
                 let isDone = digests.indices.allSatisfy {
                     digests[$0].count == 0 || handOver.isConfirmed(shard, $0, digests[$0], by: replica)
                 }
-                if !isDone, step.now >= state.nextOffer[replica] ?? step.now {
+                guard !isDone, step.now >= state.nextOffer[replica] ?? step.now else { continue }
+                if placement.replicas(of: shard).contains(replica) {
                     byPeer[replica, default: []].append(shard)
+                } else {
+                    try entrust(shard, digests, to: replica, in: &step)
                 }
             }
         }

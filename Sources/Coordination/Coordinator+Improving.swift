@@ -140,7 +140,7 @@ extension Coordinator {
         for peer in try step.ledger.creditors(of: first.key) {
             owed[peer] = [first.key: try owe(first.key, to: peer, ledger: step.ledger)]
         }
-        awaitCopies(
+        try awaitCopies(
             PendingAdmission(
                 asker: asker, admission: Admission(), owed: owed, shards: ShardSet(layout: layout),
                 table: placement.table, deadline: step.now + timing.copies),
@@ -167,7 +167,7 @@ extension Coordinator {
             epoch: isBroken(by: .ignoreQuality)
                 ? NextEpoch.retry(after: first.epoch)
                 : NextEpoch.betterResult(quality: quality, in: language, after: first.epoch),
-            attempts: 1, runner: runner)
+            attempts: 1, runner: runner, cohorts: first.cohorts)
         better.end(with: request.result, damage: configuration.damage(request.result, first.specification.pages))
         better.specification.language = language
         return better

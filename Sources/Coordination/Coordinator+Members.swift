@@ -8,7 +8,8 @@ extension Coordinator {
         for member in list {
             let before = members[member.id]
             var known = KnownMember(
-                boot: member.boot, isAlive: member.isAlive, standing: member.standing, zone: member.zone)
+                boot: member.boot, isAlive: member.isAlive, standing: member.standing, zone: member.zone,
+                keepsInventories: member.keepsInventories)
             if !member.isAlive {
                 // Away since before this node has started, perhaps.
                 let absence = isBroken(by: .forgetAbsence) ? .zero : member.absence
@@ -121,6 +122,10 @@ extension Coordinator {
             } else if ownShards.replica.contains(shard) {
                 handOver.moved.insert(shard)
             }
+            let hasSameHolders = set.elementsEqual(old.replicas(of: shard)) { now, before in
+                now == before && placement.alive.contains(now) == old.alive.contains(now) && !returned.contains(now)
+            }
+            if !hasSameHolders { inventories.noteNewReplicas(of: shard) }
             let first = set.first { placement.alive.contains($0) }
             if first == node { primary.insert(shard) }
             noteComparisons(of: shard, set, wasReplica: ownShards.replica.contains(shard) && !isFirst, returned, old)

@@ -157,6 +157,7 @@ extension Coordinator {
             changed.specification.language = language
             withdraw(record.key, from: [.queue, .lease, .held], in: &step)
         }
+        changed.cohorts = record.cohorts
         try enqueue(try store(changed, result: nil, in: &step), ledger: step.ledger)
         return true
     }

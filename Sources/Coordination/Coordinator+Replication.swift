@@ -170,6 +170,7 @@ extension Coordinator {
             guard effect.changed || effect.new != record else { continue }
             if effect.new != record { try oweBack(record.key, to: sender, ledger: step.ledger) }
             guard effect.changed else { continue }
+            if effect.old?.cohorts != effect.new.cohorts { auditLater(known.id, at: step.now) }
             if !ownShards.isReplica(of: record.key) { try owe(record.key, ledger: step.ledger) }
             if copy.sequence == 0 { noteUnowed(layout.shard(of: record.key), from: sender, at: step.now) }
             if ownShards.isPrimary(of: record.key) {

@@ -19,7 +19,8 @@ extension Coordinator {
         let own = try step.ledger.record(assignment.key)
         var granted = Record(
             key: assignment.key, specification: assignment.specification, epoch: assignment.epoch,
-            attempts: assignment.attempt, runner: node)
+            attempts: assignment.attempt, runner: node, cohorts: (own ?? job?.record)?.cohorts ?? claim?.cohorts ?? .any
+        )
         // Earlier failures count here, too: one that only thieves run would be tried for ever.
         if let job, job.record.epoch == assignment.epoch { granted.failures = job.record.failures }
         // A result is taken also from an assignment that this core does not know: it is new since a failure of the ledger.

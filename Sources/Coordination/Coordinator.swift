@@ -74,6 +74,7 @@ package struct Coordinator: Sendable {
     var handOver: HandOver
     var retargeting: Retargeting?
     var catalogue = CatalogueState()
+    var inventories: Inventories
     var proofs: [RequestID: CopyProof] = [:]
     var submissions = Submissions()
     var operations = Operations()
@@ -113,6 +114,7 @@ package struct Coordinator: Sendable {
         slots = Slots(count: configuration.slotCount)
         ownShards = OwnShards(layout: configuration.layout)
         handOver = HandOver(layout: configuration.layout)
+        inventories = Inventories(layout: configuration.layout)
         members = KnownMembers(
             only: configuration.node,
             KnownMember(boot: configuration.boot, isAlive: true, standing: .serving, zone: configuration.zone))
@@ -184,8 +186,10 @@ package struct Coordinator: Sendable {
         case .setClusterPaused(let request, let isPaused):
             try set(.paused, to: isPaused ? "yes" : "no", in: &step)
             step.reply(.done, to: request)
-        case .removeBatch(let request, let name):
-            step.reply(try remove(name, in: &step), to: request)
+        case .removeBatch(let request, let name, let generation, let removal):
+            step.reply(try remove(name, generation: generation, removal, in: &step), to: request)
+        case .announce(let request, let batch, let update): try announce(update, of: batch, request: request, in: &step)
+        case .synchronise(let peers): synchronise(with: peers, in: &step)
         case .startWatches(let request, let watches):
             step.reply(try start(watches, in: &step), to: request)
         case .stopWatches(let request, let selection):
@@ -230,14 +234,16 @@ package struct Coordinator: Sendable {
             try handleCatalogueDigest(digest, of: sender, in: &step)
         case .catalogueConfirmation(let digest): handleCatalogueConfirmation(digest, by: sender)
         case .catalogue(let incoming, let wantsAnswer):
+            try mergePauses(of: incoming, from: sender, ledger: step.ledger)
             try merge(incoming, in: &step)
             if wantsAnswer {
                 // The end of all that the sender has.
                 catalogue.isCompared = true
                 try sendCatalogue(to: sender, wantsAnswer: false, in: &step)
             }
+        case .inventory(let message): try handleInventory(message, from: sender, in: &step)
         case .admit(let request): try handleAdmit(request, from: sender, in: &step)
-        case .admitted(let answer): handleAdmitted(answer, from: sender, in: &step)
+        case .admitted(let answer): try handleAdmitted(answer, from: sender, in: &step)
         case .steal(let request): handleSteal(request, from: sender, at: step.now)
         case .grant(let grant): try handleGrant(grant, from: sender, in: &step)
         case .renew(let jobs): try handleRenew(jobs, by: sender, in: &step)
@@ -306,8 +312,11 @@ package struct Coordinator: Sendable {
         try askForSunk(in: &step)
         // What is owed by anything above leaves in this step: nothing else would wake the core for it.
         if hasPeers { try replicate(in: &step) }
-        settleAdmissions(in: &step)
+        try settleAdmissions(in: &step)
         expireOperations(in: &step)
+        try continueAudits(in: &step)
+        if drain != nil { try bequeathInventories(in: &step) }
+        try continueAnnouncements(in: &step)
         try continueDrain(in: &step)
     }
 
@@ -340,7 +349,7 @@ package struct Coordinator: Sendable {
         var deadlines: [Instant?] = [
             timers.earliest(where: isWaited), takesWork ? deferred.nextDue : nil,
             takesWork ? fetches.nextChange(after: latest) : nil,
-            proofs.values.map(\.nextLook).min(), unsuited.nextEnd, submissions.nextLook,
+            proofs.values.map(\.nextLook).min(), unsuited.nextEnd, submissions.nextLook, inventories.nextLook,
             operations.asked.values.map(\.deadline).min(),
             configuration.isReadOnly ? nil : improvements.nextLook,
         ]
@@ -356,6 +365,7 @@ package struct Coordinator: Sendable {
         case .stealing: hasPeers && takesWork && isStealing
         case .replacement, .leases, .renewal, .comparison, .handOver, .catalogue, .sinks: hasPeers
         case .drain: drain != nil
+        case .audit: isSettled && !configuration.isReadOnly && !isBroken(by: .admitWithoutMarks)
         // Each look at the drain sees to them.
         case .drainCatalogue, .drainCount: false
         }

@@ -191,4 +191,8 @@ package enum Sabotage: String, CaseIterable, Hashable, Sendable {
     case renewOnRaisedBoot
     /// A node returns as soon as its disk takes a small write. Carried out by the shell of the simulator.
     case returnAfterProbe
+    /// Accepted jobs are not recorded in the inventory: the cluster only counts the records that it has.
+    case admitWithoutMarks
+    /// All jobs of a cell are counted together, so that later ones can stand in for lost ones.
+    case admitWithoutCohorts
 }

@@ -44,11 +44,14 @@ package struct ClusterMember: Hashable, Sendable {
     package var zone: String
     /// Of one that is not there: for how long it had been away when that was first told.
     package var absence: Duration
+    /// False for a node of a release before 0.2, which knows neither inventories nor cohorts.
+    package var keepsInventories: Bool
 
     package init(
         id: NodeID, boot: Boot, isAlive: Bool = true, standing: MemberStanding = .serving, zone: String = "",
-        absence: Duration = .zero
+        absence: Duration = .zero, keepsInventories: Bool = true
     ) {
+        self.keepsInventories = keepsInventories
         self.absence = absence
         self.id = id
         self.boot = boot
@@ -118,7 +121,13 @@ package enum CoordinatorInput: Hashable, Sendable {
     case resume(RequestID)
     /// All nodes, those included that are not here now.
     case setClusterPaused(RequestID, Bool)
-    case removeBatch(RequestID, String)
+    /// Without a generation: the latest live batch of that name.
+    case removeBatch(RequestID, String, generation: UInt32? = nil, removal: BatchRemoval = BatchRemoval())
+    /// Merges submissions or waivers into a batch's inventory. Answered by `done` once the live members have committed
+    /// them, or after `CoordinatorTiming.proof`; by `refused` if the batch was removed.
+    case announce(RequestID, BatchID, Inventory)
+    /// These members reported other inventories than this node has: compare with them now.
+    case synchronise([NodeID])
     /// At most `Limits.watchesPerBatchCount`. Answered by `watches`, or `refused`: then nothing has changed.
     case startWatches(RequestID, [Watch])
     case stopWatches(RequestID, WatchSelection)
@@ -178,7 +187,7 @@ extension CoordinationMessage {
         switch self {
         case .receipts, .digests, .comparison, .keys, .keyAnswer, .lost, .catalogueDigest, .catalogueConfirmation: true
         case .copies, .catalogue, .admit, .admitted, .steal, .grant, .renew, .giveBack, .operate, .operated, .sunk,
-            .unsunk, .improve, .improved:
+            .unsunk, .improve, .improved, .inventory:
             false
         }
     }
@@ -194,7 +203,7 @@ extension CoordinatorEffect {
             .unsunk:
             return true
         case .receipts, .catalogueConfirmation, .admit, .admitted, .steal, .grant, .lost, .operate, .operated, .sunk,
-            .improve, .improved:
+            .improve, .improved, .inventory:
             return false
         }
     }
@@ -261,5 +270,9 @@ package enum CoordinatorEvent: Hashable, Sendable {
     /// A shard that is not this node's any more was given up: all its replicas have it.
     case shardDropped(ShardIndex)
     case drainPhase(DrainPhase)
+    /// A batch that was live here was removed, by an order on this node or on another.
+    case batchRemoved(Batch)
+    /// A removal and a live batch of the same name met, and the removal was of another creation.
+    case removalSparedBatch(Batch)
     case watchTakenOver(WatchID, SourceReference, from: NodeID)
 }

@@ -46,6 +46,9 @@ struct PendingAdmission: Sendable {
     /// The replica sets to which the jobs were sent.
     let table: PlacementTable
     let deadline: Instant
+    /// The batch of the admitted jobs and the marks that cover them; none for the result of a second pass.
+    var batch: BatchID?
+    var marks = Inventory()
 
     mutating func note(_ receipt: CopyReceipt, by peer: NodeID) {
         guard let sequence = owed[peer]?[receipt.stamp.key], receipt.sequence >= sequence else { return }

@@ -24,6 +24,8 @@ enum Timer: Int, CaseIterable, Hashable, Sendable {
     case handOver
     /// A random member is told the digest of the catalogue.
     case catalogue
+    /// Holdings are compared with their marks; not set while no batch needs that.
+    case audit
     /// The primaries are asked for what others may have written to sinks; not set while nothing is unsunk here.
     case sinks
     /// The next look at a drain.

@@ -52,6 +52,7 @@ package final class InMemoryLedger: Ledger {
         copy.tally = tally
         copy.settings = settings
         copy.shelves = shelves.map { Shelf($0.batch) }
+        for (shelf, original) in zip(copy.shelves, shelves) { shelf.inventory = original.inventory }
         copy.shelfIndex = shelfIndex
         func shelf(_ original: Shelf) -> Shelf {
             guard let index = shelfIndex[original.batch.id] else { preconditionFailure("a shelf is not listed") }
@@ -98,6 +99,7 @@ package final class InMemoryLedger: Ledger {
                 }
             case .origin(let key, let shelf, let wasNoted): place(key, originOf: shelf, isNoted: wasNoted)
             case .setting(let name, let old): settings[name] = old
+            case .inventory(let shelf, let old): shelf.inventory = old
             }
         }
         journal.removeAll(keepingCapacity: true)
@@ -130,6 +132,7 @@ package final class InMemoryLedger: Ledger {
             drawer.counts[new.record.outcome] += 1
             new.shelf.counts[new.record.outcome] += 1
         }
+        (new ?? old)?.shelf.holdings.replace(old?.record, with: new?.record, layout: layout)
         if old?.queued != new?.queued {
             if let queued = old?.queued { queue.remove(queued) }
             if let queued = new?.queued { queue.insert(queued) }
@@ -275,6 +278,10 @@ package final class InMemoryLedger: Ledger {
             let hasOtherSink = merged.sink != shelf.batch.sink
             journal.append(.batch(shelf, shelf.batch))
             shelf.batch = merged
+            if merged.isRemoved {
+                journal.append(.inventory(shelf, shelf.inventory))
+                shelf.inventory = Inventory()
+            }
             if hasOtherSink {
                 for arrival in shelf.arrivals.elements {
                     guard let entry = entries[arrival.key] else { continue }
@@ -313,6 +320,29 @@ package final class InMemoryLedger: Ledger {
     private func remove(_ key: JobKey) {
         if entries[key]?.isDivergent == true { tally.divergentCount -= 1 }
         set(key, nil)
+    }
+
+    // MARK: Inventories
+
+    package func inventory(of batch: BatchID) throws(LedgerError) -> Inventory {
+        shelf(batch)?.inventory ?? Inventory()
+    }
+
+    package func merge(_ update: Inventory, into batch: BatchID) throws(LedgerError) -> Inventory {
+        try requireTransaction()
+        guard let shelf = shelf(batch), !shelf.batch.isRemoved else { return Inventory() }
+        let old = shelf.inventory
+        let changed = shelf.inventory.merge(update)
+        if !changed.isEmpty { journal.append(.inventory(shelf, old)) }
+        return changed
+    }
+
+    package func holdings(of batch: BatchID) throws(LedgerError) -> Holdings { shelf(batch)?.holdings ?? Holdings() }
+
+    package func keys(of batch: BatchID, in cell: InventoryCell) throws(LedgerError) -> [HeldKey] {
+        let held = drawer(cell.shard).map { drawer in drawer.keys.elements.compactMap { entries[$0] } } ?? []
+        return held.filter { $0.shelf.batch.id == batch && ($0.record.specification.pages != .all) == cell.holdsParts }
+            .sorted { $0.sequence < $1.sequence }.map { HeldKey(key: $0.record.key, cohorts: $0.record.cohorts) }
     }
 
     // MARK: Comparing and handing over
@@ -493,6 +523,8 @@ private final class Shelf {
     var owed = 0
     var arrivals = SortedList<Arrival>()
     var origins = SortedList<JobKey>()
+    var holdings = Holdings()
+    var inventory = Inventory()
 
     init(_ batch: Batch) { self.batch = batch }
 }
@@ -520,6 +552,7 @@ private enum Inverse {
     case batch(Shelf, Batch?)
     case origin(JobKey, Shelf, wasNoted: Bool)
     case setting(String, String?)
+    case inventory(Shelf, Inventory)
 }
 
 private struct Debt {

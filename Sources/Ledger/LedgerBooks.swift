@@ -138,10 +138,11 @@ extension LedgerBooks {
 }
 
 extension BatchBook {
-    static let columnCount: Int32 = 28
+    static let columnCount: Int32 = 29
     static let columns =
         firstColumns
-        + ", models, rotates, deskews, sink, improves_name, improves_generation, quality, shrinks, reader, checksum"
+        + ", models, rotates, deskews, sink, improves_name, improves_generation, quality, shrinks, reader, creations,"
+        + " checksum"
     /// Those that a file of schema version 2 has.
     static let firstColumns = """
         name, generation, page_segmentation, dpi, outputs, language, version, writer, created, removed,
@@ -167,6 +168,7 @@ extension BatchBook {
         if let name = row.optionalText(22), let generation = UInt32(exactly: row.integer(23)) {
             batch.improves = BatchID(name: name, generation: generation)
         }
+        batch.creations = [BatchCreation](bytes: row.bytes(27)) ?? []
         guard row.optionalInteger(Self.columnCount - 1) == checksum else {
             throw .corrupt("batch “\(batch.id)” does not match its checksum")
         }
@@ -219,6 +221,7 @@ extension BatchBook {
         if let reader = profile.reader { sum.combine("reader " + reader) }
         if let sink = batch.sink { sum.combine("sink " + sink) }
         if let improves = batch.improves { sum.combine("improves \(improves.generation) \(improves.name)") }
+        if !batch.creations.isEmpty { sum.combine(batch.creations.bytes) }
         return sum.value
     }
 
@@ -248,7 +251,8 @@ extension BatchBook {
         statement.bind(25, batch.profile.quality.rawValue)
         statement.bind(26, batch.profile.shrinks ? 1 : 0)
         statement.bind(27, batch.profile.reader)
-        statement.bind(28, checksum)
-        statement.bind(29, row)
+        if batch.creations.isEmpty { statement.bindNull(28) } else { statement.bind(28, batch.creations.bytes) }
+        statement.bind(29, checksum)
+        statement.bind(30, row)
     }
 }

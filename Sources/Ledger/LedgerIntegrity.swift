@@ -20,7 +20,7 @@ enum LedgerIntegrity {
         case .afterUncleanStop where isSuspect:
             let tables = [
                 "meta", "settings", "batches", "languages", "records", "counts", "nodes", "outbox", "origins",
-                "unsunk",
+                "unsunk", "holdings", "inventories", "inventory_versions",
             ]
             for table in tables { try quickCheck(connection, "PRAGMA quick_check('\(table)')") }
         case .afterUncleanStop: break
@@ -28,9 +28,13 @@ enum LedgerIntegrity {
         let books = try LedgerBooks(connection)
         if case .loaded(let shards) = stored, options.integrityCheck != .everything { return (books, shards) }
         let count = try LedgerCount(connection, layout, books)
-        if count.differingBatches > 0 || count.books.divergentCount != books.divergentCount {
+        var repaired = count.differingBatches
+        try connection.transaction { () throws(LedgerError) in
+            repaired = max(repaired, try InventoryRows.correct(count.holdings, connection))
+        }
+        if repaired > 0 || count.books.divergentCount != books.divergentCount {
             try count.store(connection)
-            opening.events.append(.countersRepaired(batchCount: count.differingBatches))
+            opening.events.append(.countersRepaired(batchCount: repaired))
         }
         return (count.books, count.shards)
     }
@@ -46,6 +50,8 @@ enum LedgerIntegrity {
 private struct LedgerCount {
     var books: LedgerBooks
     var shards: ShardBooks
+    /// By the index of the batch.
+    var holdings: [Holdings]
     /// Batches whose counters were not what was counted.
     let differingBatches: Int
     private let cells: [ShardCell: OutcomeCounts]
@@ -53,6 +59,7 @@ private struct LedgerCount {
     init(_ connection: SQLConnection, _ layout: ShardLayout, _ stored: LedgerBooks) throws(LedgerError) {
         books = stored
         shards = ShardBooks(layout: layout)
+        holdings = Array(repeating: Holdings(), count: stored.batches.count)
         var cells: [ShardCell: OutcomeCounts] = [:]
         for index in books.batches.indices {
             books.batches[index].counts = OutcomeCounts()
@@ -75,6 +82,7 @@ private struct LedgerCount {
                     record.outcome] += 1
             if row.isDivergent { books.divergentCount += 1 }
             shards.add(record)
+            holdings[batch].replace(nil, with: record, layout: layout)
         }
         let owed = try connection.prepare(
             "SELECT r.batch, count(*) FROM outbox o JOIN records r ON r.sequence = o.record GROUP BY r.batch")

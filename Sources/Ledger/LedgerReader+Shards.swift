@@ -6,28 +6,32 @@ extension LedgerReader {
     /// Counters of all batches, of records in some shards only; `owed` counts all outbox entries of this node.
     /// Takes time with the number of batches and shards, not of records.
     package func totals(shards: ShardSet) throws(LedgerError) -> LedgerTotals {
-        let (totals, counts) = try read { snapshot, names in
-            var counts = Array(repeating: OutcomeCounts(), count: names.books.count)
-            let query = try snapshot.prepare("SELECT batch, shard, pending, failed, cancelled, done FROM counts")
-            while try query.step() {
-                let batch = Int(query.integer(0)) - 1
-                let shard = Int(query.integer(1))
-                guard counts.indices.contains(batch), (0..<shards.layout.count).contains(shard) else {
-                    throw LedgerError.corrupt("a row of counts names a batch or shard that does not exist")
-                }
-                guard shards.contains(ShardIndex(shard)) else { continue }
-                for (outcome, column) in zip(Outcome.allCases, Int32(2)...) {
-                    counts[batch][outcome] += Int(query.integer(column))
-                }
+        try read { snapshot, names in try Self.totals(snapshot, names, shards: shards) }
+    }
+
+    static func totals(_ snapshot: ReadSnapshot, _ names: ReadNames, shards: ShardSet) throws(LedgerError)
+        -> LedgerTotals
+    {
+        var counts = Array(repeating: OutcomeCounts(), count: names.books.count)
+        let query = try snapshot.prepare("SELECT batch, shard, pending, failed, cancelled, done FROM counts")
+        while try query.step() {
+            let batch = Int(query.integer(0)) - 1
+            let shard = Int(query.integer(1))
+            guard counts.indices.contains(batch), (0..<shards.layout.count).contains(shard) else {
+                throw LedgerError.corrupt("a row of counts names a batch or shard that does not exist")
             }
-            return (try Self.totals(snapshot, names), zip(names.books.map(\.batch.id), counts).map { ($0, $1) })
+            guard shards.contains(ShardIndex(shard)) else { continue }
+            for (outcome, column) in zip(Outcome.allCases, Int32(2)...) {
+                counts[batch][outcome] += Int(query.integer(column))
+            }
         }
-        let countsByBatch = Dictionary(counts, uniquingKeysWith: { first, _ in first })
+        let all = try totals(snapshot, names)
         return LedgerTotals(
-            batches: totals.batches.map {
-                BatchTotals(batch: $0.batch, counts: countsByBatch[$0.batch.id] ?? OutcomeCounts(), owed: $0.owed)
+            batches: all.batches.map { entry in
+                let inShards = names.index[entry.batch.id].map { counts[$0] } ?? OutcomeCounts()
+                return BatchTotals(batch: entry.batch, counts: inShards, owed: entry.owed)
             },
-            divergentCount: totals.divergentCount)
+            divergentCount: all.divergentCount)
     }
 
     /// The places of a batch's jobs that `damaged` counts, in order of arrival. Takes time and memory with their number.

@@ -48,6 +48,7 @@ package struct ReadResult: Hashable, Sendable {
 package final class LedgerReader: Sendable {
     let directory: String
     let bodies: BodyFiles
+    let accountCache = AccountCache()
     private let pool: DatabasePool
     private let onDamage: @Sendable (LedgerError) -> Void
 

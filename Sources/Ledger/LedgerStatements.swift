@@ -16,6 +16,7 @@ struct LedgerStatements {
     let addUnsunk, endedOfBatch, deleteUnsunk, deleteUnsunkOfBatch, isUnsunk, listUnsunk: SQLStatement
     let replaceResult: SQLStatement
     let setting, setSetting, settingsBetween, removeSetting: SQLStatement
+    let inventories: InventoryStatements
 
     init(_ connection: SQLConnection) throws(LedgerError) {
         func prepare(_ sql: String) throws(LedgerError) -> SQLStatement { try connection.prepare(sql) }
@@ -23,6 +24,7 @@ struct LedgerStatements {
         let columns = RecordRow.columns
         begin = try prepare("BEGIN IMMEDIATE")
         commit = try prepare("COMMIT")
+        inventories = try InventoryStatements(connection)
 
         recordByKey = try prepare("SELECT \(columns) FROM records WHERE key = ?")
         recordBySequence = try prepare("SELECT \(columns) FROM records WHERE sequence = ?")
@@ -32,7 +34,7 @@ struct LedgerStatements {
             """
             UPDATE records SET epoch = ?10, attempts = ?12, failures = ?13, failed_attempt = ?14, failure_code = ?15,
                 result = ?16, digest = ?17, divergent = ?18, checksum = ?19, failure_detail = ?20,
-                language = ?4, size = ?8, modified = ?9, runner = ?21, origin = ?22, tag = ?23
+                language = ?4, size = ?8, modified = ?9, runner = ?21, origin = ?22, tag = ?23, cohorts = ?24
             WHERE sequence = ?1
             """)
         updateRecord = try prepare(
@@ -40,7 +42,7 @@ struct LedgerStatements {
             UPDATE records SET priority = ?7, outcome = ?11,
                 epoch = ?10, attempts = ?12, failures = ?13, failed_attempt = ?14, failure_code = ?15,
                 result = ?16, digest = ?17, divergent = ?18, checksum = ?19, failure_detail = ?20,
-                language = ?4, size = ?8, modified = ?9, runner = ?21, origin = ?22, tag = ?23
+                language = ?4, size = ?8, modified = ?9, runner = ?21, origin = ?22, tag = ?23, cohorts = ?24
             WHERE sequence = ?1
             """)
         deleteRecord = try prepare("DELETE FROM records WHERE sequence = ?")

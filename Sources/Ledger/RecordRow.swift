@@ -39,7 +39,7 @@ extension RecordRow {
     private static let columnNames = [
         "sequence", "key", "batch", "language", "first_page", "last_page", "priority", "size", "modified", "epoch",
         "outcome", "attempts", "failures", "failed_attempt", "failure_code", "result", "digest", "divergent",
-        "checksum", "failure_detail", "runner", "origin", "tag", "source",
+        "checksum", "failure_detail", "runner", "origin", "tag", "cohorts", "source",
     ]
 
     /// Reads the current row of a statement that selects `columns` first.
@@ -53,6 +53,7 @@ extension RecordRow {
         guard let keyBits = row.bits(1), let outcomeByte = UInt8(exactly: row.integer(10)),
             let outcome = Outcome(rawValue: outcomeByte), let epoch = UInt32(exactly: row.integer(9)),
             let attempts = UInt32(exactly: row.integer(11)), let failures = UInt32(exactly: row.integer(12)),
+            let cohorts = CohortRange(packed: UInt64(bitPattern: row.integer(23))),
             let batch = names.batchID(numbers.batch), let language = names.language(numbers.language)
         else { throw .corrupt("record \(sequence) holds a value that no record can have") }
 
@@ -81,10 +82,10 @@ extension RecordRow {
         record = Record(
             key: JobKey(keyBits),
             specification: JobSpecification(
-                batch: batch, source: SourceReference(bytes: row.bytes(23)), pages: pages, language: language,
+                batch: batch, source: SourceReference(bytes: row.bytes(24)), pages: pages, language: language,
                 priority: Int(row.integer(6)), fingerprint: fingerprint, origin: origin),
             epoch: epoch, outcome: outcome, attempts: attempts, runner: runner, failures: failures,
-            lastFailure: lastFailure, resultDigest: row.bits(16))
+            lastFailure: lastFailure, resultDigest: row.bits(16), cohorts: cohorts)
         resultID = row.optionalInteger(15)
         isDivergent = row.integer(17) != 0
         guard checksum(numbers) == row.integer(18),
@@ -95,7 +96,7 @@ extension RecordRow {
     /// Binds all columns, in the order of `columns`, from parameter 1 on.
     func bindAll(to statement: SQLStatement, _ numbers: RowNumbers) {
         bindAllButSource(to: statement, numbers)
-        statement.bind(24, record.specification.source.bytes)
+        statement.bind(25, record.specification.source.bytes)
     }
 
     /// The same for an update, whose statement has no last parameter.
@@ -134,6 +135,7 @@ extension RecordRow {
         statement.bind(21, numbers.runner)
         statement.bind(22, numbers.origin)
         if let tag = specification.fingerprint?.tag { statement.bind(23, tag) } else { statement.bindNull(23) }
+        statement.bind(24, Int64(bitPattern: record.cohorts.packed))
     }
 
     /// Covers every column but itself.
@@ -167,6 +169,7 @@ extension RecordRow {
             sum.combine(3 << 32 ^ Int64(tag.count))
             sum.combine(tag)
         }
+        if record.cohorts != .any { sum.combine(record.cohorts.packed) }
         return sum.value
     }
 }

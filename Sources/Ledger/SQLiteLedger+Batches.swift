@@ -19,6 +19,7 @@ extension SQLiteLedger {
             let merged = Batch.merge(books.batches[index].batch, batch)
             if merged != books.batches[index].batch {
                 let hasOtherSink = merged.sink != books.batches[index].batch.sink
+                if merged.isRemoved { try dropInventory(of: index) } else { books.batches[index].droppedOrigins = nil }
                 books.batches[index].batch = merged
                 books.batches[index].isChanged = true
                 if hasOtherSink { try resetUnsunk(batch: index) }

@@ -165,6 +165,7 @@ extension SQLiteLedger {
         guard let key = (new ?? old)?.key else { return }
         books.count(batch: batch, shard: layout.shard(of: key), from: old?.outcome, to: new?.outcome)
         shards.replace(old, by: new)
+        inventories.replace(old, with: new, batch: batch, layout: layout)
     }
 
     private func numbers(of row: RecordRow, batch: Int) throws(LedgerError) -> RowNumbers {

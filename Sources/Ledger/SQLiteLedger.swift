@@ -95,6 +95,7 @@ package final class SQLiteLedger: Ledger {
     var saved: LedgerBooks?
     /// Counters and digests of the shards; they undo by themselves what a transaction did to them.
     var shards: ShardBooks
+    var inventories = InventoryBooks()
     /// The error that made the open transaction useless.
     var failure: LedgerError?
     /// Where the records lie that were touched or queued lately. A job is looked up again when it is claimed, finished
@@ -232,6 +233,7 @@ package final class SQLiteLedger: Ledger {
         do throws(LedgerError) {
             if let failure { throw failure }
             try flushBooks()
+            try flushInventories()
             try bodies.synchronise()
             commitHook?(.beforeCommit)
             try statements.commit.run()
@@ -255,6 +257,7 @@ package final class SQLiteLedger: Ledger {
         // SQLite itself may have undone the transaction after an error of the disk.
         if connection.isInTransaction { try? connection.execute("ROLLBACK") }
         books = saved
+        inventories = InventoryBooks()
         shards.rollback()
         self.saved = nil
         bodies.rollback(isNamed: isNamed)

@@ -36,14 +36,14 @@ package struct Schema: Sendable {
 
     /// A new file is made by the same steps as an old one, so that there is one shape of each table.
     package static let current = Schema(
-        version: 8,
-        creation: [version1, version2, version3, version4, version5, version6, version7, version8]
+        version: 9,
+        creation: [version1, version2, version3, version4, version5, version6, version7, version8, version9]
             .joined(separator: "\n"),
         migrations: [
             1: Migration(sql: version2, completion: addChecksums), 2: Migration(stringLiteral: version3),
             3: Migration(stringLiteral: version4), 4: Migration(stringLiteral: version5),
             5: Migration(stringLiteral: version6), 6: Migration(stringLiteral: version7),
-            7: Migration(stringLiteral: version8),
+            7: Migration(stringLiteral: version8), 8: Migration(sql: version9, completion: addHoldings),
         ])
 
     /// `PRAGMA application_id` of a ledger: "OCRl".
@@ -135,6 +135,25 @@ package struct Schema: Sendable {
 
     /// The second reader of a batch.
     private static let version8 = "ALTER TABLE batches ADD COLUMN reader TEXT;"
+
+    /// What each batch must contain and what is here of it (SQLiteLedger+Inventories); the creations of a batch.
+    private static let version9 = """
+        ALTER TABLE records ADD COLUMN cohorts INTEGER NOT NULL DEFAULT 0;
+        ALTER TABLE batches ADD COLUMN creations BLOB;
+        CREATE TABLE holdings(
+            batch INTEGER NOT NULL, cell INTEGER NOT NULL, cohorts INTEGER NOT NULL,
+            count INTEGER NOT NULL, keys INTEGER NOT NULL,
+            PRIMARY KEY(batch, cell, cohorts)) STRICT, WITHOUT ROWID;
+        CREATE TABLE inventories(
+            batch INTEGER NOT NULL, cell INTEGER NOT NULL, checksum INTEGER NOT NULL, body BLOB NOT NULL,
+            PRIMARY KEY(batch, cell)) STRICT, WITHOUT ROWID;
+        CREATE TABLE inventory_versions(batch INTEGER PRIMARY KEY, version INTEGER NOT NULL) STRICT;
+        """
+
+    @Sendable private static func addHoldings(_ connection: SQLConnection) throws(LedgerError) {
+        guard let layout = try LedgerIdentity(connection)?.layout else { return }
+        try InventoryRows.recount(connection, layout: layout)
+    }
 
     /// Whether a record is done and marked as damaged (`Record.damage`).
     static let isDamaged = "outcome = \(Outcome.done.rawValue) AND failure_code = \(Failure.Code.undecodable.rawValue)"

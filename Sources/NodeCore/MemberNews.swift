@@ -27,7 +27,8 @@ package struct MemberNews: Sendable {
             ClusterMember(
                 id: view.identity.id, boot: view.identity.boot, isAlive: view.status.isPresent,
                 standing: view.facts.standing, zone: view.facts.zone,
-                absence: view.status.isPresent ? .zero : max(.zero, now - view.since))
+                absence: view.status.isPresent ? .zero : max(.zero, now - view.since),
+                keepsInventories: !view.facts.version.hasPrefix("0.1."))
         }.sorted { $0.id < $1.id }
     }
 

@@ -52,15 +52,22 @@ extension CoordinationCodec {
     static func encode(_ catalogue: Catalogue) -> Ocr_V1_CatalogueMessage {
         var message = Ocr_V1_CatalogueMessage()
         message.batches = catalogue.batches.map { encode($0) }
-        message.settings = catalogue.settings.map { setting in
-            var message = Ocr_V1_SettingMessage()
-            message.name = setting.name.rawValue
-            message.value = setting.value
-            message.version = min(setting.version, versionLimit)
-            message.writer = Data(setting.writer.bits.bytes)
-            return message
-        }
+        message.settings = catalogue.settings.map { encode($0) }
         message.watches = catalogue.watches.map { encode($0) }
+        message.lineage = catalogue.lineage
+        for (lineage, pause) in catalogue.pauses.sorted(by: { $0.key < $1.key }) {
+            message.pauseLineages.append(lineage)
+            message.pauses.append(encode(pause))
+        }
+        return message
+    }
+
+    private static func encode(_ setting: ClusterSetting) -> Ocr_V1_SettingMessage {
+        var message = Ocr_V1_SettingMessage()
+        message.name = setting.name.rawValue
+        message.value = setting.value
+        message.version = min(setting.version, versionLimit)
+        message.writer = Data(setting.writer.bits.bytes)
         return message
     }
 }
@@ -148,18 +155,29 @@ extension CoordinationCodec {
 
     static func decode(_ message: Ocr_V1_CatalogueMessage) throws(PacketError) -> Catalogue {
         guard message.settings.count <= settingCount else { throw .malformed("number of settings") }
-        var settings: [ClusterSetting] = []
-        for setting in message.settings {
-            guard setting.name.utf8.count <= settingByteCount, setting.value.utf8.count <= settingByteCount else {
-                throw .malformed("size of a setting")
-            }
-            let version = try figure(setting.version, versionLimit, "version of a setting")
-            let writer = try node(setting.writer)
-            // Of a newer version: nothing here depends on it.
-            guard let name = ClusterSetting.Name(rawValue: setting.name) else { continue }
-            settings.append(ClusterSetting(name: name, value: setting.value, version: version, writer: writer))
+        guard message.pauses.count <= Catalogue.lineageLimit, message.pauses.count == message.pauseLineages.count else {
+            throw .malformed("number of pauses")
         }
-        return Catalogue(
-            batches: try decode(message.batches), settings: settings, watches: try decode(message.watches))
+        var catalogue = Catalogue(batches: try decode(message.batches), watches: try decode(message.watches))
+        for entry in message.settings {
+            if let setting = try decode(entry) { catalogue.settings.append(setting) }
+        }
+        catalogue.lineage = message.lineage
+        for (lineage, pause) in zip(message.pauseLineages, message.pauses) {
+            catalogue.pauses[lineage] = try decode(pause)
+        }
+        return catalogue
+    }
+
+    /// Nil for a setting of a newer version: nothing here depends on it.
+    private static func decode(_ setting: Ocr_V1_SettingMessage) throws(PacketError) -> ClusterSetting? {
+        guard setting.name.utf8.count <= settingByteCount, setting.value.utf8.count <= settingByteCount else {
+            throw .malformed("size of a setting")
+        }
+        let version = try figure(setting.version, versionLimit, "version of a setting")
+        let writer = try node(setting.writer)
+        return ClusterSetting.Name(rawValue: setting.name).map {
+            ClusterSetting(name: $0, value: setting.value, version: version, writer: writer)
+        }
     }
 }

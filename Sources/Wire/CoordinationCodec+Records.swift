@@ -45,6 +45,7 @@ extension CoordinationCodec {
             message.lastFailure.detail = last.failure.detail
         }
         if let digest = record.resultDigest { message.resultDigest = Data(digest.bytes) }
+        message.cohorts = record.cohorts.packed
         return message
     }
 
@@ -58,6 +59,7 @@ extension CoordinationCodec {
         message.writer = Data(batch.writer.bits.bytes)
         message.createdSeconds = batch.createdSeconds
         message.isRemoved = batch.isRemoved
+        message.creations = Data(batch.creations.bytes)
         if let sink = batch.sink { message.sink = sink }
         if let improves = batch.improves {
             message.improves = improves.name
@@ -152,16 +154,18 @@ extension CoordinationCodec {
             guard let bits = Bits128(bytes: message.resultDigest) else { throw .malformed("digest of a result") }
             digest = bits
         }
+        guard let cohorts = CohortRange(packed: message.cohorts) else { throw .malformed("cohorts of a job") }
         let record = Record(
             key: key, specification: specification, epoch: try counter(message.epoch, "epoch"), outcome: outcome,
             attempts: try counter(message.attempts, "number of attempts"), runner: try optionalNode(message.runner),
             failures: try counter(message.failures, "number of failures"),
-            lastFailure: message.hasLastFailure ? try decode(message.lastFailure) : nil, resultDigest: digest)
+            lastFailure: message.hasLastFailure ? try decode(message.lastFailure) : nil, resultDigest: digest,
+            cohorts: cohorts)
         guard record.isConsistent else { throw .malformed("record that contradicts itself") }
         return record
     }
 
-    private static func decode(_ message: Ocr_V1_AttemptFailureMessage) throws(PacketError) -> AttemptFailure {
+    static func decode(_ message: Ocr_V1_AttemptFailureMessage) throws(PacketError) -> AttemptFailure {
         guard let number = UInt16(exactly: message.code), let code = Failure.Code(rawValue: number) else {
             throw .malformed("code of a failure")
         }
@@ -179,6 +183,9 @@ extension CoordinationCodec {
             throw .malformed("sink")
         }
         guard message.hasImproves == message.hasImprovesGeneration else { throw .malformed("batch to be bettered") }
+        guard let creations = [BatchCreation](bytes: Array(message.creations)),
+            creations.isEmpty || message.isRemoved == creations.allSatisfy({ $0.removal != nil })
+        else { throw .malformed("creations of a batch") }
         return Batch(
             id: try batch(name: message.name, generation: message.generation), profile: profile,
             language: try language(message.language),
@@ -186,7 +193,8 @@ extension CoordinationCodec {
             writer: try node(message.writer), createdSeconds: message.createdSeconds, isRemoved: message.isRemoved,
             sink: message.hasSink ? message.sink : nil,
             improves: message.hasImproves
-                ? try batch(name: message.improves, generation: message.improvesGeneration) : nil)
+                ? try batch(name: message.improves, generation: message.improvesGeneration) : nil,
+            creations: creations)
     }
 
     static func decode(_ messages: [Ocr_V1_BatchMessage]) throws(PacketError) -> [Batch] {

@@ -16,8 +16,13 @@ extension CoordinationCodec {
             message.specification = encode(entry.specification)
             message.fileEpoch = entry.fileEpoch
             message.isBeyondEnd = entry.isBeyondEnd
+            if let rejection = entry.rejection {
+                message.rejection.code = UInt32(rejection.code.rawValue)
+                message.rejection.detail = rejection.detail
+            }
             return message
         }
+        message.floor = request.floor
         return message
     }
 
@@ -29,6 +34,7 @@ extension CoordinationCodec {
         message.changedCount = UInt32(clamping: answer.changed)
         message.copies = UInt32(clamping: answer.copies)
         if let refusal = answer.refusal { message.refusal = cut(refusal, toByteCount: refusalByteCount) }
+        message.marks = Data(answer.marks.bytes)
         return message
     }
 
@@ -129,21 +135,24 @@ extension CoordinationCodec {
             entries.append(
                 Submission(
                     key: key, specification: specification, fileEpoch: try counter(entry.fileEpoch, "epoch"),
-                    isBeyondEnd: entry.isBeyondEnd))
+                    isBeyondEnd: entry.isBeyondEnd,
+                    rejection: entry.hasRejection ? try decode(entry.rejection).failure : nil))
         }
-        return AdmitRequest(number: message.number, batch: batch, entries: entries)
+        return AdmitRequest(number: message.number, batch: batch, entries: entries, floor: message.floor)
     }
 
-    static func decode(_ message: Ocr_V1_AdmittedMessage) throws(PacketError) -> AdmitAnswer {
+    static func decode(_ message: Ocr_V1_AdmittedMessage, _ layout: ShardLayout) throws(PacketError) -> AdmitAnswer {
         // In 64 bits: three counts of 32 bits cannot overflow.
         let sum = Int(message.newCount) + Int(message.knownCount) + Int(message.changedCount)
         guard sum <= Limits.submissionChunkCount else { throw .malformed("number of entries") }
         guard message.copies <= Limits.memberCount else { throw .malformed("number of copies") }
         guard message.refusal.utf8.count <= refusalByteCount else { throw .malformed("reason of a refusal") }
-        return AdmitAnswer(
+        var answer = AdmitAnswer(
             number: message.number, new: Int(message.newCount), known: Int(message.knownCount),
             changed: Int(message.changedCount), copies: Int(message.copies),
             refusal: message.hasRefusal ? message.refusal : nil)
+        answer.marks = try inventory(message.marks, layout)
+        return answer
     }
 
     static func decode(_ message: Ocr_V1_StealMessage) throws(PacketError) -> StealRequest {

@@ -62,6 +62,10 @@ package enum CoordinationCodec {
         case .operated(let answer): envelope.operated = encode(answer)
         case .improve(let request): envelope.improve = encode(request)
         case .improved(let number): envelope.improved = number
+        case .inventory(.digest(let digest)): envelope.inventoryDigest = digest
+        case .inventory(.list(let digests)): envelope.inventoryList = encode(digests)
+        case .inventory(.update(let update)): envelope.inventoryUpdate = encode(update)
+        case .inventory(.receipt(let number)): envelope.inventoryReceipt = number
         }
         return envelope
     }
@@ -84,7 +88,7 @@ package enum CoordinationCodec {
         case .catalogueConfirmation(let digest): .catalogueConfirmation(digest)
         case .catalogue(let message): .catalogue(try decode(message), wantsAnswer: message.wantsAnswer)
         case .admit(let message): .admit(try decode(message))
-        case .admitted(let message): .admitted(try decode(message))
+        case .admitted(let message): .admitted(try decode(message, layout))
         case .steal(let message): .steal(try decode(message))
         case .grant(let message): .grant(try decode(message))
         case .renew(let message): .renew(try decode(message))
@@ -96,6 +100,10 @@ package enum CoordinationCodec {
         case .operated(let message): .operated(try decode(message, layout))
         case .improve(let message): .improve(try decode(message))
         case .improved(let number): .improved(number)
+        case .inventoryDigest(let digest): .inventory(.digest(digest))
+        case .inventoryList(let message): .inventory(.list(try decode(message)))
+        case .inventoryUpdate(let message): .inventory(.update(try decode(message, layout)))
+        case .inventoryReceipt(let number): .inventory(.receipt(number))
         case nil: throw .unknownKind
         }
     }

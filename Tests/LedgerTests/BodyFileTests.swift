@@ -215,7 +215,12 @@ struct BodyFileTests {
         ] {
             try connection.execute("ALTER TABLE batches DROP COLUMN \(column)")
         }
-        try connection.execute("DROP TABLE unsunk; PRAGMA user_version = 3")
+        try connection.execute(
+            """
+            ALTER TABLE batches DROP COLUMN creations; ALTER TABLE records DROP COLUMN cohorts;
+            DROP TABLE holdings; DROP TABLE inventories; DROP TABLE inventory_versions;
+            DROP TABLE unsunk; PRAGMA user_version = 3
+            """)
         let again = try SQLiteLedger(directory: path)
         #expect(again.opening.migratedFrom == 3)
         #expect(try again.result(key(1)) == result(1))

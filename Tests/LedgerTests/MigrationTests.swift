@@ -164,6 +164,8 @@ struct MigrationTests {
             """
             ALTER TABLE batches DROP COLUMN quality; ALTER TABLE batches DROP COLUMN shrinks;
             ALTER TABLE batches DROP COLUMN reader;
+            ALTER TABLE batches DROP COLUMN creations; ALTER TABLE records DROP COLUMN cohorts;
+            DROP TABLE holdings; DROP TABLE inventories; DROP TABLE inventory_versions;
             PRAGMA user_version = 6
             """)
         let ledger = try SQLiteLedger(directory: directory.path, layout: layout)

@@ -27,6 +27,11 @@ package struct Observation: Hashable, Sendable {
     /// Of every key that a workload can know, batch by batch.
     var origins: [Bool] = []
     var unsunk: [JobKey] = []
+    /// Encoded, batch by batch.
+    var inventories: [[UInt8]] = []
+    /// Of every cell with records, batch by batch.
+    var holdings: [CellHoldings] = []
+    var heldKeys: [[HeldKey]] = []
     private let layout: ShardLayout
 
     struct OutboxTarget: Hashable, Sendable {
@@ -42,6 +47,11 @@ package struct Observation: Hashable, Sendable {
         for id in Workload.batchIDs + [BatchID(name: "unknown")] {
             counts.append(try ledger.counts(id))
             owed.append(try ledger.outboxCount(id))
+            inventories.append(try ledger.inventory(of: id).bytes)
+            for (cell, held) in try ledger.holdings(of: id).cells.sorted(by: { $0.key < $1.key }) {
+                holdings.append(held)
+                heldKeys.append(try ledger.keys(of: id, in: cell))
+            }
             for outcome in [nil] + Outcome.allCases.map(Optional.some) {
                 listings.append(try Self.listing(ledger, id, outcome))
             }

@@ -7,6 +7,8 @@ import ClusterModel
 package enum LedgerCall: Sendable {
     case merge(Record, StoredResult?)
     case mergeBatch(Batch)
+    /// Raises the marks of a batch to what the ledger holds, and records a submission with this id.
+    case mark(BatchID, submission: UInt64)
     case dropRemoved(limit: Int)
     case owe(JobKey, NodeID)
     /// Acknowledges the n-th entry of a target's outbox, with a sequence that is off by `skew`.
@@ -82,7 +84,8 @@ package struct Workload: Sendable {
         let number = Int.random(in: 0..<jobCount, using: &random)
         let target = Self.targets[Int.random(in: 0..<3, using: &random)]
         switch Int.random(in: 0..<100, using: &random) {
-        case 0..<55: return merge(batch, number, &random)
+        case 0..<52: return merge(batch, number, &random)
+        case 52..<55: return .mark(batch, submission: UInt64(number % 4 + 1))
         case 55..<60:
             return .noteSunk(
                 index: Int.random(in: 0..<6, using: &random), withRemainder: Bool.random(using: &random))
@@ -149,7 +152,8 @@ package struct Workload: Sendable {
             key: key(batch, number), specification: specification, epoch: UInt32(draw(0..<12) / 5), outcome: outcome,
             attempts: attempts, runner: [nil, Self.node, Self.targets[1]][draw(0..<3)],
             failures: UInt32(draw(0..<Int(attempts) + 1)), lastFailure: failure,
-            resultDigest: result?.digest)
+            resultDigest: result?.digest,
+            cohorts: number % 4 == 0 ? .any : CohortRange(UInt32(attempts) << 16))
         return .merge(record, result)
     }
 }
@@ -160,6 +164,11 @@ extension LedgerCall {
         switch self {
         case .merge(let record, let result): return try ledger.merge(record, result: result)
         case .mergeBatch(let batch): return "batch \(try ledger.merge(batch))"
+        case .mark(let batch, let id):
+            let known = try ledger.inventory(of: batch)
+            var update = Inventory(submissions: [SubmissionRecord(id: id, owner: Workload.node, boot: Boot(1))])
+            for (cell, held) in try ledger.holdings(of: batch).cells { update[cell] = known[cell].raised(to: held) }
+            return try ledger.merge(known.recording(update), into: batch)
         case .dropRemoved(let limit): return "dropped \(try ledger.dropRemoved(limit: limit))"
         case .owe(let key, let target):
             do throws(LedgerError) {

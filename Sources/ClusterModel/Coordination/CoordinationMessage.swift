@@ -27,6 +27,8 @@ package enum CoordinationMessage: Hashable, Sendable {
     case catalogueConfirmation(UInt64)
     /// Batches and settings to merge. `wantsAnswer`: the receiver sends its own back if it differs.
     case catalogue(Catalogue, wantsAnswer: Bool)
+    /// What the batches must contain.
+    case inventory(InventoryMessage)
 
     // MARK: Submission
     /// Jobs for the receiver to admit as their primary.
@@ -218,6 +220,13 @@ package struct Catalogue: Hashable, Sendable {
     package var settings: [ClusterSetting]
     /// At most `Limits.watchChunkCount`.
     package var watches: [Watch]
+    /// The history that the sender belongs to; 0 if it has none yet, or does not say.
+    package var lineage: UInt64 = 0
+    /// The latest `pause --cluster` or `resume --cluster` of each history, at most `lineageLimit`.
+    package var pauses: [UInt64: ClusterSetting] = [:]
+
+    /// Histories whose pauses are kept apart. Nodes of further ones follow the setting of the whole cluster.
+    package static let lineageLimit: Int = 1_024
 
     package init(batches: [Batch], settings: [ClusterSetting] = [], watches: [Watch] = []) {
         self.batches = batches
@@ -236,10 +245,15 @@ package struct Submission: Hashable, Sendable {
     /// Names pages that the file, as the specification says it is, does not have: nothing new is made of it, and what is
     /// there of another version of the file is taken back.
     package let isBeyondEnd: Bool
+    /// Why the input cannot be processed as it was given. It becomes a failed job, which restarts when it is submitted
+    /// without a rejection.
+    package var rejection: Failure?
 
     package init(
-        key: JobKey, specification: JobSpecification, fileEpoch: UInt32 = 0, isBeyondEnd: Bool = false
+        key: JobKey, specification: JobSpecification, fileEpoch: UInt32 = 0, isBeyondEnd: Bool = false,
+        rejection: Failure? = nil
     ) {
+        self.rejection = rejection
         self.key = key
         self.specification = specification
         self.fileEpoch = fileEpoch
@@ -253,8 +267,11 @@ package struct AdmitRequest: Hashable, Sendable {
     package var batch: Batch
     /// At most `Limits.submissionChunkCount`.
     package var entries: [Submission]
+    /// The highest `CellMarks.floor` of the entries' cells at the sender: a primary that has just joined may not know it.
+    package var floor: UInt32
 
-    package init(number: UInt64, batch: Batch, entries: [Submission]) {
+    package init(number: UInt64, batch: Batch, entries: [Submission], floor: UInt32 = 0) {
+        self.floor = floor
         self.number = number
         self.batch = batch
         self.entries = entries
@@ -270,6 +287,8 @@ package struct AdmitAnswer: Hashable, Sendable {
     package var copies: Int
     /// Why nothing was admitted; nil when it was.
     package var refusal: String?
+    /// The marks that cover the admitted jobs, so that they outlive the shard's replicas.
+    package var marks: Inventory = Inventory()
 
     package init(number: UInt64, new: Int = 0, known: Int = 0, changed: Int = 0, copies: Int, refusal: String? = nil) {
         self.number = number

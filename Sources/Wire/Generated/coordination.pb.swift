@@ -216,6 +216,39 @@ package nonisolated struct Ocr_V1_CoordinationEnvelope: Sendable {
     set {kind = .improved(newValue)}
   }
 
+  /// Not sent to releases before 0.2.
+  package var inventoryDigest: UInt64 {
+    get {
+      if case .inventoryDigest(let v)? = kind {return v}
+      return 0
+    }
+    set {kind = .inventoryDigest(newValue)}
+  }
+
+  package var inventoryList: Ocr_V1_InventoryListMessage {
+    get {
+      if case .inventoryList(let v)? = kind {return v}
+      return Ocr_V1_InventoryListMessage()
+    }
+    set {kind = .inventoryList(newValue)}
+  }
+
+  package var inventoryUpdate: Ocr_V1_InventoryUpdateMessage {
+    get {
+      if case .inventoryUpdate(let v)? = kind {return v}
+      return Ocr_V1_InventoryUpdateMessage()
+    }
+    set {kind = .inventoryUpdate(newValue)}
+  }
+
+  package var inventoryReceipt: UInt64 {
+    get {
+      if case .inventoryReceipt(let v)? = kind {return v}
+      return 0
+    }
+    set {kind = .inventoryReceipt(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Kind: Equatable, Sendable {
@@ -243,6 +276,11 @@ package nonisolated struct Ocr_V1_CoordinationEnvelope: Sendable {
     case improve(Ocr_V1_ImproveMessage)
     /// The number of an `improve` that is decided.
     case improved(UInt64)
+    /// Not sent to releases before 0.2.
+    case inventoryDigest(UInt64)
+    case inventoryList(Ocr_V1_InventoryListMessage)
+    case inventoryUpdate(Ocr_V1_InventoryUpdateMessage)
+    case inventoryReceipt(UInt64)
 
   }
 
@@ -400,6 +438,12 @@ package nonisolated struct Ocr_V1_RecordMessage: @unchecked Sendable {
     set {_uniqueStorage()._resultDigest = newValue}
   }
 
+  /// CohortRange.packed.
+  package var cohorts: UInt64 {
+    get {_storage._cohorts}
+    set {_uniqueStorage()._cohorts = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -539,6 +583,12 @@ package nonisolated struct Ocr_V1_BatchMessage: @unchecked Sendable {
   package var hasReader: Bool {_storage._reader != nil}
   /// Clears the value of `reader`. Subsequent reads from it will return its default value.
   package mutating func clearReader() {_uniqueStorage()._reader = nil}
+
+  /// [BatchCreation].bytes.
+  package var creations: Data {
+    get {_storage._creations}
+    set {_uniqueStorage()._creations = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -807,39 +857,108 @@ package nonisolated struct Ocr_V1_CatalogueMessage: Sendable {
 
   package var watches: [Ocr_V1_WatchMessage] = []
 
+  /// The sender's history, and the pause setting of each history: the n-th lineage has the n-th pause.
+  package var lineage: UInt64 = 0
+
+  package var pauseLineages: [UInt64] = []
+
+  package var pauses: [Ocr_V1_SettingMessage] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 }
 
-package nonisolated struct Ocr_V1_SubmissionMessage: Sendable {
+/// The n-th batch has the n-th digest.
+package nonisolated struct Ocr_V1_InventoryListMessage: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var key: Data = Data()
+  package var batches: [Ocr_V1_BatchSelectionMessage] = []
 
-  /// Of the batch that the message names.
-  package var specification: Ocr_V1_SpecificationMessage {
-    get {_specification ?? Ocr_V1_SpecificationMessage()}
-    set {_specification = newValue}
+  package var digests: [UInt64] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Ocr_V1_InventoryUpdateMessage: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var batch: Ocr_V1_BatchMessage {
+    get {_batch ?? Ocr_V1_BatchMessage()}
+    set {_batch = newValue}
   }
-  /// Returns true if `specification` has been explicitly set.
-  package var hasSpecification: Bool {self._specification != nil}
-  /// Clears the value of `specification`. Subsequent reads from it will return its default value.
-  package mutating func clearSpecification() {self._specification = nil}
+  /// Returns true if `batch` has been explicitly set.
+  package var hasBatch: Bool {self._batch != nil}
+  /// Clears the value of `batch`. Subsequent reads from it will return its default value.
+  package mutating func clearBatch() {self._batch = nil}
 
-  /// Of a further part of a file: the epoch of the file's first part.
-  package var fileEpoch: UInt32 = 0
+  /// Inventory.bytes.
+  package var inventory: Data = Data()
 
-  /// Pages that the file does not have any more: what is there of another version of it is cancelled.
-  package var isBeyondEnd: Bool = false
+  package var number: UInt64 = 0
+
+  package var isWhole: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _specification: Ocr_V1_SpecificationMessage? = nil
+  fileprivate var _batch: Ocr_V1_BatchMessage? = nil
+}
+
+package nonisolated struct Ocr_V1_SubmissionMessage: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var key: Data {
+    get {_storage._key}
+    set {_uniqueStorage()._key = newValue}
+  }
+
+  /// Of the batch that the message names.
+  package var specification: Ocr_V1_SpecificationMessage {
+    get {_storage._specification ?? Ocr_V1_SpecificationMessage()}
+    set {_uniqueStorage()._specification = newValue}
+  }
+  /// Returns true if `specification` has been explicitly set.
+  package var hasSpecification: Bool {_storage._specification != nil}
+  /// Clears the value of `specification`. Subsequent reads from it will return its default value.
+  package mutating func clearSpecification() {_uniqueStorage()._specification = nil}
+
+  /// Of a further part of a file: the epoch of the file's first part.
+  package var fileEpoch: UInt32 {
+    get {_storage._fileEpoch}
+    set {_uniqueStorage()._fileEpoch = newValue}
+  }
+
+  /// Pages that the file does not have any more: what is there of another version of it is cancelled.
+  package var isBeyondEnd: Bool {
+    get {_storage._isBeyondEnd}
+    set {_uniqueStorage()._isBeyondEnd = newValue}
+  }
+
+  /// The input becomes a failed job. `attempt` is 0.
+  package var rejection: Ocr_V1_AttemptFailureMessage {
+    get {_storage._rejection ?? Ocr_V1_AttemptFailureMessage()}
+    set {_uniqueStorage()._rejection = newValue}
+  }
+  /// Returns true if `rejection` has been explicitly set.
+  package var hasRejection: Bool {_storage._rejection != nil}
+  /// Clears the value of `rejection`. Subsequent reads from it will return its default value.
+  package mutating func clearRejection() {_uniqueStorage()._rejection = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Ocr_V1_AdmitMessage: Sendable {
@@ -859,6 +978,8 @@ package nonisolated struct Ocr_V1_AdmitMessage: Sendable {
   package mutating func clearBatch() {self._batch = nil}
 
   package var entries: [Ocr_V1_SubmissionMessage] = []
+
+  package var floor: UInt32 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -891,6 +1012,9 @@ package nonisolated struct Ocr_V1_AdmittedMessage: Sendable {
   package var hasRefusal: Bool {self._refusal != nil}
   /// Clears the value of `refusal`. Subsequent reads from it will return its default value.
   package mutating func clearRefusal() {self._refusal = nil}
+
+  /// Inventory.bytes.
+  package var marks: Data = Data()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1199,7 +1323,7 @@ fileprivate nonisolated let _protobuf_package = "ocr.v1"
 
 nonisolated extension Ocr_V1_CoordinationEnvelope: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CoordinationEnvelope"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}copies\0\u{1}receipts\0\u{1}digests\0\u{1}comparison\0\u{1}keys\0\u{3}key_answer\0\u{3}catalogue_digest\0\u{1}catalogue\0\u{1}admit\0\u{1}admitted\0\u{1}steal\0\u{1}grant\0\u{1}renew\0\u{1}lost\0\u{3}give_back\0\u{1}operate\0\u{1}operated\0\u{3}catalogue_confirmation\0\u{2}\u{c}sunk\0\u{1}unsunk\0\u{1}improve\0\u{1}improved\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}copies\0\u{1}receipts\0\u{1}digests\0\u{1}comparison\0\u{1}keys\0\u{3}key_answer\0\u{3}catalogue_digest\0\u{1}catalogue\0\u{1}admit\0\u{1}admitted\0\u{1}steal\0\u{1}grant\0\u{1}renew\0\u{1}lost\0\u{3}give_back\0\u{1}operate\0\u{1}operated\0\u{3}catalogue_confirmation\0\u{2}\u{c}sunk\0\u{1}unsunk\0\u{1}improve\0\u{1}improved\0\u{3}inventory_digest\0\u{3}inventory_list\0\u{3}inventory_update\0\u{3}inventory_receipt\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1478,6 +1602,48 @@ nonisolated extension Ocr_V1_CoordinationEnvelope: SwiftProtobuf.Message, SwiftP
           self.kind = .improved(v)
         }
       }()
+      case 34: try {
+        var v: UInt64?
+        try decoder.decodeSingularFixed64Field(value: &v)
+        if let v = v {
+          if self.kind != nil {try decoder.handleConflictingOneOf()}
+          self.kind = .inventoryDigest(v)
+        }
+      }()
+      case 35: try {
+        var v: Ocr_V1_InventoryListMessage?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .inventoryList(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .inventoryList(v)
+        }
+      }()
+      case 36: try {
+        var v: Ocr_V1_InventoryUpdateMessage?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .inventoryUpdate(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .inventoryUpdate(v)
+        }
+      }()
+      case 37: try {
+        var v: UInt64?
+        try decoder.decodeSingularFixed64Field(value: &v)
+        if let v = v {
+          if self.kind != nil {try decoder.handleConflictingOneOf()}
+          self.kind = .inventoryReceipt(v)
+        }
+      }()
       default: break
       }
     }
@@ -1576,6 +1742,22 @@ nonisolated extension Ocr_V1_CoordinationEnvelope: SwiftProtobuf.Message, SwiftP
     case .improved?: try {
       guard case .improved(let v)? = self.kind else { preconditionFailure() }
       try visitor.visitSingularFixed64Field(value: v, fieldNumber: 33)
+    }()
+    case .inventoryDigest?: try {
+      guard case .inventoryDigest(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularFixed64Field(value: v, fieldNumber: 34)
+    }()
+    case .inventoryList?: try {
+      guard case .inventoryList(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 35)
+    }()
+    case .inventoryUpdate?: try {
+      guard case .inventoryUpdate(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 36)
+    }()
+    case .inventoryReceipt?: try {
+      guard case .inventoryReceipt(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularFixed64Field(value: v, fieldNumber: 37)
     }()
     case nil: break
     }
@@ -1745,7 +1927,7 @@ nonisolated extension Ocr_V1_AttemptFailureMessage: SwiftProtobuf.Message, Swift
 
 nonisolated extension Ocr_V1_RecordMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RecordMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}specification\0\u{1}epoch\0\u{1}outcome\0\u{1}attempts\0\u{1}runner\0\u{1}failures\0\u{3}last_failure\0\u{3}result_digest\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}specification\0\u{1}epoch\0\u{1}outcome\0\u{1}attempts\0\u{1}runner\0\u{1}failures\0\u{3}last_failure\0\u{3}result_digest\0\u{1}cohorts\0")
 
   fileprivate class _StorageClass {
     var _key: Data = Data()
@@ -1757,6 +1939,7 @@ nonisolated extension Ocr_V1_RecordMessage: SwiftProtobuf.Message, SwiftProtobuf
     var _failures: UInt32 = 0
     var _lastFailure: Ocr_V1_AttemptFailureMessage? = nil
     var _resultDigest: Data = Data()
+    var _cohorts: UInt64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1776,6 +1959,7 @@ nonisolated extension Ocr_V1_RecordMessage: SwiftProtobuf.Message, SwiftProtobuf
       _failures = source._failures
       _lastFailure = source._lastFailure
       _resultDigest = source._resultDigest
+      _cohorts = source._cohorts
     }
   }
 
@@ -1803,6 +1987,7 @@ nonisolated extension Ocr_V1_RecordMessage: SwiftProtobuf.Message, SwiftProtobuf
         case 7: try { try decoder.decodeSingularUInt32Field(value: &_storage._failures) }()
         case 8: try { try decoder.decodeSingularMessageField(value: &_storage._lastFailure) }()
         case 9: try { try decoder.decodeSingularBytesField(value: &_storage._resultDigest) }()
+        case 10: try { try decoder.decodeSingularFixed64Field(value: &_storage._cohorts) }()
         default: break
         }
       }
@@ -1842,6 +2027,9 @@ nonisolated extension Ocr_V1_RecordMessage: SwiftProtobuf.Message, SwiftProtobuf
       if !_storage._resultDigest.isEmpty {
         try visitor.visitSingularBytesField(value: _storage._resultDigest, fieldNumber: 9)
       }
+      if _storage._cohorts != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._cohorts, fieldNumber: 10)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1860,6 +2048,7 @@ nonisolated extension Ocr_V1_RecordMessage: SwiftProtobuf.Message, SwiftProtobuf
         if _storage._failures != rhs_storage._failures {return false}
         if _storage._lastFailure != rhs_storage._lastFailure {return false}
         if _storage._resultDigest != rhs_storage._resultDigest {return false}
+        if _storage._cohorts != rhs_storage._cohorts {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1871,7 +2060,7 @@ nonisolated extension Ocr_V1_RecordMessage: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Ocr_V1_BatchMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BatchMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}generation\0\u{3}page_segmentation_mode\0\u{1}dpi\0\u{1}outputs\0\u{1}language\0\u{1}version\0\u{1}writer\0\u{3}created_seconds\0\u{3}is_removed\0\u{1}models\0\u{3}rotates_pages\0\u{1}deskews\0\u{1}sink\0\u{1}improves\0\u{3}improves_generation\0\u{2}\u{4}quality\0\u{1}shrinks\0\u{2}\u{9}reader\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}generation\0\u{3}page_segmentation_mode\0\u{1}dpi\0\u{1}outputs\0\u{1}language\0\u{1}version\0\u{1}writer\0\u{3}created_seconds\0\u{3}is_removed\0\u{1}models\0\u{3}rotates_pages\0\u{1}deskews\0\u{1}sink\0\u{1}improves\0\u{3}improves_generation\0\u{2}\u{4}quality\0\u{1}shrinks\0\u{2}\u{9}reader\0\u{1}creations\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -1893,6 +2082,7 @@ nonisolated extension Ocr_V1_BatchMessage: SwiftProtobuf.Message, SwiftProtobuf.
     var _quality: String? = nil
     var _shrinks: Bool = false
     var _reader: String? = nil
+    var _creations: Data = Data()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1922,6 +2112,7 @@ nonisolated extension Ocr_V1_BatchMessage: SwiftProtobuf.Message, SwiftProtobuf.
       _quality = source._quality
       _shrinks = source._shrinks
       _reader = source._reader
+      _creations = source._creations
     }
   }
 
@@ -1959,6 +2150,7 @@ nonisolated extension Ocr_V1_BatchMessage: SwiftProtobuf.Message, SwiftProtobuf.
         case 20: try { try decoder.decodeSingularStringField(value: &_storage._quality) }()
         case 21: try { try decoder.decodeSingularBoolField(value: &_storage._shrinks) }()
         case 30: try { try decoder.decodeSingularStringField(value: &_storage._reader) }()
+        case 31: try { try decoder.decodeSingularBytesField(value: &_storage._creations) }()
         default: break
         }
       }
@@ -2028,6 +2220,9 @@ nonisolated extension Ocr_V1_BatchMessage: SwiftProtobuf.Message, SwiftProtobuf.
       try { if let v = _storage._reader {
         try visitor.visitSingularStringField(value: v, fieldNumber: 30)
       } }()
+      if !_storage._creations.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._creations, fieldNumber: 31)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2056,6 +2251,7 @@ nonisolated extension Ocr_V1_BatchMessage: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._quality != rhs_storage._quality {return false}
         if _storage._shrinks != rhs_storage._shrinks {return false}
         if _storage._reader != rhs_storage._reader {return false}
+        if _storage._creations != rhs_storage._creations {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2600,7 +2796,7 @@ nonisolated extension Ocr_V1_WatchMessage: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Ocr_V1_CatalogueMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CatalogueMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batches\0\u{1}settings\0\u{3}wants_answer\0\u{1}watches\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batches\0\u{1}settings\0\u{3}wants_answer\0\u{1}watches\0\u{1}lineage\0\u{3}pause_lineages\0\u{1}pauses\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2612,6 +2808,9 @@ nonisolated extension Ocr_V1_CatalogueMessage: SwiftProtobuf.Message, SwiftProto
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.settings) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.wantsAnswer) }()
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.watches) }()
+      case 5: try { try decoder.decodeSingularFixed64Field(value: &self.lineage) }()
+      case 6: try { try decoder.decodeRepeatedFixed64Field(value: &self.pauseLineages) }()
+      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.pauses) }()
       default: break
       }
     }
@@ -2630,6 +2829,15 @@ nonisolated extension Ocr_V1_CatalogueMessage: SwiftProtobuf.Message, SwiftProto
     if !self.watches.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.watches, fieldNumber: 4)
     }
+    if self.lineage != 0 {
+      try visitor.visitSingularFixed64Field(value: self.lineage, fieldNumber: 5)
+    }
+    if !self.pauseLineages.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.pauseLineages, fieldNumber: 6)
+    }
+    if !self.pauses.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.pauses, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2638,14 +2846,17 @@ nonisolated extension Ocr_V1_CatalogueMessage: SwiftProtobuf.Message, SwiftProto
     if lhs.settings != rhs.settings {return false}
     if lhs.wantsAnswer != rhs.wantsAnswer {return false}
     if lhs.watches != rhs.watches {return false}
+    if lhs.lineage != rhs.lineage {return false}
+    if lhs.pauseLineages != rhs.pauseLineages {return false}
+    if lhs.pauses != rhs.pauses {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
 }
 
-nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".SubmissionMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}specification\0\u{3}file_epoch\0\u{3}is_beyond_end\0")
+nonisolated extension Ocr_V1_InventoryListMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".InventoryListMessage"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batches\0\u{1}digests\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2653,10 +2864,45 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularBytesField(value: &self.key) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._specification) }()
-      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.fileEpoch) }()
-      case 4: try { try decoder.decodeSingularBoolField(value: &self.isBeyondEnd) }()
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.batches) }()
+      case 2: try { try decoder.decodeRepeatedFixed64Field(value: &self.digests) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.batches.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.batches, fieldNumber: 1)
+    }
+    if !self.digests.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.digests, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_InventoryListMessage, rhs: Ocr_V1_InventoryListMessage) -> Bool {
+    if lhs.batches != rhs.batches {return false}
+    if lhs.digests != rhs.digests {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_InventoryUpdateMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".InventoryUpdateMessage"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}inventory\0\u{1}number\0\u{3}is_whole\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._batch) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.inventory) }()
+      case 3: try { try decoder.decodeSingularFixed64Field(value: &self.number) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.isWhole) }()
       default: break
       }
     }
@@ -2667,26 +2913,124 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
     // allocates stack space for every if/case branch local when no optimizations
     // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
     // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.key.isEmpty {
-      try visitor.visitSingularBytesField(value: self.key, fieldNumber: 1)
-    }
-    try { if let v = self._specification {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    try { if let v = self._batch {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
     } }()
-    if self.fileEpoch != 0 {
-      try visitor.visitSingularUInt32Field(value: self.fileEpoch, fieldNumber: 3)
+    if !self.inventory.isEmpty {
+      try visitor.visitSingularBytesField(value: self.inventory, fieldNumber: 2)
     }
-    if self.isBeyondEnd != false {
-      try visitor.visitSingularBoolField(value: self.isBeyondEnd, fieldNumber: 4)
+    if self.number != 0 {
+      try visitor.visitSingularFixed64Field(value: self.number, fieldNumber: 3)
+    }
+    if self.isWhole != false {
+      try visitor.visitSingularBoolField(value: self.isWhole, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_InventoryUpdateMessage, rhs: Ocr_V1_InventoryUpdateMessage) -> Bool {
+    if lhs._batch != rhs._batch {return false}
+    if lhs.inventory != rhs.inventory {return false}
+    if lhs.number != rhs.number {return false}
+    if lhs.isWhole != rhs.isWhole {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SubmissionMessage"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}specification\0\u{3}file_epoch\0\u{3}is_beyond_end\0\u{1}rejection\0")
+
+  fileprivate class _StorageClass {
+    var _key: Data = Data()
+    var _specification: Ocr_V1_SpecificationMessage? = nil
+    var _fileEpoch: UInt32 = 0
+    var _isBeyondEnd: Bool = false
+    var _rejection: Ocr_V1_AttemptFailureMessage? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _key = source._key
+      _specification = source._specification
+      _fileEpoch = source._fileEpoch
+      _isBeyondEnd = source._isBeyondEnd
+      _rejection = source._rejection
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularBytesField(value: &_storage._key) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._specification) }()
+        case 3: try { try decoder.decodeSingularUInt32Field(value: &_storage._fileEpoch) }()
+        case 4: try { try decoder.decodeSingularBoolField(value: &_storage._isBeyondEnd) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._rejection) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._key.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._key, fieldNumber: 1)
+      }
+      try { if let v = _storage._specification {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      if _storage._fileEpoch != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._fileEpoch, fieldNumber: 3)
+      }
+      if _storage._isBeyondEnd != false {
+        try visitor.visitSingularBoolField(value: _storage._isBeyondEnd, fieldNumber: 4)
+      }
+      try { if let v = _storage._rejection {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_SubmissionMessage, rhs: Ocr_V1_SubmissionMessage) -> Bool {
-    if lhs.key != rhs.key {return false}
-    if lhs._specification != rhs._specification {return false}
-    if lhs.fileEpoch != rhs.fileEpoch {return false}
-    if lhs.isBeyondEnd != rhs.isBeyondEnd {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._key != rhs_storage._key {return false}
+        if _storage._specification != rhs_storage._specification {return false}
+        if _storage._fileEpoch != rhs_storage._fileEpoch {return false}
+        if _storage._isBeyondEnd != rhs_storage._isBeyondEnd {return false}
+        if _storage._rejection != rhs_storage._rejection {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2694,7 +3038,7 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Ocr_V1_AdmitMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".AdmitMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}batch\0\u{1}entries\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}batch\0\u{1}entries\0\u{1}floor\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2705,6 +3049,7 @@ nonisolated extension Ocr_V1_AdmitMessage: SwiftProtobuf.Message, SwiftProtobuf.
       case 1: try { try decoder.decodeSingularFixed64Field(value: &self.number) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._batch) }()
       case 3: try { try decoder.decodeRepeatedMessageField(value: &self.entries) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.floor) }()
       default: break
       }
     }
@@ -2724,6 +3069,9 @@ nonisolated extension Ocr_V1_AdmitMessage: SwiftProtobuf.Message, SwiftProtobuf.
     if !self.entries.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.entries, fieldNumber: 3)
     }
+    if self.floor != 0 {
+      try visitor.visitSingularUInt32Field(value: self.floor, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2731,6 +3079,7 @@ nonisolated extension Ocr_V1_AdmitMessage: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.number != rhs.number {return false}
     if lhs._batch != rhs._batch {return false}
     if lhs.entries != rhs.entries {return false}
+    if lhs.floor != rhs.floor {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2738,7 +3087,7 @@ nonisolated extension Ocr_V1_AdmitMessage: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Ocr_V1_AdmittedMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".AdmittedMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{3}new_count\0\u{3}known_count\0\u{3}changed_count\0\u{1}copies\0\u{1}refusal\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{3}new_count\0\u{3}known_count\0\u{3}changed_count\0\u{1}copies\0\u{1}refusal\0\u{1}marks\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2752,6 +3101,7 @@ nonisolated extension Ocr_V1_AdmittedMessage: SwiftProtobuf.Message, SwiftProtob
       case 4: try { try decoder.decodeSingularUInt32Field(value: &self.changedCount) }()
       case 5: try { try decoder.decodeSingularUInt32Field(value: &self.copies) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self._refusal) }()
+      case 7: try { try decoder.decodeSingularBytesField(value: &self.marks) }()
       default: break
       }
     }
@@ -2780,6 +3130,9 @@ nonisolated extension Ocr_V1_AdmittedMessage: SwiftProtobuf.Message, SwiftProtob
     try { if let v = self._refusal {
       try visitor.visitSingularStringField(value: v, fieldNumber: 6)
     } }()
+    if !self.marks.isEmpty {
+      try visitor.visitSingularBytesField(value: self.marks, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2790,6 +3143,7 @@ nonisolated extension Ocr_V1_AdmittedMessage: SwiftProtobuf.Message, SwiftProtob
     if lhs.changedCount != rhs.changedCount {return false}
     if lhs.copies != rhs.copies {return false}
     if lhs._refusal != rhs._refusal {return false}
+    if lhs.marks != rhs.marks {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

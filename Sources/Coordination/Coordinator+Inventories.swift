@@ -1,0 +1,182 @@
+// Spreading what each batch must contain (`Inventory`).
+//
+// A primary writes marks when it admits jobs, and its answer carries them to the submitting node. That node announces
+// them to all members when a submission ends. Everything else spreads by comparing digests with a random member, once a
+// second while inventories change.
+
+import ClusterModel
+
+extension Coordinator {
+    private static let spreadInterval: Duration = .seconds(1)
+    private static let announcementResend: Duration = .milliseconds(500)
+    /// Members to which a draining node hands what only it may know.
+    private static let heirCount: Int = 3
+
+    /// Covers everything that is replicated to all nodes and that earlier releases do not compare.
+    private var inventoryDigest: UInt64 { inventories.digest ^ catalogue.pausesDigest }
+
+    mutating func readInventories(ledger: some Ledger) throws(LedgerError) {
+        for batch in try ledger.batches() {
+            inventories.note(batch, inventoryDigest: try ledger.inventory(of: batch.id).digest)
+            guard !batch.isRemoved else { continue }
+            inventories.unaudited.insert(batch.id)
+            timers[.audit] = .origin
+        }
+    }
+
+    /// Merges an update into the inventory of a batch.
+    ///
+    /// - Parameter isOwn: this node made the marks, or a primary answered with them.
+    mutating func merge(
+        _ update: Inventory, into id: BatchID, isOwn: Bool, in step: inout Step<some Ledger>
+    ) throws(LedgerError) {
+        guard !update.isEmpty, let batch = try step.ledger.batch(id) else { return }
+        let changed = try step.ledger.merge(update, into: id)
+        if isOwn, !update.cells.isEmpty {
+            var shards = inventories.unspread[id] ?? ShardSet(layout: layout)
+            for cell in update.cells.keys { shards.insert(cell.shard) }
+            inventories.unspread[id] = shards
+        }
+        guard !changed.isEmpty else { return }
+        inventories.note(batch, inventoryDigest: try step.ledger.inventory(of: id).digest)
+        spreadSoon(at: step.now)
+        if isOwn { inventories.unshared.insert(id) }
+    }
+
+    mutating func spreadSoon(at now: Instant) {
+        if timers[.catalogue] != nil { timers.bringForward(.catalogue, to: now + Self.spreadInterval) }
+    }
+
+    // MARK: Comparing
+
+    mutating func compareInventories(with peer: NodeID, in step: inout Step<some Ledger>) {
+        guard members.keepsInventories(peer) else { return }
+        send(.inventory(.digest(inventoryDigest)), to: peer, in: &step)
+    }
+
+    /// Compares catalogue and inventories with these members now, because their answers to a question differed.
+    mutating func synchronise(with peers: [NodeID], in step: inout Step<some Ledger>) {
+        for peer in peers where peer != node && members.isAlive(peer) {
+            send(.catalogueDigest(catalogue.digest), to: peer, in: &step)
+            compareInventories(with: peer, in: &step)
+        }
+    }
+
+    mutating func handleInventory(
+        _ message: InventoryMessage, from peer: NodeID, in step: inout Step<some Ledger>
+    ) throws(LedgerError) {
+        switch message {
+        case .digest(let digest) where digest == inventoryDigest:
+            if members.isServing(peer) { inventories.unshared = [] }
+        case .digest:
+            send(.catalogue(withPauses(Catalogue(batches: [])), wantsAnswer: false), to: peer, in: &step)
+            let all = inventories.digests.inOrder.map { BatchDigest(batch: $0.key, digest: $0.value) }
+            for start in stride(from: 0, to: all.count, by: Limits.catalogueChunkCount) {
+                send(.inventory(.list(Array(all[start...].prefix(Limits.catalogueChunkCount)))), to: peer, in: &step)
+            }
+        case .list(let digests):
+            // A batch that is not known here arrives with the catalogue, and its inventory with the next comparison.
+            for theirs in digests where inventories.digests[theirs.batch] != theirs.digest {
+                guard let batch = try step.ledger.batch(theirs.batch) else { continue }
+                let own = InventoryUpdate(
+                    batch: batch, inventory: try step.ledger.inventory(of: batch.id), isWhole: true)
+                send(.inventory(.update(own)), to: peer, in: &step)
+            }
+        case .update(let update): try take(update, from: peer, in: &step)
+        case .receipt(let number): inventories.announcements[number]?.waiting.remove(peer)
+        }
+    }
+
+    private mutating func take(
+        _ update: InventoryUpdate, from peer: NodeID, in step: inout Step<some Ledger>
+    ) throws(LedgerError) {
+        let id = update.batch.id
+        try merge(Catalogue(batches: [update.batch]), in: &step)
+        try merge(update.inventory, into: id, isOwn: false, in: &step)
+        if update.number != 0 {
+            // A submission may have ended that restored lost jobs: whoever asks after the receipt must see that.
+            if !update.inventory.cells.isEmpty { auditSoon(id, at: step.now) }
+            send(.inventory(.receipt(update.number)), to: peer, in: &step)
+        }
+        guard update.isWhole, let batch = try step.ledger.batch(id) else { return }
+        let news = try step.ledger.inventory(of: id).news(for: update.inventory)
+        guard !news.isEmpty || batch != update.batch else { return }
+        send(.inventory(.update(InventoryUpdate(batch: batch, inventory: news))), to: peer, in: &step)
+    }
+
+    // MARK: Announcing
+
+    /// Records an update and tells all members, together with the marks that they may not have yet.
+    mutating func announce(
+        _ update: Inventory, of id: BatchID, request: RequestID, in step: inout Step<some Ledger>
+    ) throws(LedgerError) {
+        guard let batch = try step.ledger.batch(id), !batch.isRemoved else {
+            return step.reply(.refused("the batch \(id.name) was removed"), to: request)
+        }
+        let recorded = try step.ledger.inventory(of: id).recording(update)
+        try merge(recorded, into: id, isOwn: true, in: &step)
+        var news = try unspreadMarks(of: id, ledger: step.ledger)
+        news.merge(recorded)
+        if !news.cells.isEmpty { auditSoon(id, at: step.now) }
+        begin(announcing: news, of: batch, to: writablePeers, request: request, at: step.now)
+    }
+
+    /// A draining node hands over what only it may know, so that the others can tell what is lost if it goes too early.
+    mutating func bequeathInventories(in step: inout Step<some Ledger>) throws(LedgerError) {
+        guard !inventories.unshared.isEmpty, !configuration.isReadOnly else { return }
+        let staying = writablePeers.filter { members.isServing($0) }
+        let heirs = Array(staying.shuffled(using: &generator).prefix(Self.heirCount))
+        guard !heirs.isEmpty else { return }
+        defer { inventories.unshared = [] }
+        for id in inventories.unshared.sorted() {
+            var news = try unspreadMarks(of: id, ledger: step.ledger)
+            guard let batch = try step.ledger.batch(id) else { continue }
+            news.merge(try step.ledger.inventory(of: id).submissionsOnly)
+            begin(announcing: news, of: batch, to: heirs, request: nil, at: step.now)
+        }
+    }
+
+    private var writablePeers: [NodeID] {
+        members.alivePeers.filter { members.keepsInventories($0) && members[$0]?.standing != .failing }
+    }
+
+    private func unspreadMarks(of id: BatchID, ledger: some Ledger) throws(LedgerError) -> Inventory {
+        guard let shards = inventories.unspread[id] else { return Inventory() }
+        return Inventory(cells: try ledger.inventory(of: id).cells.filter { shards.contains($0.key.shard) })
+    }
+
+    private mutating func begin(
+        announcing news: Inventory, of batch: Batch, to peers: [NodeID], request: RequestID?, at now: Instant
+    ) {
+        let number = takeNumber()
+        inventories.announcements[number] = Announcement(
+            request: request, update: InventoryUpdate(batch: batch, inventory: news, number: number),
+            waiting: Set(peers),
+            nextSend: now, deadline: now + timing.proof)
+    }
+
+    /// Every member has an update. Only marks that have changed since must be announced again.
+    private mutating func noteSpread(_ update: InventoryUpdate, ledger: some Ledger) throws(LedgerError) {
+        let left = try unspreadMarks(of: update.batch.id, ledger: ledger).news(for: update.inventory)
+        var shards = ShardSet(layout: layout)
+        for cell in left.cells.keys { shards.insert(cell.shard) }
+        inventories.unspread[update.batch.id] = shards.isEmpty ? nil : shards
+    }
+
+    /// Sends what is due, and ends the announcements that all have committed. A member that is silent until the deadline
+    /// catches up by comparison.
+    mutating func continueAnnouncements(in step: inout Step<some Ledger>) throws(LedgerError) {
+        for (number, announcement) in inventories.announcements.inOrder {
+            let waiting = announcement.waiting.filter { members.isAlive($0) }.sorted()
+            if waiting.isEmpty || step.now >= announcement.deadline {
+                inventories.announcements[number] = nil
+                guard let request = announcement.request else { continue }
+                if waiting.isEmpty { try noteSpread(announcement.update, ledger: step.ledger) }
+                step.reply(.done, to: request)
+            } else if step.now >= announcement.nextSend {
+                inventories.announcements[number]?.nextSend = step.now + Self.announcementResend
+                for peer in waiting { send(.inventory(.update(announcement.update)), to: peer, in: &step) }
+            }
+        }
+    }
+}

@@ -1,0 +1,83 @@
+// What a batch must contain reaches every node, and a leaving node leaves nothing behind that a live node could take.
+
+import ClusterModel
+import Coordination
+import Ledger
+import Testing
+
+@Suite struct InventorySpreadTests {
+    private func weights(_ cluster: MiniCluster) throws -> [Int] {
+        try cluster.members.map { member in
+            try member.ledger.inventory(of: MiniCluster.batch).cells.values.reduce(0) { $0 + $1.weight }
+        }
+    }
+
+    @Test func `an announcement is answered once every member has the marks of the submission`() throws {
+        let cluster = try MiniCluster(6, replicas: 1)
+        let asked = cluster.members[0]
+        try cluster.open(at: asked)
+        try cluster.submit(0..<50, at: asked)
+        cluster.holds = { _, to, message in
+            if case .inventory = message { to == cluster.members[5].id } else { false }
+        }
+        let record = SubmissionRecord(id: 1, state: .finished, owner: asked.id, boot: Boot(1))
+        asked.replies = []
+        try cluster.step(asked, [.announce(cluster.request(), MiniCluster.batch, Inventory(submissions: [record]))])
+        try cluster.settle()
+        #expect(asked.replies.isEmpty)
+        cluster.holds = nil
+        cluster.release()
+        try cluster.settle()
+        #expect(asked.replies == [.done])
+        #expect(try weights(cluster) == Array(repeating: 50, count: 6))
+    }
+
+    @Test func `jobs of an earlier release become the baseline, and such a member is sent nothing new`() throws {
+        let cluster = try MiniCluster(3)
+        let old = cluster.members[2]
+        let view = cluster.members.map { ClusterMember(id: $0.id, boot: Boot(1), keepsInventories: $0 !== old) }
+        old.isUp = false
+        for member in cluster.members { try cluster.step(member, [.members(view)]) }
+        cluster.sent = []
+        try cluster.open(at: cluster.members[0])
+        let number = cluster.number(withPrimary: cluster.members[0])
+        try cluster.submit([number], at: cluster.members[0])
+        try cluster.advance(.seconds(30))
+        #expect(try cluster.record(number, at: cluster.members[0])?.cohorts == .any)
+        #expect(try weights(cluster) == [1, 1, 0])
+        #expect(!cluster.sent.contains { if case .inventory = $0.message { $0.to == old.id } else { false } })
+    }
+
+    @Test func `a rejected input is a failed job until it is submitted without the rejection`() throws {
+        let cluster = try MiniCluster(3)
+        let asked = cluster.members[0]
+        try cluster.open(at: asked)
+        var entry = MiniCluster.submission(1)
+        entry.rejection = Failure(.languageUnavailable, "und")
+        try cluster.step(asked, [.submit(cluster.request(), [entry])])
+        try cluster.settle()
+        #expect(
+            try cluster.members.map { try cluster.record(1, at: $0)?.reason }
+                == Array(repeating: entry.rejection, count: 3))
+        try cluster.submit([1], at: asked)
+        #expect(try cluster.record(1, at: asked)?.outcome == .pending)
+    }
+
+    @Test func `a leaving node gives a shard to any live node while its replicas are dead`() throws {
+        let cluster = try MiniCluster(4, replicas: 1)
+        let (leaving, staying) = (cluster.members[0], cluster.members[3])
+        try cluster.open(at: leaving)
+        try cluster.step(leaving, [.setClusterPaused(cluster.request(), true)])
+        try cluster.submit(0..<200, at: leaving)
+        let own = try (0..<200).filter { try cluster.record($0, at: leaving) != nil }
+        try cluster.crash(cluster.members[1])
+        try cluster.crash(cluster.members[2])
+        try cluster.step(leaving, [.drain(DrainOrder(mode: .leave, deadline: .seconds(30)))])
+        cluster.standings[leaving.id] = .draining
+        try cluster.tellMembers()
+        try cluster.advance(.seconds(15))
+        #expect(own.contains { cluster.replicaSet(of: $0).allSatisfy(cluster.dead.contains) })
+        #expect(leaving.core.snapshot.drain?.phase == .safe)
+        #expect(try own.allSatisfy { try cluster.record($0, at: staying) != nil })
+    }
+}
