@@ -24,6 +24,8 @@ struct ClusterCommand: ParsableCommand {
     @Flag(help: "Order second passes too.") var redo = false
     @Flag(help: "People and machines blunder: copied disks, silent web servers, missing languages.") var blunders =
         false
+    @Flag(help: "Grow and shrink tenfold, lose any number of disks, interrupt submissions, and check every answer.")
+    var fleet = false
     @Flag(help: "Print the faults and the hash of each seed.") var verbose = false
 
     private func plan(_ seed: UInt64) throws -> ClusterPlan {
@@ -50,6 +52,7 @@ struct ClusterCommand: ParsableCommand {
         }
         plan.writesToSinks = sinks
         plan.hasBlunders = blunders
+        plan.isFleet = fleet
         return plan
     }
 
@@ -87,6 +90,7 @@ private final class Tally: Sendable {
         var steps = 0
         var jobs = 0
         var duplicates = 0
+        var answers = (all: 0, short: 0, complete: 0)
         var rest = Distribution()
         var nextReport = ContinuousClock.now + .seconds(10)
     }
@@ -111,6 +115,9 @@ private final class Tally: Sendable {
             state.steps += outcome.stepCount
             state.jobs += outcome.jobCount
             state.duplicates += outcome.duplicates
+            state.answers.all += outcome.answerCount
+            state.answers.short += outcome.shortCount
+            state.answers.complete += outcome.completeCount
             if let time = outcome.secondsToRest { state.rest.add(time) }
             if !outcome.violations.isEmpty { state.failed.append(seed) }
             if isVerbose || !outcome.violations.isEmpty { Self.print(seed, outcome) }
@@ -141,6 +148,9 @@ private final class Tally: Sendable {
                     Figure("seeds a minute", "\((Double(state.seeds) / seconds * 60).text(0))"),
                     Figure("steps", "\(state.steps)"), Figure("jobs", "\(state.jobs)"),
                     Figure("jobs run once more", "\(state.duplicates)"),
+                    Figure(
+                        "answers checked, short, complete",
+                        "\(state.answers.all), \(state.answers.short), \(state.answers.complete)"),
                     Figure("at rest after healing, median", state.rest.median().text(1) + " s"),
                     Figure("the same, longest", state.rest.maximum.text(1) + " s"),
                     Figure("seeds with a violation", "\(state.failed.count)", target: ("0", state.failed.isEmpty)),

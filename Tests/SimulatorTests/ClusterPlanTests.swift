@@ -34,6 +34,18 @@ import Testing
         }
     }
 
+    @Test func `a fleet that loses any number of disks never calls an answer complete that lacks jobs`() {
+        var (short, complete) = (0, 0)
+        for seed in 1...(Self.isLong ? 1_000 : 25) as ClosedRange<UInt64> {
+            var plan = ClusterPlan(seed: seed)
+            plan.isFleet = true
+            let outcome = expectNothing(of: plan)
+            short += outcome.shortCount
+            complete += outcome.completeCount
+        }
+        #expect(short > 50 && complete > 50, "the plans must both lose jobs and recover")
+    }
+
     @Test func `without faults no job is run twice`() {
         for seed in 1...20 as ClosedRange<UInt64> {
             var plan = ClusterPlan(seed: seed)
@@ -87,7 +99,7 @@ import Testing
         ? Mutation.all.map(\.sabotage)
         : [
             .acknowledgeBeforeCommit, .dropOutbox, .drainWithoutProof, .sinkBeforeDurable,
-            .takeWhatCannotBeRead, .proveFromMemory, .renewOnRaisedBoot, .returnAfterProbe,
+            .takeWhatCannotBeRead, .proveFromMemory, .renewOnRaisedBoot, .returnAfterProbe, .admitWithoutMarks,
         ]
 
     @Test(arguments: sabotages)

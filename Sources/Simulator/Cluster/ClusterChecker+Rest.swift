@@ -28,7 +28,7 @@ extension ClusterWorld {
             if snapshot.syncedShards != snapshot.replicaShards { return "\(node.name) has not compared all" }
         }
         if Set(running.map(batches)).count > 1 { return "not all know the same batches" }
-        return unsunk() ?? unequalShard()
+        return unsunk() ?? unequalShard() ?? unequalInventory()
     }
 
     private func debts(of node: ClusterNode) -> String {
@@ -78,8 +78,16 @@ extension ClusterWorld {
                     return false
                 }
             }
-            if isRemoved || client.removed.contains(job.batch) {
-                if !isRemoved { violate(.tombstone, "\(job.batch) was removed, and nobody knows") }
+            if let removed = client.removed[job.batch], !isRemoved {
+                // The batch stays only for a creation that the removing node did not know.
+                let live = running.flatMap(batches).filter { $0.id == job.batch }.flatMap(\.allCreations)
+                    .filter { $0.removal == nil }
+                if live.isEmpty || live.contains(where: { creation in removed.contains { $0.nonce == creation.nonce } })
+                {
+                    violate(.tombstone, "\(job.batch) was removed, and nobody knows")
+                }
+            }
+            if isRemoved {
                 for node in holders {
                     violate(.tombstone, "\(node.name) has \(ClusterText.text(job.key)) of a removed batch")
                 }
@@ -107,6 +115,7 @@ extension ClusterWorld {
             }
         }
         checkCatalogues()
+        if !settings.isFleet { checkNoFalseAlarm() }
         let duplicates = jobs.jobs.reduce(0) { $0 + $1.duplicates }
         if duplicates > checker.duplicatesAllowed {
             violate(.duplicates, "\(duplicates) jobs were run once more; faults explain \(checker.duplicatesAllowed)")

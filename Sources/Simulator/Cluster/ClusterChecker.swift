@@ -27,6 +27,8 @@ package struct ClusterViolation: Hashable, Sendable {
         case standing
         /// A text was dropped that the sink does not have, or something is missing there in the end.
         case sink
+        /// An answer was complete although jobs were missing, or stayed incomplete although none were.
+        case answer
         case tombstone
         case duplicates
         /// The core's own invariants.
@@ -68,6 +70,8 @@ struct ClusterChecker {
 
 extension ClusterWorld {
     func violate(_ checker: ClusterViolation.Checker, _ text: String) {
+        // These assume that fewer disks are lost than there are replicas.
+        if settings.isFleet, [.copies, .duplicates, .outcome, .wait].contains(checker) { return }
         self.checker.add(
             ClusterViolation(checker: checker, milliseconds: now.nanoseconds / 1_000_000, text: text))
         if let onTrace, let first = nodes.first { onTrace(self, first, "VIOLATION \(checker): \(text)") }

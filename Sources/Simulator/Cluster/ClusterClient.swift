@@ -40,6 +40,8 @@ struct ClusterClient {
         case remove(BatchID, then: SubmissionTask?)
         case change
         case prove
+        /// Hears the reply, or nil if none comes.
+        case follow((CoordinatorReply?) -> Void)
     }
 
     struct Pending {
@@ -55,8 +57,8 @@ struct ClusterClient {
     var cancelled: Set<BatchID> = []
     /// Batches that somebody has asked to be removed.
     var removals: Set<BatchID> = []
-    /// Those whose removal was confirmed.
-    var removed: Set<BatchID> = []
+    /// Those whose removal was confirmed, with the creations that it named.
+    var removed: [BatchID: [BatchCreation]] = [:]
 
     /// Submissions that nobody has confirmed yet.
     var openCount: Int { tasks.count { !$0.isDone } }
@@ -216,7 +218,7 @@ extension ClusterWorld {
 
     // MARK: Asking and hearing
 
-    private func ask(
+    func ask(
         _ node: ClusterNode, _ purpose: ClusterClient.Purpose, _ input: (RequestID) -> CoordinatorInput
     ) {
         let request = RequestID(client.nextRequest)
@@ -228,6 +230,7 @@ extension ClusterWorld {
             guard let left = world.client.pending.removeValue(forKey: request) else { return }
             switch left.purpose {
             case .open(let task), .submit(let task, _): world.goOn(with: task)
+            case .follow(let next): next(nil)
             case .remove, .change, .prove: break
             }
         }
@@ -236,6 +239,7 @@ extension ClusterWorld {
     func hear(_ reply: CoordinatorReply, to request: RequestID) {
         guard let asked = client.pending.removeValue(forKey: request) else { return }
         switch (asked.purpose, reply) {
+        case (.follow(let next), _): next(reply)
         case (.open(let task), .batch(.opened(let batch, _))): submit(task, to: batch, through: asked.node)
         // That of a batch whose name was used again; its end was asked of a node that did not know of this one.
         case (.open(let task), .batch(.passDiffers)): task.isDone = true
@@ -244,8 +248,10 @@ extension ClusterWorld {
         case (.remove(let batch, let next), .done):
             // A node that knew of nobody else may take it with it; one that did not know this generation of the name
             // has removed an older one.
-            let isRemoved = batches(of: asked.node).contains { $0.id == batch && $0.isRemoved }
-            if isRemoved, (asked.node.core?.placement.alive.count ?? 0) > 1 { client.removed.insert(batch) }
+            let tombstone = batches(of: asked.node).first { $0.id == batch && $0.isRemoved }
+            if let tombstone, (asked.node.core?.placement.alive.count ?? 0) > 1 {
+                client.removed[batch] = tombstone.allCreations
+            }
             if let next { submit(next) }
         case (.prove, .proof(let proof)): hear(proof, of: asked.node)
         case (.remove, .refused), (.change, _): break

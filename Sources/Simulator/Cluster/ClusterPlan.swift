@@ -23,6 +23,8 @@ package struct ClusterPlan: Sendable {
     package var hasBlunders = false
     /// Whether the cluster is watched, when all is at rest, until everybody who is gone must have been replaced.
     package var outlastsAbsences = false
+    /// The fleet grows and shrinks tenfold and loses any number of disks, and every answer is checked (FleetDriver).
+    package var isFleet = false
     /// Phase two is over by then.
     package var healingBound = Duration.seconds(400)
 
@@ -54,6 +56,10 @@ package struct ClusterPlan: Sendable {
         package var watchCount = 0
         /// Jobs that have the result of a second pass at the end.
         package var improvedCount = 0
+        /// Of a fleet: answers that were checked, those of them that reported a loss, and those that were complete.
+        package var answerCount = 0
+        package var shortCount = 0
+        package var completeCount = 0
         package var duplicates = 0
         package var duplicatesAllowed = 0
     }
@@ -69,6 +75,24 @@ package struct ClusterPlan: Sendable {
         defer { world.world.close() }
         world.onTrace = trace
         world.world.eventLimit = Self.eventLimit
+        var outcome = isFleet ? FleetDriver(world: world, chance: chance).run(healingBound) : drive(world, chance)
+        if world.stepCount >= Self.stepLimit || world.world.eventCount >= Self.eventLimit {
+            world.violate(.rest, "\(world.stepCount) steps: nodes answer each other without end")
+        }
+        outcome.violations = world.violations
+        var hash = world.hash
+        hash.add(world.world.hash.value)
+        outcome.hash = hash.value
+        outcome.stepCount = world.stepCount
+        outcome.jobCount = world.jobs.jobs.count
+        outcome.watchCount = world.running.first?.core?.watches.count ?? 0
+        outcome.improvedCount = world.improvedCount()
+        outcome.duplicates = world.jobs.jobs.reduce(0) { $0 + $1.duplicates }
+        outcome.duplicatesAllowed = world.checker.duplicatesAllowed
+        return outcome
+    }
+
+    private func drive(_ world: ClusterWorld, _ chance: Chance) -> Outcome {
         var driver = FaultDriver(world: world, chance: chance, kinds: kinds, hasBlunders: hasBlunders)
         driver.prepare()
         driver.injectAll()
@@ -81,20 +105,7 @@ package struct ClusterPlan: Sendable {
             if outlastsAbsences { driver.run(for: world.settings.timing.replaceAfter + .seconds(8)) }
             world.checkRest()
         }
-        if world.stepCount >= Self.stepLimit || world.world.eventCount >= Self.eventLimit {
-            world.violate(.rest, "\(world.stepCount) steps: nodes answer each other without end")
-        }
-        outcome.violations = world.violations
         outcome.faults = driver.log
-        var hash = world.hash
-        hash.add(world.world.hash.value)
-        outcome.hash = hash.value
-        outcome.stepCount = world.stepCount
-        outcome.jobCount = world.jobs.jobs.count
-        outcome.watchCount = world.running.first?.core?.watches.count ?? 0
-        outcome.improvedCount = world.improvedCount()
-        outcome.duplicates = world.jobs.jobs.reduce(0) { $0 + $1.duplicates }
-        outcome.duplicatesAllowed = world.checker.duplicatesAllowed
         return outcome
     }
 
@@ -118,6 +129,12 @@ package struct ClusterPlan: Sendable {
         settings.writesToSinks = writesToSinks
         settings.ordersSecondPasses = ordersSecondPasses
         settings.excusesMoves = excusesMoves
+        if isFleet {
+            settings.isFleet = true
+            settings.nodeCount = 2 + chance.number(below: 2)
+            settings.layout = ShardLayout(exponent: 1 + chance.number(below: 4))
+            settings.timing.replaceAfter = chance.uniform(.seconds(8), .seconds(16))
+        }
         if hasBlunders || kinds?.contains(where: Fault.blunders.contains) == true {
             settings.fetchCount = 2 + chance.number(below: 7)
             settings.hostCount = 1 + chance.number(below: 3)

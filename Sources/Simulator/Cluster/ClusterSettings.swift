@@ -34,6 +34,8 @@ package struct ClusterSettings: Sendable {
     /// What runs when a node comes or goes may be run again. Whole nodes hardly ever do, so that a world without other
     /// faults can do without the excuse.
     package var excusesMoves = true
+    /// Any number of disks may be lost (FleetDriver).
+    package var isFleet = false
     package var sabotage: Set<Sabotage> = []
 
     package init() {

@@ -98,6 +98,12 @@ enum ClusterText {
         case .operated(let answer): "operated \(answer.number & 0xFFFF): \(answer.changed)"
         case .improve(let request): "improve \(request.number & 0xFFFF): \(text(request.key))"
         case .improved(let number): "improved \(number & 0xFFFF)"
+        case .inventory(.update(let update)):
+            "inventory of \(update.batch.id): "
+                + update.inventory.cells.sorted { $0.key < $1.key }.map { cell, marks in
+                    "\(cell.shard.rawValue)=\(marks.marks.map { "\($0.cohort >> 16).\($0.revision):\($0.tally.count)" })"
+                }.joined(separator: " ") + " \(update.inventory.orderedSubmissions.map { "\($0.id) \($0.state)" })"
+        case .inventory(let other): "inventory \(other)"
         }
     }
 }

@@ -42,6 +42,7 @@ package struct Mutation: Sendable {
         case .renewOnRaisedBoot: Mutation(sabotage, [.copiedDisk], 1...3)
         case .returnAfterProbe: Mutation(sabotage, [.tightDisk], 3...5)
         case .ignoreQuality: Mutation(sabotage, [.partition], 2...5, ordersSecondPasses: true)
+        case .admitWithoutMarks, .admitWithoutCohorts: Mutation(sabotage, nil, 2...3)
         }
     }
 
@@ -62,6 +63,7 @@ package struct Mutation: Sendable {
             plan.kinds = kinds
             plan.ordersSecondPasses = ordersSecondPasses
             plan.sabotage = [sabotage]
+            plan.isFleet = sabotage == .admitWithoutMarks || sabotage == .admitWithoutCohorts
             plan.writesToSinks = sabotage == .sinkBeforeDurable
             plan.outlastsAbsences = sabotage == .forgetAbsence
             // What whole nodes run once in this very seed, broken ones run twice: the usual excuse would hide it.

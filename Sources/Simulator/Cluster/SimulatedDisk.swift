@@ -128,6 +128,19 @@ final class SimulatedDisk: Ledger {
     func counts(_ batch: BatchID) throws(LedgerError) -> OutcomeCounts { try ledger.counts(batch) }
     func counts(_ shard: ShardIndex) throws(LedgerError) -> OutcomeCounts { try ledger.counts(shard) }
 
+    // MARK: Inventories
+
+    func inventory(of batch: BatchID) throws(LedgerError) -> Inventory { try ledger.inventory(of: batch) }
+    func holdings(of batch: BatchID) throws(LedgerError) -> Holdings { try ledger.holdings(of: batch) }
+
+    func merge(_ update: Inventory, into batch: BatchID) throws(LedgerError) -> Inventory {
+        try ledger.merge(update, into: batch)
+    }
+
+    func keys(of batch: BatchID, in cell: InventoryCell) throws(LedgerError) -> [HeldKey] {
+        try ledger.keys(of: batch, in: cell)
+    }
+
     // MARK: Comparing and handing over
 
     func digests(_ shard: ShardIndex) throws(LedgerError) -> [RecordDigest] { try ledger.digests(shard) }

@@ -25,7 +25,9 @@ extension TraceHash {
         case .pause(let request): add(104 << 32 | request.rawValue)
         case .resume(let request): add(105 << 32 | request.rawValue)
         case .setClusterPaused(let request, _): add(106 << 32 | request.rawValue)
-        case .removeBatch(let request, _): add(107 << 32 | request.rawValue)
+        case .removeBatch(let request, _, _, _): add(107 << 32 | request.rawValue)
+        case .announce(let request, _, let update): add(request.rawValue ^ update.digest)
+        case .synchronise(let peers): add(118 << 32 | peers.count)
         case .startWatches(let request, let watches): add(112 << 32 | request.rawValue &+ UInt64(watches.count) << 24)
         case .stopWatches(let request, _): add(113 << 32 | request.rawValue)
         case .claimWatch(let watch, _): add(114 << 32 | watch.version)
@@ -158,6 +160,9 @@ extension TraceHash {
             add(150 << 32 | request.number)
             add(request.result.digest.low)
         case .improved(let number): add(151 << 32 | number)
+        case .inventory(.digest(let word)), .inventory(.receipt(let word)): add(word)
+        case .inventory(.list(let digests)): add(152 << 32 | digests.count)
+        case .inventory(.update(let update)): add(update.number ^ update.inventory.digest)
         }
     }
 }

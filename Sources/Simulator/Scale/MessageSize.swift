@@ -30,7 +30,8 @@ enum MessageSize {
             catalogue.batches.count * batch + catalogue.settings.count * 40
                 + catalogue.watches.count * 256
         case .admit(let request): batch + request.entries.count * (identity + source + 12)
-        case .admitted: 24
+        case .admitted(let answer): 24 + 20 * answer.marks.cells.count
+        case .inventory(let message): message.approximateByteCount
         case .steal(let request): 32 + request.languages.count * 6
         case .grant(let grant): batch + 32 + grant.jobs.reduce(0) { $0 + of($1.record) + 2 }
         case .renew(let jobs), .lost(let jobs), .giveBack(let jobs): jobs.count * (identity + 8)

@@ -1,0 +1,102 @@
+// Questions to a simulated cluster, answered by the code that answers `status`, `wait` and `export`.
+
+internal import ClusterModel
+internal import Coordination
+
+/// What one node answers about one batch.
+struct SimulatedAnswer {
+    let completeness: Completeness
+    let waivers: Inventory
+    /// Who answers for which shard.
+    let choice: ShardChoice
+    /// The submissions that any of the answering nodes has heard of.
+    let heardSubmissions: Set<UInt64>
+}
+
+extension ClusterWorld {
+    /// Asks the members that `asker` takes for alive, all at the same moment. Nil if it does not know the batch.
+    func answer(about batch: BatchID, from asker: ClusterNode) -> SimulatedAnswer? {
+        do throws(LedgerError) {
+            guard let placement = asker.core?.placement, try asker.disk.batch(batch)?.isRemoved == false else {
+                return nil
+            }
+            return try survey(batch, asker, placement)
+        } catch {
+            violate(.ledger, "\(asker.name) cannot read: \(error)")
+            return nil
+        }
+    }
+
+    private func survey(
+        _ batch: BatchID, _ asker: ClusterNode, _ placement: Placement
+    ) throws(LedgerError) -> SimulatedAnswer {
+        let answering = open.filter { isInReach($0, of: asker) && !world.isHeldUp($0.member) || $0 === asker }
+        var shards: [NodeID: ShardReport] = [:]
+        for node in answering {
+            guard let snapshot = node.core?.snapshot else { continue }
+            var short = ShardSet(layout: settings.layout)
+            let accounts = try accounts(of: node, asked: ShardSet(layout: settings.layout), short: &short)
+            shards[node.id] = ShardReport(
+                primary: snapshot.primaryShards, replica: snapshot.replicaShards, synced: snapshot.syncedShards,
+                stray: snapshot.strayShards, short: short, weight: accounts.values.reduce(0) { $0 + $1.weight })
+        }
+        let choice = ShardChoice(placement: placement, reports: shards)
+        var reports: [NodeID: ClusterAudit.Report] = [:]
+        var boots: [NodeID: Boot] = [:]
+        var heard: Set<UInt64> = []
+        var isIdle = true
+        for node in answering {
+            let asked = choice.byNode[node.id] ?? ShardSet(layout: settings.layout)
+            var short = ShardSet(layout: settings.layout)
+            reports[node.id] = ClusterAudit.Report(accounts: try accounts(of: node, asked: asked, short: &short))
+            boots[node.id] = node.member.boot
+            heard.formUnion(try node.disk.inventory(of: batch).submissions.keys)
+            let pending = try node.disk.records(batch: batch, outcome: .pending, afterSequence: 0, limit: .max)
+            if pending.contains(where: { asked.contains($0.record.key) }) { isIdle = false }
+        }
+        let audit = ClusterAudit(
+            choice: choice, asker: asker.id, reports: reports, isAnybodySilent: reports.count < placement.alive.count)
+        let unfinished = try asker.disk.inventory(of: batch).orderedSubmissions.filter(\.isUnfinished)
+        return SimulatedAnswer(
+            completeness: Completeness(audit.evidence(of: batch, isIdle: isIdle, unfinished: unfinished, boots: boots)),
+            waivers: audit.waivers(of: batch), choice: choice, heardSubmissions: heard)
+    }
+
+    private func accounts(
+        of node: ClusterNode, asked: ShardSet, short: inout ShardSet
+    ) throws(LedgerError) -> [BatchID: BatchAccount] {
+        var accounts: [BatchID: BatchAccount] = [:]
+        for batch in try node.disk.batches() where !batch.isRemoved {
+            accounts[batch.id] = BatchAccount(
+                inventory: try node.disk.inventory(of: batch.id), holdings: try node.disk.holdings(of: batch.id),
+                asked: asked, short: &short)
+        }
+        return accounts
+    }
+
+    /// Whether a job would be in an export that follows this answer.
+    func isExported(_ key: JobKey, by answer: SimulatedAnswer) -> Bool {
+        answer.choice.byNode.contains { id, shards in
+            shards.contains(key) && byID[id].flatMap { record(key, on: $0) } != nil
+        }
+    }
+
+    /// Why the nodes' inventories are not at rest; nil when they are.
+    func unequalInventory() -> String? {
+        guard let first = running.first else { return nil }
+        for batch in batches(of: first) {
+            let digests = running.map { node in try? node.disk.inventory(of: batch.id).digest }
+            if Set(digests).count > 1 { return "the inventories of \(batch.id) differ" }
+        }
+        return nil
+    }
+
+    /// A cluster at rest that has lost nothing must say that it is complete.
+    func checkNoFalseAlarm() {
+        guard let asker = open.first else { return }
+        for batch in batches(of: asker) where !client.removals.contains(where: { batch.id.name.hasPrefix($0.name) }) {
+            guard let answer = answer(about: batch.id, from: asker), answer.completeness != .complete else { continue }
+            violate(.answer, "nothing of \(batch.id) is lost, and \(asker.name) says \(answer.completeness)")
+        }
+    }
+}

@@ -1,0 +1,205 @@
+// The life of a rented fleet: it grows and shrinks tenfold, loses any number of disks at once, and its submissions are
+// interrupted. Jobs may be lost. The one thing that must never happen is an answer that is complete without them.
+//
+// After healing, the clients repeat their commands, and the answers must become complete again.
+
+internal import ClusterModel
+internal import Coordination
+
+/// Drives one world and checks every answer against what its clients have submitted.
+final class FleetDriver {
+    private static let questionInterval: Duration = .milliseconds(400)
+    /// Machines that one world may ever have.
+    private static let machineLimit: Int = 45
+    /// In cells up to this size, restored jobs are always recognised (`CellMarks.isRestored`).
+    private static let exactCellCount: Int = 40
+
+    private let world: ClusterWorld
+    private var chance: Chance
+    private var submissions: [FleetSubmission] = []
+    private var outcome: ClusterPlan.Outcome = ClusterPlan.Outcome()
+
+    init(world: ClusterWorld, chance: Chance) {
+        self.world = world
+        self.chance = chance
+    }
+
+    private var batches: [BatchID] { Set(submissions.map(\.batch)).sorted() }
+    private var staying: [ClusterNode] { world.running.filter { !$0.isGone && $0.drain == nil } }
+
+    /// Runs the whole plan.
+    func run(_ healingBound: Duration) -> ClusterPlan.Outcome {
+        world.world.network.latencyMean = chance.uniform(.microseconds(50), .milliseconds(20))
+        _ = world.world.run(within: .seconds(20)) { $0.agrees }
+        submit()
+        for _ in 0..<3 + chance.number(below: 5) {
+            watch(for: chance.uniform(.milliseconds(100), chance.happens(0.3) ? .seconds(20) : .seconds(3)))
+            let what = inject()
+            outcome.faults.append("\(world.now.nanoseconds / 1_000_000) ms: \(what)")
+            if chance.happens(0.5) { submit() }
+        }
+        watch(for: .seconds(2))
+        let healer = FaultDriver(world: world, chance: chance, kinds: [], hasBlunders: false)
+        healer.heal()
+        let start = world.now
+        guard settle(within: healingBound) else { return outcome }
+        outcome.secondsToRest = (world.now - start).inSeconds
+        checkQuietWithoutLoss()
+        // What was interrupted is resumed first, and then the repair lists everything again.
+        for submission in submissions.filter({ !$0.isConfirmed }) + submissions { repeatToEnd(submission) }
+        guard settle(within: healingBound) else { return outcome }
+        checkRestored(healingBound)
+        world.checkRest()
+        return outcome
+    }
+
+    // MARK: Faults
+
+    private func inject() -> String {
+        switch chance.number(below: 8) {
+        case 0, 1: grow()
+        case 2: shrink()
+        case 3, 4, 5: loseDisks()
+        case 6: interrupt()
+        default: cut()
+        }
+    }
+
+    private func submit() {
+        guard let node = pick(world.open) else { return }
+        if let earlier = pick(submissions.filter { !$0.isRunning }), chance.happens(0.3) {
+            return earlier.start(through: node)
+        }
+        let first = submissions.last?.numbers.upperBound ?? 0
+        let submission = FleetSubmission(
+            id: UInt64(submissions.count + 1), batch: BatchID(name: chance.happens(0.8) ? "main" : "other"),
+            numbers: first..<first + 5 + chance.number(below: 70), in: world)
+        submissions.append(submission)
+        submission.start(through: node)
+    }
+
+    private func grow() -> String {
+        let present = staying.count
+        let wanted = present <= 3 && chance.happens(0.4) ? 9 * present : 1 + chance.number(below: 5)
+        let count = max(0, min(wanted, Self.machineLimit - world.nodes.count))
+        for _ in 0..<count { world.start(world.addNode()) }
+        return "\(count) nodes join \(present)"
+    }
+
+    /// SIGTERM to most nodes. Each machine is terminated at its deadline, whatever it has handed over by then.
+    private func shrink() -> String {
+        let candidates = staying.filter(\.isOpen).shuffled(using: &chance.generator)
+        let leaving = candidates.dropFirst(max(1, candidates.count / (chance.happens(0.5) ? 10 : 2)))
+        let deadline = chance.uniform(.milliseconds(20), chance.happens(0.5) ? .milliseconds(500) : .seconds(10))
+        for node in leaving {
+            world.drain(node, DrainOrder(mode: .leave, deadline: deadline))
+            world.after(deadline) { world in
+                guard !node.isGone else { return }
+                world.world.leave(node.member)
+                node.stopCore()
+                node.isGone = true
+                node.disk.isDestroyed = true
+            }
+        }
+        return "\(leaving.count) of \(candidates.count) nodes leave within \(deadline.inSeconds.text(2)) s"
+    }
+
+    private func loseDisks() -> String {
+        let candidates = staying.shuffled(using: &chance.generator)
+        let lost = candidates.prefix(candidates.count > 1 ? 1 + chance.number(below: candidates.count - 1) : 0)
+        for node in lost { world.destroy(node) }
+        return "\(lost.count) of \(candidates.count) disks are lost"
+    }
+
+    private func interrupt() -> String {
+        guard let submission = pick(submissions.filter(\.isRunning)) else { return "nothing to interrupt" }
+        submission.interrupt()
+        return "submission \(submission.id) is interrupted"
+    }
+
+    private func cut() -> String {
+        let sides = world.nodes.map { _ in chance.number(below: 2) }
+        let duration = chance.uniform(.seconds(1), .seconds(20))
+        world.openWindow(for: duration)
+        world.world.partition { $0.index < sides.count ? sides[$0.index] : 0 }
+        world.after(duration) { $0.world.partition(nil) }
+        return "partition \(sides) for \(duration.inSeconds.text(1)) s"
+    }
+
+    private func pick<Element>(_ list: [Element]) -> Element? {
+        list.isEmpty ? nil : list[chance.number(below: list.count)]
+    }
+
+    // MARK: Answers
+
+    private func watch(for duration: Duration) {
+        let end = world.now + duration
+        while world.now < end, world.stepCount < ClusterPlan.stepLimit {
+            world.world.run(for: min(Self.questionInterval, end - world.now))
+            guard let asker = pick(world.open), let batch = pick(batches) else { continue }
+            _ = check(batch, asker)
+        }
+    }
+
+    /// A complete answer must export every job of every submission that any of the answering nodes has heard of.
+    private func check(_ batch: BatchID, _ asker: ClusterNode) -> SimulatedAnswer? {
+        guard let answer = world.answer(about: batch, from: asker) else { return nil }
+        outcome.answerCount += 1
+        if case .short = answer.completeness { outcome.shortCount += 1 }
+        guard answer.completeness == .complete else { return answer }
+        outcome.completeCount += 1
+        for submission in submissions where submission.batch == batch && answer.heardSubmissions.contains(submission.id)
+        {
+            let missing = submission.keys.filter { !world.isExported($0, by: answer) }
+            guard !missing.isEmpty || !submission.hasReachedEnd else { continue }
+            world.violate(
+                .answer,
+                "\(asker.name) says that \(batch) is complete without \(missing.count) jobs of submission \(submission.id): "
+                    + missing.prefix(5).map { ClusterText.text($0) }.joined(separator: " "))
+        }
+        return answer
+    }
+
+    private func settle(within bound: Duration) -> Bool {
+        let start = world.now
+        while world.now - start < bound, world.stepCount < ClusterPlan.stepLimit {
+            watch(for: .seconds(2))
+            if !submissions.contains(where: \.isRunning), world.unrest() == nil { return true }
+        }
+        world.violate(.rest, world.unrest() ?? "a submission does not end")
+        return false
+    }
+
+    /// With every job present, only an unfinished submission or an unproven restoration may keep an answer incomplete.
+    private func checkQuietWithoutLoss() {
+        guard let asker = world.open.first else { return }
+        for batch in batches where world.nodes.allSatisfy({ !$0.isGone }) {
+            guard let answer = check(batch, asker), case .short(let count) = answer.completeness else { continue }
+            world.violate(.answer, "no disk was lost, and \(asker.name) says that \(batch) is short by \(count)")
+        }
+    }
+
+    private func repeatToEnd(_ submission: FleetSubmission) {
+        guard let node = pick(world.open) else { return }
+        submission.start(through: node)
+        while submission.isRunning, world.stepCount < ClusterPlan.stepLimit { watch(for: .seconds(1)) }
+        if !submission.isConfirmed { world.violate(.reply, "submission \(submission.id) fails in a healthy cluster") }
+    }
+
+    /// Everything was submitted again. Only in a large cell may the proof fail; an operator then accepts the shortfall.
+    private func checkRestored(_ healingBound: Duration) {
+        guard let asker = pick(world.open) else { return }
+        for batch in batches {
+            guard let answer = check(batch, asker), answer.completeness != .complete else { continue }
+            let keys = submissions.filter { $0.batch == batch }.flatMap(\.keys)
+            let isExcused = answer.waivers.cells.keys.allSatisfy { cell in
+                keys.count { world.settings.layout.shard(of: $0) == cell.shard } > Self.exactCellCount
+            }
+            if isExcused, !answer.waivers.isEmpty {
+                world.ask(asker, .change) { .announce($0, batch, answer.waivers) }
+                guard settle(within: healingBound), check(batch, asker)?.completeness != .complete else { continue }
+            }
+            world.violate(.answer, "all of \(batch) was submitted again, and \(asker.name) says \(answer.completeness)")
+        }
+    }
+}
