@@ -56,7 +56,7 @@ package struct StatusReport: Sendable {
             ("cost_so_far", .known(work.hasCostSoFar, work.costSoFar)),
             ("cost_to_finish", .known(work.hasCostToFinish, work.costToFinish)),
             ("poor_pages", .known(work.hasPoorPages, work.poorPages)),
-            ("poor_pages_complete", .bool(work.poorPagesComplete)),
+            ("poor_pages_complete", .bool(work.poorPagesComplete)), ("completeness", work.completeness.json),
         ])
     }
 
@@ -74,6 +74,7 @@ package struct StatusReport: Sendable {
             ("sink_trouble", .known(!batch.sinkTrouble.isEmpty, batch.sinkTrouble)),
             ("damaged", .known(batch.hasDamaged, batch.damaged)),
             ("poor_pages", .known(batch.hasPoorPages, batch.poorPages)),
+            ("completeness", batch.completeness.json), ("selector", .text(batch.label)),
         ]
     }
 

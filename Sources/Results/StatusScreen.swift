@@ -100,9 +100,13 @@ extension StatusReport {
             + (notes.isEmpty ? "" : " (\(notes))")
             + ", \(count(work.hasFailed, work.failed)) failed, "
             + "\(count(work.hasCancelled, work.cancelled)) cancelled, \(count(work.hasTotal, work.total)) total"
-        if !work.complete { line += " (\(work.unknownShards) shards did not respond)" }
+        if !work.complete {
+            let shards = "\(work.unknownShards) shards did not respond"
+            line += " (\(work.unknownShards > 0 ? shards : work.completeness.problem ?? shards))"
+        }
         var lines = [line]
-        if work.hasTotal, work.total > 0 {
+        // A share of an unknown total would read as progress that nobody has proven.
+        if work.hasTotal, work.total > 0, work.complete || work.pending + work.running > 0 {
             let finished = work.done + work.failed + work.cancelled
             let bar = ProgressText.bar(finished: finished, total: work.total, width: min(40, max(0, width - 40)))
             let isMoving = work.hasPending && work.hasRunning && work.pending + work.running > 0
@@ -176,7 +180,7 @@ extension StatusReport {
         ])
         for batch in batches {
             table.add([
-                HumanText.printable(batch.name), HumanText.count(batch.hasPending ? batch.pending : nil),
+                HumanText.printable(batch.label), HumanText.count(batch.hasPending ? batch.pending : nil),
                 HumanText.count(batch.hasRunning ? batch.running : nil),
                 HumanText.count(batch.hasDone ? batch.done : nil),
                 HumanText.count(batch.hasFailed ? batch.failed : nil),

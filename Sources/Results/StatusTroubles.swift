@@ -29,7 +29,8 @@ extension StatusReport {
 
     /// The worst first.
     package var troubles: [Trouble] {
-        disks + fillingDisks + absences + unanswered + languages + readers + places + network + settings + failures
+        batchTroubles + disks + fillingDisks + absences + unanswered + languages + readers + places + network + settings
+            + failures
     }
 
     private var present: [Ocr_V1_NodeStatus] {

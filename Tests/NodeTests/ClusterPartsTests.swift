@@ -76,6 +76,22 @@ import Wire
         #expect(ShardChoice(placement: placement, reports: reports).unknown.shards == [shard])
     }
 
+    @Test func `a former holder answers while the new replicas agree with each other and lack its jobs`() throws {
+        let shard = ShardIndex(3)
+        let placement = placement()
+        var reports = reports(placement)
+        let former = try #require(nodes.first { !placement.replicas(of: shard).contains($0) })
+        for node in nodes {
+            reports[node]?.short = ShardSet(layout: layout)
+            if node != former { reports[node]?.short?.insert(shard) }
+        }
+        reports[former]?.stray.insert(shard)
+        let choice = ShardChoice(placement: placement, reports: reports)
+        #expect(choice.byNode[former]?.contains(shard) == true && choice.inherited.shards == [shard])
+        reports[former]?.short?.insert(shard)
+        #expect(ShardChoice(placement: placement, reports: reports).unknown.shards == [shard])
+    }
+
     @Test func `the death of one leaves everything known and less replicated`() {
         let placement = placement(alive: Array(nodes[1...]))
         let choice = ShardChoice(placement: placement, reports: reports(placement))

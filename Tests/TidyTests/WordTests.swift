@@ -50,6 +50,10 @@ import Testing
         ("Sources/NodeRuntime/Sinks/SinkWriter.swift", "Task.sleep", "rate of looks at what is not in a sink yet"),
         ("Sources/node/Commands/SubmitCommand+Watch.swift", "Task.sleep", "rate of questions for the first look"),
         ("Sources/NodeRuntime/Questions/ClusterQuestions+Status.swift", "Task.sleep", "rate of the progress messages"),
+        (
+            "Sources/NodeRuntime/Questions/ClusterSurvey+Completeness.swift", "Task.sleep",
+            "pause while nodes compare their inventories, before they are asked again"
+        ),
         ("Sources/Dashboard/Serving/OverviewFeed.swift", "Task.sleep", "rate of looks at the cluster for open pages"),
         ("Sources/Dashboard/Serving/Delivery.swift", "Task.sleep", "bounds how long a reader may take nothing"),
         ("Sources/node/Commands/RunObstacle.swift", "Task.sleep", "rate of questions for what keeps sources waiting"),

@@ -114,7 +114,7 @@ spec:
           # A pod is ready when its node answers. It has an hour to check its ledger.
           startupProbe:
             exec:
-              command: [ocr-node, status]
+              command: [sh, -c, "ocr-node status || [ $? = 2 ]"]
             periodSeconds: 5
             timeoutSeconds: 30
             failureThreshold: 720

@@ -81,8 +81,9 @@ package struct JobCounts: Encodable, Hashable, Sendable {
 
 package struct WorkRow: Encodable, Hashable, Sendable {
     package var jobs: JobCounts
-    /// Whether every shard has answered: the numbers are exact.
+    /// Whether the numbers cover everything that was submitted; if not, why.
     package var isComplete: Bool
+    package var incompleteReason: String = ""
     package var unknownShards: UInt64
     @Known package var jobsPerSecond: Double?
     @Known package var etaSeconds: Double?

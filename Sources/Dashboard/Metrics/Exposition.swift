@@ -108,8 +108,9 @@ extension Exposition {
     private mutating func addCluster(_ node: NodeFigures) {
         add("ocr_cluster_jobs", .gauge, "Jobs in the whole cluster.", by: "outcome", node.jobs)
         add(
-            "ocr_cluster_jobs_complete", .gauge, "1 when every shard has answered: ocr_cluster_jobs is exact.",
+            "ocr_cluster_jobs_complete", .gauge, "1 when ocr_cluster_jobs covers everything that was submitted.",
             node.isComplete ? 1.0 : 0)
+        add("ocr_cluster_missing_jobs", .gauge, "Accepted jobs that are on no node.", node.missingJobs)
         add("ocr_cluster_failures", .gauge, "Failed jobs in the whole cluster.", by: "reason", node.failures)
         add("ocr_members", .gauge, "Members of the cluster, as this node sees them.", by: "state", node.members)
         add(

@@ -26,6 +26,7 @@ package struct NodeFigures: Sendable {
     package var jobs: [(name: String, count: UInt64)] = []
     /// Whether `jobs` are exact.
     package var isComplete = true
+    package var missingJobs: UInt64 = 0
     /// Failed jobs of the whole cluster by reason.
     package var failures: [(name: String, count: UInt64)] = []
     package var slots: UInt64?

@@ -109,7 +109,7 @@ final class OverviewFeed: Service {
         let now = ContinuousClock.now
         let (document, known) = state.withLock { state in
             state.lookedAt = now
-            if overview.work.isComplete {
+            if overview.work.unknownShards == 0 {
                 state.history.note(done: overview.work.jobs.done, at: Int64(Date().timeIntervalSince1970))
             }
             return (Document(overview: overview, rate: state.history.points), state.newest)

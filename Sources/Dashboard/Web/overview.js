@@ -26,13 +26,14 @@ const isHere = (node) => node.state !== "dead" && node.state !== "left";
 function progress(work, readers) {
   const { jobs } = work;
   const left = jobs.pending + jobs.running;
-  const end = jobs.total === 0 ? ["No jobs yet.", "`node submit FOLDER`"]
+  const end = left === 0 && !work.is_complete ? ["Incomplete", work.incomplete_reason]
+    : jobs.total === 0 ? ["No jobs yet.", "`node submit FOLDER`"]
     : left === 0 ? ["Finished", `${count(jobs.done)} succeeded, ${count(jobs.failed)} failed`]
     : work.eta_seconds === null ? ["Estimating time remaining…", ""]
     : [`ETA ${clock(work.eta_seconds)}`, `in about ${duration(work.eta_seconds)}`];
   const fact = (/** @type {any} */ value, /** @type {string} */ what) => h("span", {}, h("b", {}, value), ` ${what}`);
   return h("section.progress", { "aria-label": "Progress" },
-    h("div.share", {}, percent(jobs), " ", h("small", {}, "%")),
+    h("div.share", {}, left === 0 && !work.is_complete ? "?" : percent(jobs), " ", h("small", {}, "%")),
     h("div.ends", {}, h("b", {}, end[0]), h("br"), h("span.quiet", {}, code(end[1]))),
     bar(jobs),
     h("div.facts", {},
@@ -43,7 +44,7 @@ function progress(work, readers) {
       readers.map((reader) => reader.spent > 0
         && h("span", {}, h("b", {}, reader.spent < 0.01 ? `< ${money(0.01)}` : money(reader.spent)), " for the reader ", name(reader.name))),
       work.poor_pages > 0 && h("a", { href: "/review" }, fact(count(work.poor_pages), "low-confidence pages")),
-      !work.is_complete && h("span", {}, `${count(work.unknown_shards)} shards did not respond: counts may be too low`)));
+      !work.is_complete && h("span", {}, `${work.incomplete_reason || "some shards did not respond"}: counts may be too low`)));
 }
 
 /** @param {any[]} troubles */

@@ -15,7 +15,8 @@ extension AdminService {
         guard header.batch.isEmpty else {
             // Two ways to write "é" are one name; keys are made of its bytes.
             let name = header.batch.precomposedStringWithCanonicalMapping
-            return (name, live.last { $0.id.name == name })
+            let existing = live.last { $0.id.name == name } ?? live.first { $0.id.selector == name }
+            return (existing?.id.name ?? name, existing)
         }
         let date = Date().formatted(.iso8601.year().month().day())
         guard !header.sources.isEmpty else {

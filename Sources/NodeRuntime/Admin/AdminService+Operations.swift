@@ -139,7 +139,11 @@ extension AdminService {
         var response = Ocr_V1_CountResponse()
         response.count = UInt64(removed.reduce(0) { $0 + (survey.counts[$1.id]?.total ?? 0) })
         response.unknownShards = UInt64(survey.choice.unknown.count)
-        if case .refused(let reason) = try await reply({ .removeBatch($0, batch.id.name) }) {
+        let removal = BatchRemoval(seconds: Int64(Date().timeIntervalSince1970), nodeName: facts.name)
+        let answer = try await reply {
+            .removeBatch($0, batch.id.name, generation: batch.id.generation, removal: removal)
+        }
+        if case .refused(let reason) = answer {
             throw AdminError.notFound(reason)
         }
         return response

@@ -94,7 +94,7 @@ extension AdminService {
             }
         }
         let survey = try await questions.survey()
-        guard survey.isComplete else { throw questions.incomplete(survey, "nothing was changed") }
+        guard survey.coversAllShards else { throw questions.incomplete(survey, "nothing was changed") }
         for first in firsts {
             var pass = try await SecondPass(of: first, wish, isDryRun: request.dryRun, self)
             var part = Ocr_V1_PeerExportRequest()

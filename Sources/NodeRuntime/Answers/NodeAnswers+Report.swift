@@ -13,12 +13,12 @@ extension NodeAnswers {
     /// `counts.running` and `owed` those of this node whatever their shard.
     func ownReport(_ shards: ShardSet) async throws -> Ocr_V1_ReportResponse {
         let reader = reader
-        let all = ShardSet.all(facts.layout)
-        let (totals, unsunk, damaged) = try await reads.run {
-            let totals = shards == all ? try reader.totals() : try reader.totals(shards: shards)
+        let (held, unsunk, damaged) = try await reads.run {
+            let held = try reader.accounts(shards: shards)
             // After them: what ends in between is pending there, or unsunk here, never neither.
-            return (totals, try reader.unsunk(shards: shards), try reader.damaged(shards: shards))
+            return (held, try reader.unsunk(shards: shards), try reader.damaged(shards: shards))
         }
+        let totals = held.totals
         // After them, too: it knows of every job that is done there.
         let poor = await poorPages(shards)
         guard let snapshot = loop.snapshot else {
@@ -45,6 +45,7 @@ extension NodeAnswers {
             batch.unsunk = UInt64(unsunkCounts[entry.batch.id] ?? 0)
             batch.sinkTrouble = troubles[entry.batch.id] ?? ""
             if let poor { batch.poorPages = UInt64(poor.pages[entry.batch.id] ?? 0) }
+            batch.account = Ocr_V1_AccountMessage(held.accounts[entry.batch.id] ?? BatchAccount())
             report.batchReports.append(batch)
         }
         report.poorPagesComplete = poor?.isComplete ?? false
@@ -52,6 +53,7 @@ extension NodeAnswers {
         report.replicaShards = snapshot.replicaShards.words
         report.syncedShards = snapshot.syncedShards.words
         report.strayShards = snapshot.strayShards.words
+        report.shortShards = held.short.words
         report.work.duplicates = UInt64(snapshot.counters.duplicates)
         report.work.divergent = UInt64(totals.divergentCount)
         report.work.deferred = UInt64(snapshot.deferred)

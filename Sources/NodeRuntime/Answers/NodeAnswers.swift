@@ -41,12 +41,18 @@ struct NodeAnswers: Sendable {
 }
 
 extension NodeAnswers {
-    /// The newest batch of a name that is not removed.
+    /// The live batch of a name. Where merged clusters have several, the name must be given as NAME#N.
     func batch(named name: String) async throws -> Batch {
-        let reader = reader
-        let batches = try await reads.run { try reader.batches() }
-        let live = batches.filter { $0.id.name == name && !$0.isRemoved }
-        guard let found = live.max(by: { $0.id.generation < $1.id.generation }) else {
+        let live = try await batches(named: nil)
+        let named = live.filter { $0.id.name == name }
+        guard named.count <= 1 else {
+            throw AdminError.refused(
+                "batch-ambiguous", "\(named.count) batches are named \(name)",
+                hint:
+                    "name one of \(named.map(\.id.selector).joined(separator: ", ")); `node batches --json` shows their options"
+            )
+        }
+        guard let found = named.first ?? live.first(where: { $0.id.selector == name }) else {
             throw AdminError.notFound("there is no batch \(name)", hint: "see `node batches`")
         }
         return found

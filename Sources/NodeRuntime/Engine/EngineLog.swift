@@ -2,6 +2,7 @@
 
 internal import ClusterModel
 internal import Coordination
+import Foundation
 internal import Logging
 internal import WorkerPool
 
@@ -29,9 +30,21 @@ extension Logger {
         case .backedUp(let key, let peer): info("job \(key) is slow: running it speculatively on \(peer)")
         case .shardDropped(let shard): debug("shard \(shard.rawValue) is handed over")
         case .drainPhase(let phase): info("drain: \(phase.rawValue)")
+        case .batchRemoved(let batch): notice("batch \(batch.id) was removed, \(Self.order(ofRemoval: batch))")
+        case .removalSparedBatch(let batch):
+            notice("batch \(batch.id) stays: a removal was of another batch of that name")
         case .watchTakenOver(let id, let source, let peer):
             notice("watch \(id) is taken over from \(peer), which is unavailable [\(source.text)]")
         }
+    }
+
+    /// Where and when a removal was ordered. Earlier releases record only the id of the node.
+    private static func order(ofRemoval batch: Batch) -> String {
+        guard let removal = batch.latestRemoval, removal.seconds > 0 else {
+            return "as ordered on node \(batch.writer)"
+        }
+        let time = Date(timeIntervalSince1970: Double(removal.seconds)).formatted(.iso8601)
+        return "as ordered on node \(removal.nodeName) (\(batch.writer)) at \(time)"
     }
 
     /// A line for what became of a worker.

@@ -264,7 +264,7 @@ package final class StepLoop: Sendable {
         case .cancelDrain: shared.withLock { $0.drain = nil }
         case .setStealing(let isStealing): shared.withLock { $0.isStealing = isStealing }
         case .openBatch, .submit, .operate, .pause, .resume, .setClusterPaused, .removeBatch, .startWatches,
-            .stopWatches, .claimWatch, .counted, .sunk,
+            .stopWatches, .claimWatch, .counted, .sunk, .announce, .synchronise,
             .finished, .fetched, .prove, .stop, .loads, .message:
             break
         }
@@ -312,10 +312,11 @@ package final class StepLoop: Sendable {
         let request: RequestID
         switch input {
         case .openBatch(let asked, _), .submit(let asked, _), .operate(let asked, _), .pause(let asked),
-            .resume(let asked), .setClusterPaused(let asked, _), .removeBatch(let asked, _),
+            .resume(let asked), .setClusterPaused(let asked, _), .removeBatch(let asked, _, _, _),
+            .announce(let asked, _, _),
             .startWatches(let asked, _), .stopWatches(let asked, _), .sunk(let asked, _):
             request = asked
-        case .claimWatch: return true
+        case .claimWatch, .synchronise: return true
         // What is where can be told without writing.
         case .prove, .fetched, .finished, .counted, .drain, .cancelDrain, .setStealing, .stop, .members, .loads,
             .message:

@@ -18,11 +18,11 @@ extension ClusterQuestions {
         for name in request.outcomes { _ = try NodeAnswers.outcome(named: name) }
         if request.hasAfter { _ = try NodeAnswers.position(request.after) }
         let survey = try await survey()
-        guard survey.isComplete || request.partial else {
-            throw incomplete(survey, "nothing was exported; use --partial to export without their jobs")
+        if !request.partial {
+            try survey.requireComplete(batch.id, "nothing was exported; use --partial to export what is available")
         }
         var header = Ocr_V1_ExportMessage()
-        header.header.counts = Self.status(of: batch.id, survey)
+        header.header.counts = Self.status(of: batch, survey)
         header.header.unknownShards = UInt64(survey.choice.unknown.count)
         header.header.generation = batch.id.generation
         header.header.createdSeconds = batch.createdSeconds

@@ -38,7 +38,7 @@ extension ClusterQuestions {
                 try await response.write(line)
                 sent += 1
             }
-            guard missing.isEmpty, survey.isComplete else { throw incomplete(survey, "their jobs are not listed") }
+            guard missing.isEmpty, survey.coversAllShards else { throw incomplete(survey, "their jobs are not listed") }
             return
         }
         let sent = Tally()
@@ -90,7 +90,7 @@ extension ClusterQuestions {
                 try await own.listHere(part, write)
             }
         }
-        guard survey.isComplete || sent.value >= limit else {
+        guard survey.coversAllShards || sent.value >= limit else {
             throw incomplete(survey, "their jobs are not listed")
         }
     }

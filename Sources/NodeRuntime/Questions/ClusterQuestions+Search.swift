@@ -42,7 +42,7 @@ extension ClusterQuestions {
                 sent += 1
             }
         }
-        guard survey.isComplete else { throw incomplete(survey, "their jobs were not searched") }
+        try survey.requireComplete(batch, "the search may have missed pages")
     }
 
     /// The hits of each node, in the order of the nodes.

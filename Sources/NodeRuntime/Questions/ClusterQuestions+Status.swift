@@ -42,7 +42,8 @@ extension ClusterQuestions {
 
     private func work(_ survey: ClusterSurvey, _ batches: [Batch]) -> Ocr_V1_WorkStatus {
         var work = Ocr_V1_WorkStatus()
-        work.complete = survey.isComplete
+        work.completeness = survey.completenessStatus(of: nil)
+        work.complete = work.completeness.value == .complete
         work.unknownShards = UInt64(survey.choice.unknown.count)
         let all = batches.map { Self.status(of: $0.id, survey) }
         // Sums of what is known; a shard that did not answer is missing in them, and `complete` says so.
@@ -71,7 +72,7 @@ extension ClusterQuestions {
         work.watches = UInt64(own.watchCounts.values.reduce(0, +))
         let pending = Int(clamping: work.pending + work.running)
         let isPaused = loop.snapshot?.isClusterPaused ?? false
-        if let seconds = survey.etaSeconds(pending: pending, isPaused: isPaused), survey.isComplete {
+        if let seconds = survey.etaSeconds(pending: pending, isPaused: isPaused), survey.coversAllShards {
             work.etaSeconds = seconds
         }
         addCosts(survey, to: &work)
@@ -95,7 +96,7 @@ extension ClusterQuestions {
         guard spent > 0 || perHour > 0 else { return }
         work.costSoFar = spent
         work.costPerHour = perHour
-        if spent > 0, survey.isComplete { work.imagesPerDollar = Double(work.done) / spent }
+        if spent > 0, survey.coversAllShards { work.imagesPerDollar = Double(work.done) / spent }
         if work.hasEtaSeconds { work.costToFinish = work.etaSeconds / 3_600 * perHour }
     }
 
@@ -116,6 +117,8 @@ extension ClusterQuestions {
     /// The figures of one batch, and how its sink does.
     static func status(of batch: Batch, _ survey: ClusterSurvey) -> Ocr_V1_BatchStatus {
         var status = status(of: batch.id, survey)
+        status.completeness = survey.completenessStatus(of: [batch.id])
+        if survey.hasTwin(batch.id) { status.selector = batch.id.selector }
         guard let sink = batch.sink else { return status }
         status.sink = sink
         status.unsunk = UInt64(survey.unsunk[batch.id] ?? 0)
@@ -146,6 +149,10 @@ extension ClusterQuestions {
     private static let clusterLook = Duration.milliseconds(200)
     private static let clusterLookPerNode = Duration.milliseconds(2)
 
+    /// How long a loss must show before `wait` gives up: a node that has the jobs may not have reported them yet, and a repair
+    /// needs a moment to start.
+    private static let lossPatience = Duration.seconds(10)
+
     /// How some work goes, until it has ended.
     func wait(
         _ request: Ocr_V1_WaitRequest, to response: GRPCCore.RPCWriter<Ocr_V1_WaitProgress>
@@ -154,6 +161,7 @@ extension ClusterQuestions {
         var last: Ocr_V1_WaitProgress?
         var lastWrite: ContinuousClock.Instant?
         var wasFinished = false
+        var stalledSince: ContinuousClock.Instant?
         let begin = ContinuousClock.now
         while true {
             let seen = OwnWork(loop.snapshot)
@@ -165,13 +173,17 @@ extension ClusterQuestions {
             let isFinished = progress.finished
             progress.finished = isFinished && (wasFinished || !isShared)
             wasFinished = isFinished
+            stalledSince = progress.stalled ? stalledSince ?? .now : nil
+            let patience = progress.completeness.missing > 0 ? Self.lossPatience : Self.ownLook
+            progress.stalled = stalledSince.map { ContinuousClock.now - $0 >= patience } ?? false
+            let hasEnded = progress.finished || progress.stalled
             let isDue = lastWrite.map { ContinuousClock.now - $0 >= .milliseconds(200) } ?? true
-            if progress.finished || (progress != last && isDue) {
+            if hasEnded || (progress != last && isDue) {
                 try await response.write(progress)
                 last = progress
                 lastWrite = .now
             }
-            if progress.finished { return }
+            if hasEnded { return }
             let look =
                 isShared
                 ? max(Self.clusterLook, Self.clusterLookPerNode * survey.members.count) : Self.ownLook
@@ -234,8 +246,14 @@ extension ClusterQuestions {
         let left = Int(clamping: progress.pending + progress.running)
         if progress.pending > 0 { progress.obstacle = Self.obstacle(survey) }
         if progress.obstacle.isEmpty { progress.obstacle = Self.readerObstacle(of: passes + named, survey) }
-        progress.finished =
-            left == 0 && progress.outbox == 0 && progress.unsunk == 0 && survey.isComplete
+        progress.completeness = survey.completenessStatus(of: name == nil ? nil : wanted + passes.map(\.id))
+        let completeness = progress.completeness
+        // A former holder does not see what was retried at the new one.
+        let isIdle = left == 0 && progress.outbox == 0 && progress.unsunk == 0 && survey.choice.inherited.isEmpty
+        progress.finished = isIdle && completeness.value == .complete
+        progress.stalled =
+            isIdle && completeness.isIncomplete && completeness.value?.isFinal == true
+            && !completeness.unfinished.contains(where: \.active)
         if let rate = survey.jobsPerSecond { progress.jobsPerSecond = rate }
         if let seconds = survey.etaSeconds(pending: left, isPaused: progress.paused) { progress.etaSeconds = seconds }
         return progress

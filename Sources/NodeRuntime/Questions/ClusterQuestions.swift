@@ -42,15 +42,14 @@ extension ClusterQuestions {
     /// What of a node that cannot be asked is known elsewhere: whether its machine may go.
     private func absence(of member: MemberView) async throws -> String {
         let name = member.facts.name
+        let survey = try await survey()
+        if let problem = survey.completenessStatus(of: nil).problem {
+            let cause = survey.coversAllShards ? problem : survey.unavailableShards
+            return
+                "node \(name) \(member.status == .left ? "has left the cluster" : "is dead"). Keep its disk: \(cause)"
+        }
         guard member.status != .left else {
             return "node \(name) has left the cluster. Its data is on other nodes, and its machine can be terminated"
-        }
-        let survey = try await survey()
-        guard survey.isComplete else {
-            return """
-                node \(name) is dead. Keep its disk: \(survey.choice.unknown.count) shards have no other complete \
-                replica available
-                """
         }
         return """
             node \(name) is dead. All replicated jobs and results are on other nodes, so its machine can be \
@@ -120,11 +119,8 @@ extension ClusterQuestions {
 
     /// The error that a partial answer ends with.
     func incomplete(_ survey: ClusterSurvey, _ what: String) -> AdminError {
-        let silent = survey.silent
-        let names = silent.isEmpty ? "" : " (no response from \(silent.prefix(5).joined(separator: ", ")))"
-        return AdminError(
-            code: "incomplete",
-            message: "\(survey.choice.unknown.count) of \(facts.layout.count) shards are unavailable\(names): \(what)",
+        AdminError(
+            code: "incomplete", message: "\(survey.unavailableShards): \(what)",
             hint: "try again when `node status` shows the work as complete", exitCode: 2)
     }
 

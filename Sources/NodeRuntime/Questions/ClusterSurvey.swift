@@ -34,12 +34,19 @@ struct ClusterSurvey: Sendable {
     /// What keeps a node from writing to the sink of a batch: "NAME: …", of the first by name.
     var sinkTroubles: [BatchID: String] = [:]
     var now: Instant
-
-    /// Every shard has answered: the counts are exact.
-    var isComplete: Bool { choice.unknown.isEmpty }
+    /// What decides the completeness of each batch that any node knows to be live (ClusterSurvey+Completeness).
+    var evidence: [BatchID: Completeness.Evidence] = [:]
+    /// The submissions that this node knows, oldest first, without their recipes and cursors.
+    var submissions: [BatchID: [SubmissionRecord]] = [:]
+    /// Of batches that are short: the update that accepts the loss.
+    var waivers: [BatchID: Inventory] = [:]
+    /// The boot of each live member.
+    var boots: [NodeID: Boot] = [:]
+    /// Names that several live batches have.
+    var twinNames: Set<String> = []
 
     /// `poorPages` has those of every result.
-    var knowsPoorPages: Bool { isComplete && nodes.values.allSatisfy(\.poorPagesComplete) }
+    var knowsPoorPages: Bool { coversAllShards && nodes.values.allSatisfy(\.poorPagesComplete) }
 
     var total: OutcomeCounts { counts.values.reduce(into: OutcomeCounts()) { $0 += $1 } }
 
@@ -117,7 +124,10 @@ extension ShardReport {
             let synced = ShardSet(words: report.syncedShards, layout: layout),
             let stray = ShardSet(words: report.strayShards, layout: layout)
         else { return nil }
-        self.init(primary: primary, replica: replica, synced: synced, stray: stray)
+        self.init(
+            primary: primary, replica: replica, synced: synced, stray: stray,
+            short: ShardSet(words: report.shortShards, layout: layout),
+            weight: report.batchReports.reduce(0) { $0 + Int(UInt32(clamping: $1.account.weight)) })
     }
 }
 
@@ -125,8 +135,10 @@ extension ClusterQuestions {
     /// How long one member may take to answer before the figures go without it, and say so.
     static let reportPatience = Duration.seconds(2)
 
-    /// Asks every present member. Only what this node itself cannot read is an error.
-    func survey() async throws -> ClusterSurvey {
+    /// Asks every present member once. Only what this node itself cannot read is an error.
+    ///
+    /// - Returns: also each node's report on the shards that were finally chosen for it.
+    func count() async throws -> (survey: ClusterSurvey, reports: [NodeID: Ocr_V1_ReportResponse]) {
         guard let placement = loop.snapshot?.placement else {
             throw AdminError(code: "starting", message: "the node is starting", exitCode: 69)
         }
@@ -169,7 +181,7 @@ extension ClusterQuestions {
                 survey.choice.lose(id)
             }
         }
-        return survey
+        return (survey, asked.merging(again) { _, second in second })
     }
 
     /// The reports of members and of this node, each with the jobs of its shards.

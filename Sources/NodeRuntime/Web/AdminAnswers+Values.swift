@@ -49,6 +49,7 @@ extension WorkRow {
                 pending: work.pending, running: work.running, done: work.done, failed: work.failed,
                 cancelled: work.cancelled, total: work.total, damaged: work.damaged),
             isComplete: work.complete, unknownShards: work.unknownShards)
+        incompleteReason = work.completeness.problem ?? ""
         jobsPerSecond = work.hasJobsPerSecond ? work.jobsPerSecond : nil
         etaSeconds = work.hasEtaSeconds ? work.etaSeconds : nil
         // It grows while nothing else changes: pages need not hear of less than a cent.
@@ -61,7 +62,7 @@ extension WorkRow {
 extension BatchRow {
     init(_ batch: Ocr_V1_BatchStatus) {
         self.init(
-            name: batch.name,
+            name: batch.label,
             jobs: JobCounts(
                 pending: batch.pending, running: batch.running, done: batch.done, failed: batch.failed,
                 cancelled: batch.cancelled, total: batch.total, damaged: batch.damaged),

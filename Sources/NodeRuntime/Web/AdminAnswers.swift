@@ -133,7 +133,7 @@ struct AdminAnswers: Answers {
     func batch(_ name: String) async throws(AnswerFailure) -> BatchAnswer {
         try await Self.asking {
             let batches = try await client.batches(.init(), options: Self.options).batches
-            guard let found = batches.first(where: { $0.counts.name == name }) else {
+            guard let found = batches.first(where: { $0.counts.label == name }) else {
                 throw AnswerFailure(.notFound, "there is no batch \(name)", hint: "see the overview")
             }
             return BatchAnswer(

@@ -67,6 +67,7 @@ extension NodeFigures {
             ("cancelled", work.cancelled),
         ]
         isComplete = work.complete
+        missingJobs = work.completeness.missing
         self.failures = failures.groups.map { ($0.reason, $0.count) }
         slots = node.workers
         busySlots = node.busy

@@ -593,6 +593,16 @@ package nonisolated struct Ocr_V1_WorkStatus: @unchecked Sendable {
     set {_uniqueStorage()._poorPagesComplete = newValue}
   }
 
+  /// Of all batches together. `complete` is true exactly when its state is "complete".
+  package var completeness: Ocr_V1_CompletenessStatus {
+    get {_storage._completeness ?? Ocr_V1_CompletenessStatus()}
+    set {_uniqueStorage()._completeness = newValue}
+  }
+  /// Returns true if `completeness` has been explicitly set.
+  package var hasCompleteness: Bool {_storage._completeness != nil}
+  /// Clears the value of `completeness`. Subsequent reads from it will return its default value.
+  package mutating func clearCompleteness() {_uniqueStorage()._completeness = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -600,115 +610,177 @@ package nonisolated struct Ocr_V1_WorkStatus: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-package nonisolated struct Ocr_V1_BatchStatus: Sendable {
+/// Whether an answer covers every job that was submitted (Completeness). Nodes before 0.2 leave it out.
+package nonisolated struct Ocr_V1_CompletenessStatus: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var name: String = String()
+  /// "complete", "unknown" or "short".
+  package var state: String = String()
+
+  /// Of "unknown": Completeness.Reason.
+  package var reason: String = String()
+
+  /// Of "short": at least this many accepted jobs are on no node.
+  package var missing: UInt64 = 0
+
+  /// Submissions and repairs that have not finished, at most 16.
+  package var unfinished: [Ocr_V1_UnfinishedSubmission] = []
+
+  /// Of "short": the commands that submitted the batch, at most 16.
+  package var commands: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Ocr_V1_UnfinishedSubmission: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var command: String = String()
+
+  /// False if it was interrupted.
+  package var active: Bool = false
+
+  package var repair: Bool = false
+
+  /// Inputs accepted so far.
+  package var count: UInt64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Ocr_V1_BatchStatus: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
 
   package var pending: UInt64 {
-    get {_pending ?? 0}
-    set {_pending = newValue}
+    get {_storage._pending ?? 0}
+    set {_uniqueStorage()._pending = newValue}
   }
   /// Returns true if `pending` has been explicitly set.
-  package var hasPending: Bool {self._pending != nil}
+  package var hasPending: Bool {_storage._pending != nil}
   /// Clears the value of `pending`. Subsequent reads from it will return its default value.
-  package mutating func clearPending() {self._pending = nil}
+  package mutating func clearPending() {_uniqueStorage()._pending = nil}
 
   package var running: UInt64 {
-    get {_running ?? 0}
-    set {_running = newValue}
+    get {_storage._running ?? 0}
+    set {_uniqueStorage()._running = newValue}
   }
   /// Returns true if `running` has been explicitly set.
-  package var hasRunning: Bool {self._running != nil}
+  package var hasRunning: Bool {_storage._running != nil}
   /// Clears the value of `running`. Subsequent reads from it will return its default value.
-  package mutating func clearRunning() {self._running = nil}
+  package mutating func clearRunning() {_uniqueStorage()._running = nil}
 
   package var done: UInt64 {
-    get {_done ?? 0}
-    set {_done = newValue}
+    get {_storage._done ?? 0}
+    set {_uniqueStorage()._done = newValue}
   }
   /// Returns true if `done` has been explicitly set.
-  package var hasDone: Bool {self._done != nil}
+  package var hasDone: Bool {_storage._done != nil}
   /// Clears the value of `done`. Subsequent reads from it will return its default value.
-  package mutating func clearDone() {self._done = nil}
+  package mutating func clearDone() {_uniqueStorage()._done = nil}
 
   package var failed: UInt64 {
-    get {_failed ?? 0}
-    set {_failed = newValue}
+    get {_storage._failed ?? 0}
+    set {_uniqueStorage()._failed = newValue}
   }
   /// Returns true if `failed` has been explicitly set.
-  package var hasFailed: Bool {self._failed != nil}
+  package var hasFailed: Bool {_storage._failed != nil}
   /// Clears the value of `failed`. Subsequent reads from it will return its default value.
-  package mutating func clearFailed() {self._failed = nil}
+  package mutating func clearFailed() {_uniqueStorage()._failed = nil}
 
   package var cancelled: UInt64 {
-    get {_cancelled ?? 0}
-    set {_cancelled = newValue}
+    get {_storage._cancelled ?? 0}
+    set {_uniqueStorage()._cancelled = newValue}
   }
   /// Returns true if `cancelled` has been explicitly set.
-  package var hasCancelled: Bool {self._cancelled != nil}
+  package var hasCancelled: Bool {_storage._cancelled != nil}
   /// Clears the value of `cancelled`. Subsequent reads from it will return its default value.
-  package mutating func clearCancelled() {self._cancelled = nil}
+  package mutating func clearCancelled() {_uniqueStorage()._cancelled = nil}
 
   package var total: UInt64 {
-    get {_total ?? 0}
-    set {_total = newValue}
+    get {_storage._total ?? 0}
+    set {_uniqueStorage()._total = newValue}
   }
   /// Returns true if `total` has been explicitly set.
-  package var hasTotal: Bool {self._total != nil}
+  package var hasTotal: Bool {_storage._total != nil}
   /// Clears the value of `total`. Subsequent reads from it will return its default value.
-  package mutating func clearTotal() {self._total = nil}
+  package mutating func clearTotal() {_uniqueStorage()._total = nil}
 
   /// Where its results go as they are made; left out where they stay.
   package var sink: String {
-    get {_sink ?? String()}
-    set {_sink = newValue}
+    get {_storage._sink ?? String()}
+    set {_uniqueStorage()._sink = newValue}
   }
   /// Returns true if `sink` has been explicitly set.
-  package var hasSink: Bool {self._sink != nil}
+  package var hasSink: Bool {_storage._sink != nil}
   /// Clears the value of `sink`. Subsequent reads from it will return its default value.
-  package mutating func clearSink() {self._sink = nil}
+  package mutating func clearSink() {_uniqueStorage()._sink = nil}
 
   /// Jobs that have ended and are not in the sink yet, and what keeps them from it.
-  package var unsunk: UInt64 = 0
+  package var unsunk: UInt64 {
+    get {_storage._unsunk}
+    set {_uniqueStorage()._unsunk = newValue}
+  }
 
-  package var sinkTrouble: String = String()
+  package var sinkTrouble: String {
+    get {_storage._sinkTrouble}
+    set {_uniqueStorage()._sinkTrouble = newValue}
+  }
 
   /// Jobs that are done although a little of a page is lost; part of `done`.
   package var damaged: UInt64 {
-    get {_damaged ?? 0}
-    set {_damaged = newValue}
+    get {_storage._damaged ?? 0}
+    set {_uniqueStorage()._damaged = newValue}
   }
   /// Returns true if `damaged` has been explicitly set.
-  package var hasDamaged: Bool {self._damaged != nil}
+  package var hasDamaged: Bool {_storage._damaged != nil}
   /// Clears the value of `damaged`. Subsequent reads from it will return its default value.
-  package mutating func clearDamaged() {self._damaged = nil}
+  package mutating func clearDamaged() {_uniqueStorage()._damaged = nil}
 
   /// As in WorkStatus.
   package var poorPages: UInt64 {
-    get {_poorPages ?? 0}
-    set {_poorPages = newValue}
+    get {_storage._poorPages ?? 0}
+    set {_uniqueStorage()._poorPages = newValue}
   }
   /// Returns true if `poorPages` has been explicitly set.
-  package var hasPoorPages: Bool {self._poorPages != nil}
+  package var hasPoorPages: Bool {_storage._poorPages != nil}
   /// Clears the value of `poorPages`. Subsequent reads from it will return its default value.
-  package mutating func clearPoorPages() {self._poorPages = nil}
+  package mutating func clearPoorPages() {_uniqueStorage()._poorPages = nil}
+
+  package var completeness: Ocr_V1_CompletenessStatus {
+    get {_storage._completeness ?? Ocr_V1_CompletenessStatus()}
+    set {_uniqueStorage()._completeness = newValue}
+  }
+  /// Returns true if `completeness` has been explicitly set.
+  package var hasCompleteness: Bool {_storage._completeness != nil}
+  /// Clears the value of `completeness`. Subsequent reads from it will return its default value.
+  package mutating func clearCompleteness() {_uniqueStorage()._completeness = nil}
+
+  /// NAME#N where several live batches have this name; empty otherwise.
+  package var selector: String {
+    get {_storage._selector}
+    set {_uniqueStorage()._selector = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _pending: UInt64? = nil
-  fileprivate var _running: UInt64? = nil
-  fileprivate var _done: UInt64? = nil
-  fileprivate var _failed: UInt64? = nil
-  fileprivate var _cancelled: UInt64? = nil
-  fileprivate var _total: UInt64? = nil
-  fileprivate var _sink: String? = nil
-  fileprivate var _damaged: UInt64? = nil
-  fileprivate var _poorPages: UInt64? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Ocr_V1_NodeStatus: @unchecked Sendable {
@@ -2113,6 +2185,22 @@ package nonisolated struct Ocr_V1_WaitProgress: @unchecked Sendable {
     set {_uniqueStorage()._obstacle = newValue}
   }
 
+  /// Of what is waited for. `finished` requires the state "complete".
+  package var completeness: Ocr_V1_CompletenessStatus {
+    get {_storage._completeness ?? Ocr_V1_CompletenessStatus()}
+    set {_uniqueStorage()._completeness = newValue}
+  }
+  /// Returns true if `completeness` has been explicitly set.
+  package var hasCompleteness: Bool {_storage._completeness != nil}
+  /// Clears the value of `completeness`. Subsequent reads from it will return its default value.
+  package mutating func clearCompleteness() {_uniqueStorage()._completeness = nil}
+
+  /// The last message of a wait that cannot finish: jobs are lost, or a submission was interrupted.
+  package var stalled: Bool {
+    get {_storage._stalled}
+    set {_uniqueStorage()._stalled = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2858,117 +2946,91 @@ package nonisolated struct Ocr_V1_BatchesResponse: Sendable {
   package init() {}
 }
 
-package nonisolated struct Ocr_V1_BatchDetail: @unchecked Sendable {
+package nonisolated struct Ocr_V1_BatchDetail: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   package var counts: Ocr_V1_BatchStatus {
-    get {_storage._counts ?? Ocr_V1_BatchStatus()}
-    set {_uniqueStorage()._counts = newValue}
+    get {_counts ?? Ocr_V1_BatchStatus()}
+    set {_counts = newValue}
   }
   /// Returns true if `counts` has been explicitly set.
-  package var hasCounts: Bool {_storage._counts != nil}
+  package var hasCounts: Bool {self._counts != nil}
   /// Clears the value of `counts`. Subsequent reads from it will return its default value.
-  package mutating func clearCounts() {_uniqueStorage()._counts = nil}
+  package mutating func clearCounts() {self._counts = nil}
 
-  package var language: String {
-    get {_storage._language}
-    set {_uniqueStorage()._language = newValue}
-  }
+  package var language: String = String()
 
-  package var pageSegmentationMode: UInt32 {
-    get {_storage._pageSegmentationMode}
-    set {_uniqueStorage()._pageSegmentationMode = newValue}
-  }
+  package var pageSegmentationMode: UInt32 = 0
 
   package var dpi: UInt32 {
-    get {_storage._dpi ?? 0}
-    set {_uniqueStorage()._dpi = newValue}
+    get {_dpi ?? 0}
+    set {_dpi = newValue}
   }
   /// Returns true if `dpi` has been explicitly set.
-  package var hasDpi: Bool {_storage._dpi != nil}
+  package var hasDpi: Bool {self._dpi != nil}
   /// Clears the value of `dpi`. Subsequent reads from it will return its default value.
-  package mutating func clearDpi() {_uniqueStorage()._dpi = nil}
+  package mutating func clearDpi() {self._dpi = nil}
 
-  package var outputs: [String] {
-    get {_storage._outputs}
-    set {_uniqueStorage()._outputs = newValue}
-  }
+  package var outputs: [String] = []
 
   /// Seconds since 1970.
-  package var createdSeconds: Int64 {
-    get {_storage._createdSeconds}
-    set {_uniqueStorage()._createdSeconds = newValue}
-  }
+  package var createdSeconds: Int64 = 0
 
   /// Watches that are running.
-  package var watches: UInt64 {
-    get {_storage._watches}
-    set {_uniqueStorage()._watches = newValue}
-  }
+  package var watches: UInt64 = 0
 
   /// "fast" or "best".
-  package var models: String {
-    get {_storage._models}
-    set {_uniqueStorage()._models = newValue}
-  }
+  package var models: String = String()
 
-  package var rotatePages: Bool {
-    get {_storage._rotatePages}
-    set {_uniqueStorage()._rotatePages = newValue}
-  }
+  package var rotatePages: Bool = false
 
-  package var deskew: Bool {
-    get {_storage._deskew}
-    set {_uniqueStorage()._deskew = newValue}
-  }
+  package var deskew: Bool = false
 
   package var sink: String {
-    get {_storage._sink ?? String()}
-    set {_uniqueStorage()._sink = newValue}
+    get {_sink ?? String()}
+    set {_sink = newValue}
   }
   /// Returns true if `sink` has been explicitly set.
-  package var hasSink: Bool {_storage._sink != nil}
+  package var hasSink: Bool {self._sink != nil}
   /// Clears the value of `sink`. Subsequent reads from it will return its default value.
-  package mutating func clearSink() {_uniqueStorage()._sink = nil}
+  package mutating func clearSink() {self._sink = nil}
 
   /// Name of the batch whose results this one is to better.
   package var improves: String {
-    get {_storage._improves ?? String()}
-    set {_uniqueStorage()._improves = newValue}
+    get {_improves ?? String()}
+    set {_improves = newValue}
   }
   /// Returns true if `improves` has been explicitly set.
-  package var hasImproves: Bool {_storage._improves != nil}
+  package var hasImproves: Bool {self._improves != nil}
   /// Clears the value of `improves`. Subsequent reads from it will return its default value.
-  package mutating func clearImproves() {_uniqueStorage()._improves = nil}
+  package mutating func clearImproves() {self._improves = nil}
 
   /// "plain" or "better".
-  package var quality: String {
-    get {_storage._quality}
-    set {_uniqueStorage()._quality = newValue}
-  }
+  package var quality: String = String()
 
-  package var shrink: Bool {
-    get {_storage._shrink}
-    set {_uniqueStorage()._shrink = newValue}
-  }
+  package var shrink: Bool = false
 
   /// The second reader, to which doubtful pages go.
   package var reader: String {
-    get {_storage._reader ?? String()}
-    set {_uniqueStorage()._reader = newValue}
+    get {_reader ?? String()}
+    set {_reader = newValue}
   }
   /// Returns true if `reader` has been explicitly set.
-  package var hasReader: Bool {_storage._reader != nil}
+  package var hasReader: Bool {self._reader != nil}
   /// Clears the value of `reader`. Subsequent reads from it will return its default value.
-  package mutating func clearReader() {_uniqueStorage()._reader = nil}
+  package mutating func clearReader() {self._reader = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _counts: Ocr_V1_BatchStatus? = nil
+  fileprivate var _dpi: UInt32? = nil
+  fileprivate var _sink: String? = nil
+  fileprivate var _improves: String? = nil
+  fileprivate var _reader: String? = nil
 }
 
 package nonisolated struct Ocr_V1_RemoveBatchRequest: Sendable {
@@ -3083,65 +3145,51 @@ package nonisolated struct Ocr_V1_ExportMessage: Sendable {
   package init() {}
 }
 
-package nonisolated struct Ocr_V1_ExportHeader: @unchecked Sendable {
+package nonisolated struct Ocr_V1_ExportHeader: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// Counts at the moment the export began.
   package var counts: Ocr_V1_BatchStatus {
-    get {_storage._counts ?? Ocr_V1_BatchStatus()}
-    set {_uniqueStorage()._counts = newValue}
+    get {_counts ?? Ocr_V1_BatchStatus()}
+    set {_counts = newValue}
   }
   /// Returns true if `counts` has been explicitly set.
-  package var hasCounts: Bool {_storage._counts != nil}
+  package var hasCounts: Bool {self._counts != nil}
   /// Clears the value of `counts`. Subsequent reads from it will return its default value.
-  package mutating func clearCounts() {_uniqueStorage()._counts = nil}
+  package mutating func clearCounts() {self._counts = nil}
 
   /// Shards that no node answered for: their jobs are missing.
-  package var unknownShards: UInt64 {
-    get {_storage._unknownShards}
-    set {_uniqueStorage()._unknownShards = newValue}
-  }
+  package var unknownShards: UInt64 = 0
 
   /// Which batch of the name it is, and when that was made (seconds since 1970).
-  package var generation: UInt32 {
-    get {_storage._generation}
-    set {_uniqueStorage()._generation = newValue}
-  }
+  package var generation: UInt32 = 0
 
-  package var createdSeconds: Int64 {
-    get {_storage._createdSeconds}
-    set {_uniqueStorage()._createdSeconds = newValue}
-  }
+  package var createdSeconds: Int64 = 0
 
   /// What the batch's profile asks for: "text", "hocr", …
-  package var outputs: [String] {
-    get {_storage._outputs}
-    set {_uniqueStorage()._outputs = newValue}
-  }
+  package var outputs: [String] = []
 
   /// Where the rows of the batch are: none follow. Left out where they do.
   package var sink: String {
-    get {_storage._sink ?? String()}
-    set {_uniqueStorage()._sink = newValue}
+    get {_sink ?? String()}
+    set {_sink = newValue}
   }
   /// Returns true if `sink` has been explicitly set.
-  package var hasSink: Bool {_storage._sink != nil}
+  package var hasSink: Bool {self._sink != nil}
   /// Clears the value of `sink`. Subsequent reads from it will return its default value.
-  package mutating func clearSink() {_uniqueStorage()._sink = nil}
+  package mutating func clearSink() {self._sink = nil}
 
   /// Jobs that have ended and are not in the sink yet.
-  package var unsunk: UInt64 {
-    get {_storage._unsunk}
-    set {_uniqueStorage()._unsunk = newValue}
-  }
+  package var unsunk: UInt64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _counts: Ocr_V1_BatchStatus? = nil
+  fileprivate var _sink: String? = nil
 }
 
 package nonisolated struct Ocr_V1_ExportRow: @unchecked Sendable {
@@ -4296,7 +4344,7 @@ nonisolated extension Ocr_V1_ClusterStatus: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Ocr_V1_WorkStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".WorkStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0\u{1}total\0\u{3}jobs_per_second\0\u{3}eta_seconds\0\u{1}duplicates\0\u{1}divergent\0\u{3}images_per_dollar\0\u{1}complete\0\u{3}unknown_shards\0\u{1}deferred\0\u{1}unreachable\0\u{1}watches\0\u{2}\u{4}reused\0\u{4}\u{a}cost_per_hour\0\u{3}cost_so_far\0\u{3}cost_to_finish\0\u{1}damaged\0\u{4}\u{7}poor_pages\0\u{3}poor_pages_complete\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0\u{1}total\0\u{3}jobs_per_second\0\u{3}eta_seconds\0\u{1}duplicates\0\u{1}divergent\0\u{3}images_per_dollar\0\u{1}complete\0\u{3}unknown_shards\0\u{1}deferred\0\u{1}unreachable\0\u{1}watches\0\u{2}\u{4}reused\0\u{4}\u{a}cost_per_hour\0\u{3}cost_so_far\0\u{3}cost_to_finish\0\u{1}damaged\0\u{4}\u{7}poor_pages\0\u{3}poor_pages_complete\0\u{2}\u{9}completeness\0")
 
   fileprivate class _StorageClass {
     var _pending: UInt64? = nil
@@ -4322,6 +4370,7 @@ nonisolated extension Ocr_V1_WorkStatus: SwiftProtobuf.Message, SwiftProtobuf._M
     var _damaged: UInt64? = nil
     var _poorPages: UInt64? = nil
     var _poorPagesComplete: Bool = false
+    var _completeness: Ocr_V1_CompletenessStatus? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -4355,6 +4404,7 @@ nonisolated extension Ocr_V1_WorkStatus: SwiftProtobuf.Message, SwiftProtobuf._M
       _damaged = source._damaged
       _poorPages = source._poorPages
       _poorPagesComplete = source._poorPagesComplete
+      _completeness = source._completeness
     }
   }
 
@@ -4396,6 +4446,7 @@ nonisolated extension Ocr_V1_WorkStatus: SwiftProtobuf.Message, SwiftProtobuf._M
         case 33: try { try decoder.decodeSingularUInt64Field(value: &_storage._damaged) }()
         case 40: try { try decoder.decodeSingularUInt64Field(value: &_storage._poorPages) }()
         case 41: try { try decoder.decodeSingularBoolField(value: &_storage._poorPagesComplete) }()
+        case 50: try { try decoder.decodeSingularMessageField(value: &_storage._completeness) }()
         default: break
         }
       }
@@ -4477,6 +4528,9 @@ nonisolated extension Ocr_V1_WorkStatus: SwiftProtobuf.Message, SwiftProtobuf._M
       if _storage._poorPagesComplete != false {
         try visitor.visitSingularBoolField(value: _storage._poorPagesComplete, fieldNumber: 41)
       }
+      try { if let v = _storage._completeness {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -4509,6 +4563,7 @@ nonisolated extension Ocr_V1_WorkStatus: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._damaged != rhs_storage._damaged {return false}
         if _storage._poorPages != rhs_storage._poorPages {return false}
         if _storage._poorPagesComplete != rhs_storage._poorPagesComplete {return false}
+        if _storage._completeness != rhs_storage._completeness {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -4518,9 +4573,9 @@ nonisolated extension Ocr_V1_WorkStatus: SwiftProtobuf.Message, SwiftProtobuf._M
   }
 }
 
-nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".BatchStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0\u{1}total\0\u{2}\u{d}sink\0\u{1}unsunk\0\u{3}sink_trouble\0\u{1}damaged\0\u{4}\u{11}poor_pages\0")
+nonisolated extension Ocr_V1_CompletenessStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".CompletenessStatus"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}state\0\u{1}reason\0\u{1}missing\0\u{1}unfinished\0\u{1}commands\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4528,80 +4583,247 @@ nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 2: try { try decoder.decodeSingularUInt64Field(value: &self._pending) }()
-      case 3: try { try decoder.decodeSingularUInt64Field(value: &self._running) }()
-      case 4: try { try decoder.decodeSingularUInt64Field(value: &self._done) }()
-      case 5: try { try decoder.decodeSingularUInt64Field(value: &self._failed) }()
-      case 6: try { try decoder.decodeSingularUInt64Field(value: &self._cancelled) }()
-      case 7: try { try decoder.decodeSingularUInt64Field(value: &self._total) }()
-      case 20: try { try decoder.decodeSingularStringField(value: &self._sink) }()
-      case 21: try { try decoder.decodeSingularUInt64Field(value: &self.unsunk) }()
-      case 22: try { try decoder.decodeSingularStringField(value: &self.sinkTrouble) }()
-      case 23: try { try decoder.decodeSingularUInt64Field(value: &self._damaged) }()
-      case 40: try { try decoder.decodeSingularUInt64Field(value: &self._poorPages) }()
+      case 1: try { try decoder.decodeSingularStringField(value: &self.state) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.reason) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.missing) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.unfinished) }()
+      case 5: try { try decoder.decodeRepeatedStringField(value: &self.commands) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    if !self.state.isEmpty {
+      try visitor.visitSingularStringField(value: self.state, fieldNumber: 1)
     }
-    try { if let v = self._pending {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 2)
-    } }()
-    try { if let v = self._running {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 3)
-    } }()
-    try { if let v = self._done {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 4)
-    } }()
-    try { if let v = self._failed {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 5)
-    } }()
-    try { if let v = self._cancelled {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 6)
-    } }()
-    try { if let v = self._total {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 7)
-    } }()
-    try { if let v = self._sink {
-      try visitor.visitSingularStringField(value: v, fieldNumber: 20)
-    } }()
-    if self.unsunk != 0 {
-      try visitor.visitSingularUInt64Field(value: self.unsunk, fieldNumber: 21)
+    if !self.reason.isEmpty {
+      try visitor.visitSingularStringField(value: self.reason, fieldNumber: 2)
     }
-    if !self.sinkTrouble.isEmpty {
-      try visitor.visitSingularStringField(value: self.sinkTrouble, fieldNumber: 22)
+    if self.missing != 0 {
+      try visitor.visitSingularUInt64Field(value: self.missing, fieldNumber: 3)
     }
-    try { if let v = self._damaged {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 23)
-    } }()
-    try { if let v = self._poorPages {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 40)
-    } }()
+    if !self.unfinished.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.unfinished, fieldNumber: 4)
+    }
+    if !self.commands.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.commands, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_CompletenessStatus, rhs: Ocr_V1_CompletenessStatus) -> Bool {
+    if lhs.state != rhs.state {return false}
+    if lhs.reason != rhs.reason {return false}
+    if lhs.missing != rhs.missing {return false}
+    if lhs.unfinished != rhs.unfinished {return false}
+    if lhs.commands != rhs.commands {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_UnfinishedSubmission: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".UnfinishedSubmission"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}command\0\u{1}active\0\u{1}repair\0\u{1}count\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.command) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.active) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.repair) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.count) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.command.isEmpty {
+      try visitor.visitSingularStringField(value: self.command, fieldNumber: 1)
+    }
+    if self.active != false {
+      try visitor.visitSingularBoolField(value: self.active, fieldNumber: 2)
+    }
+    if self.repair != false {
+      try visitor.visitSingularBoolField(value: self.repair, fieldNumber: 3)
+    }
+    if self.count != 0 {
+      try visitor.visitSingularUInt64Field(value: self.count, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_UnfinishedSubmission, rhs: Ocr_V1_UnfinishedSubmission) -> Bool {
+    if lhs.command != rhs.command {return false}
+    if lhs.active != rhs.active {return false}
+    if lhs.repair != rhs.repair {return false}
+    if lhs.count != rhs.count {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".BatchStatus"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0\u{1}total\0\u{2}\u{d}sink\0\u{1}unsunk\0\u{3}sink_trouble\0\u{1}damaged\0\u{4}\u{11}poor_pages\0\u{2}\u{a}completeness\0\u{1}selector\0")
+
+  fileprivate class _StorageClass {
+    var _name: String = String()
+    var _pending: UInt64? = nil
+    var _running: UInt64? = nil
+    var _done: UInt64? = nil
+    var _failed: UInt64? = nil
+    var _cancelled: UInt64? = nil
+    var _total: UInt64? = nil
+    var _sink: String? = nil
+    var _unsunk: UInt64 = 0
+    var _sinkTrouble: String = String()
+    var _damaged: UInt64? = nil
+    var _poorPages: UInt64? = nil
+    var _completeness: Ocr_V1_CompletenessStatus? = nil
+    var _selector: String = String()
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _name = source._name
+      _pending = source._pending
+      _running = source._running
+      _done = source._done
+      _failed = source._failed
+      _cancelled = source._cancelled
+      _total = source._total
+      _sink = source._sink
+      _unsunk = source._unsunk
+      _sinkTrouble = source._sinkTrouble
+      _damaged = source._damaged
+      _poorPages = source._poorPages
+      _completeness = source._completeness
+      _selector = source._selector
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 2: try { try decoder.decodeSingularUInt64Field(value: &_storage._pending) }()
+        case 3: try { try decoder.decodeSingularUInt64Field(value: &_storage._running) }()
+        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._done) }()
+        case 5: try { try decoder.decodeSingularUInt64Field(value: &_storage._failed) }()
+        case 6: try { try decoder.decodeSingularUInt64Field(value: &_storage._cancelled) }()
+        case 7: try { try decoder.decodeSingularUInt64Field(value: &_storage._total) }()
+        case 20: try { try decoder.decodeSingularStringField(value: &_storage._sink) }()
+        case 21: try { try decoder.decodeSingularUInt64Field(value: &_storage._unsunk) }()
+        case 22: try { try decoder.decodeSingularStringField(value: &_storage._sinkTrouble) }()
+        case 23: try { try decoder.decodeSingularUInt64Field(value: &_storage._damaged) }()
+        case 40: try { try decoder.decodeSingularUInt64Field(value: &_storage._poorPages) }()
+        case 50: try { try decoder.decodeSingularMessageField(value: &_storage._completeness) }()
+        case 51: try { try decoder.decodeSingularStringField(value: &_storage._selector) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 1)
+      }
+      try { if let v = _storage._pending {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 2)
+      } }()
+      try { if let v = _storage._running {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 3)
+      } }()
+      try { if let v = _storage._done {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 4)
+      } }()
+      try { if let v = _storage._failed {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 5)
+      } }()
+      try { if let v = _storage._cancelled {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 6)
+      } }()
+      try { if let v = _storage._total {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 7)
+      } }()
+      try { if let v = _storage._sink {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 20)
+      } }()
+      if _storage._unsunk != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._unsunk, fieldNumber: 21)
+      }
+      if !_storage._sinkTrouble.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._sinkTrouble, fieldNumber: 22)
+      }
+      try { if let v = _storage._damaged {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 23)
+      } }()
+      try { if let v = _storage._poorPages {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 40)
+      } }()
+      try { if let v = _storage._completeness {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
+      } }()
+      if !_storage._selector.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._selector, fieldNumber: 51)
+      }
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_BatchStatus, rhs: Ocr_V1_BatchStatus) -> Bool {
-    if lhs.name != rhs.name {return false}
-    if lhs._pending != rhs._pending {return false}
-    if lhs._running != rhs._running {return false}
-    if lhs._done != rhs._done {return false}
-    if lhs._failed != rhs._failed {return false}
-    if lhs._cancelled != rhs._cancelled {return false}
-    if lhs._total != rhs._total {return false}
-    if lhs._sink != rhs._sink {return false}
-    if lhs.unsunk != rhs.unsunk {return false}
-    if lhs.sinkTrouble != rhs.sinkTrouble {return false}
-    if lhs._damaged != rhs._damaged {return false}
-    if lhs._poorPages != rhs._poorPages {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._pending != rhs_storage._pending {return false}
+        if _storage._running != rhs_storage._running {return false}
+        if _storage._done != rhs_storage._done {return false}
+        if _storage._failed != rhs_storage._failed {return false}
+        if _storage._cancelled != rhs_storage._cancelled {return false}
+        if _storage._total != rhs_storage._total {return false}
+        if _storage._sink != rhs_storage._sink {return false}
+        if _storage._unsunk != rhs_storage._unsunk {return false}
+        if _storage._sinkTrouble != rhs_storage._sinkTrouble {return false}
+        if _storage._damaged != rhs_storage._damaged {return false}
+        if _storage._poorPages != rhs_storage._poorPages {return false}
+        if _storage._completeness != rhs_storage._completeness {return false}
+        if _storage._selector != rhs_storage._selector {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -6203,7 +6425,7 @@ nonisolated extension Ocr_V1_WaitRequest: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_WaitProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".WaitProgress"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0\u{1}outbox\0\u{3}jobs_per_second\0\u{3}eta_seconds\0\u{1}finished\0\u{1}paused\0\u{3}unknown_shards\0\u{1}unreachable\0\u{1}watches\0\u{2}\u{7}unsunk\0\u{3}sink_trouble\0\u{4}\u{13}poor_pages\0\u{3}poor_pages_complete\0\u{1}obstacle\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0\u{1}outbox\0\u{3}jobs_per_second\0\u{3}eta_seconds\0\u{1}finished\0\u{1}paused\0\u{3}unknown_shards\0\u{1}unreachable\0\u{1}watches\0\u{2}\u{7}unsunk\0\u{3}sink_trouble\0\u{4}\u{13}poor_pages\0\u{3}poor_pages_complete\0\u{1}obstacle\0\u{2}\u{8}completeness\0\u{1}stalled\0")
 
   fileprivate class _StorageClass {
     var _pending: UInt64 = 0
@@ -6224,6 +6446,8 @@ nonisolated extension Ocr_V1_WaitProgress: SwiftProtobuf.Message, SwiftProtobuf.
     var _poorPages: UInt64? = nil
     var _poorPagesComplete: Bool = false
     var _obstacle: String = String()
+    var _completeness: Ocr_V1_CompletenessStatus? = nil
+    var _stalled: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -6252,6 +6476,8 @@ nonisolated extension Ocr_V1_WaitProgress: SwiftProtobuf.Message, SwiftProtobuf.
       _poorPages = source._poorPages
       _poorPagesComplete = source._poorPagesComplete
       _obstacle = source._obstacle
+      _completeness = source._completeness
+      _stalled = source._stalled
     }
   }
 
@@ -6288,6 +6514,8 @@ nonisolated extension Ocr_V1_WaitProgress: SwiftProtobuf.Message, SwiftProtobuf.
         case 40: try { try decoder.decodeSingularUInt64Field(value: &_storage._poorPages) }()
         case 41: try { try decoder.decodeSingularBoolField(value: &_storage._poorPagesComplete) }()
         case 42: try { try decoder.decodeSingularStringField(value: &_storage._obstacle) }()
+        case 50: try { try decoder.decodeSingularMessageField(value: &_storage._completeness) }()
+        case 51: try { try decoder.decodeSingularBoolField(value: &_storage._stalled) }()
         default: break
         }
       }
@@ -6354,6 +6582,12 @@ nonisolated extension Ocr_V1_WaitProgress: SwiftProtobuf.Message, SwiftProtobuf.
       if !_storage._obstacle.isEmpty {
         try visitor.visitSingularStringField(value: _storage._obstacle, fieldNumber: 42)
       }
+      try { if let v = _storage._completeness {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
+      } }()
+      if _storage._stalled != false {
+        try visitor.visitSingularBoolField(value: _storage._stalled, fieldNumber: 51)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -6381,6 +6615,8 @@ nonisolated extension Ocr_V1_WaitProgress: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._poorPages != rhs_storage._poorPages {return false}
         if _storage._poorPagesComplete != rhs_storage._poorPagesComplete {return false}
         if _storage._obstacle != rhs_storage._obstacle {return false}
+        if _storage._completeness != rhs_storage._completeness {return false}
+        if _storage._stalled != rhs_storage._stalled {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -7447,165 +7683,101 @@ nonisolated extension Ocr_V1_BatchDetail: SwiftProtobuf.Message, SwiftProtobuf._
   package static let protoMessageName: String = _protobuf_package + ".BatchDetail"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}counts\0\u{1}language\0\u{3}page_segmentation_mode\0\u{1}dpi\0\u{1}outputs\0\u{3}created_seconds\0\u{1}watches\0\u{1}models\0\u{3}rotate_pages\0\u{1}deskew\0\u{1}sink\0\u{1}improves\0\u{2}\u{8}quality\0\u{1}shrink\0\u{2}\u{9}reader\0")
 
-  fileprivate class _StorageClass {
-    var _counts: Ocr_V1_BatchStatus? = nil
-    var _language: String = String()
-    var _pageSegmentationMode: UInt32 = 0
-    var _dpi: UInt32? = nil
-    var _outputs: [String] = []
-    var _createdSeconds: Int64 = 0
-    var _watches: UInt64 = 0
-    var _models: String = String()
-    var _rotatePages: Bool = false
-    var _deskew: Bool = false
-    var _sink: String? = nil
-    var _improves: String? = nil
-    var _quality: String = String()
-    var _shrink: Bool = false
-    var _reader: String? = nil
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _counts = source._counts
-      _language = source._language
-      _pageSegmentationMode = source._pageSegmentationMode
-      _dpi = source._dpi
-      _outputs = source._outputs
-      _createdSeconds = source._createdSeconds
-      _watches = source._watches
-      _models = source._models
-      _rotatePages = source._rotatePages
-      _deskew = source._deskew
-      _sink = source._sink
-      _improves = source._improves
-      _quality = source._quality
-      _shrink = source._shrink
-      _reader = source._reader
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._counts) }()
-        case 2: try { try decoder.decodeSingularStringField(value: &_storage._language) }()
-        case 3: try { try decoder.decodeSingularUInt32Field(value: &_storage._pageSegmentationMode) }()
-        case 4: try { try decoder.decodeSingularUInt32Field(value: &_storage._dpi) }()
-        case 5: try { try decoder.decodeRepeatedStringField(value: &_storage._outputs) }()
-        case 6: try { try decoder.decodeSingularInt64Field(value: &_storage._createdSeconds) }()
-        case 7: try { try decoder.decodeSingularUInt64Field(value: &_storage._watches) }()
-        case 8: try { try decoder.decodeSingularStringField(value: &_storage._models) }()
-        case 9: try { try decoder.decodeSingularBoolField(value: &_storage._rotatePages) }()
-        case 10: try { try decoder.decodeSingularBoolField(value: &_storage._deskew) }()
-        case 11: try { try decoder.decodeSingularStringField(value: &_storage._sink) }()
-        case 12: try { try decoder.decodeSingularStringField(value: &_storage._improves) }()
-        case 20: try { try decoder.decodeSingularStringField(value: &_storage._quality) }()
-        case 21: try { try decoder.decodeSingularBoolField(value: &_storage._shrink) }()
-        case 30: try { try decoder.decodeSingularStringField(value: &_storage._reader) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._counts) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.language) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.pageSegmentationMode) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self._dpi) }()
+      case 5: try { try decoder.decodeRepeatedStringField(value: &self.outputs) }()
+      case 6: try { try decoder.decodeSingularInt64Field(value: &self.createdSeconds) }()
+      case 7: try { try decoder.decodeSingularUInt64Field(value: &self.watches) }()
+      case 8: try { try decoder.decodeSingularStringField(value: &self.models) }()
+      case 9: try { try decoder.decodeSingularBoolField(value: &self.rotatePages) }()
+      case 10: try { try decoder.decodeSingularBoolField(value: &self.deskew) }()
+      case 11: try { try decoder.decodeSingularStringField(value: &self._sink) }()
+      case 12: try { try decoder.decodeSingularStringField(value: &self._improves) }()
+      case 20: try { try decoder.decodeSingularStringField(value: &self.quality) }()
+      case 21: try { try decoder.decodeSingularBoolField(value: &self.shrink) }()
+      case 30: try { try decoder.decodeSingularStringField(value: &self._reader) }()
+      default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      try { if let v = _storage._counts {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-      } }()
-      if !_storage._language.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._language, fieldNumber: 2)
-      }
-      if _storage._pageSegmentationMode != 0 {
-        try visitor.visitSingularUInt32Field(value: _storage._pageSegmentationMode, fieldNumber: 3)
-      }
-      try { if let v = _storage._dpi {
-        try visitor.visitSingularUInt32Field(value: v, fieldNumber: 4)
-      } }()
-      if !_storage._outputs.isEmpty {
-        try visitor.visitRepeatedStringField(value: _storage._outputs, fieldNumber: 5)
-      }
-      if _storage._createdSeconds != 0 {
-        try visitor.visitSingularInt64Field(value: _storage._createdSeconds, fieldNumber: 6)
-      }
-      if _storage._watches != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._watches, fieldNumber: 7)
-      }
-      if !_storage._models.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._models, fieldNumber: 8)
-      }
-      if _storage._rotatePages != false {
-        try visitor.visitSingularBoolField(value: _storage._rotatePages, fieldNumber: 9)
-      }
-      if _storage._deskew != false {
-        try visitor.visitSingularBoolField(value: _storage._deskew, fieldNumber: 10)
-      }
-      try { if let v = _storage._sink {
-        try visitor.visitSingularStringField(value: v, fieldNumber: 11)
-      } }()
-      try { if let v = _storage._improves {
-        try visitor.visitSingularStringField(value: v, fieldNumber: 12)
-      } }()
-      if !_storage._quality.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._quality, fieldNumber: 20)
-      }
-      if _storage._shrink != false {
-        try visitor.visitSingularBoolField(value: _storage._shrink, fieldNumber: 21)
-      }
-      try { if let v = _storage._reader {
-        try visitor.visitSingularStringField(value: v, fieldNumber: 30)
-      } }()
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._counts {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.language.isEmpty {
+      try visitor.visitSingularStringField(value: self.language, fieldNumber: 2)
     }
+    if self.pageSegmentationMode != 0 {
+      try visitor.visitSingularUInt32Field(value: self.pageSegmentationMode, fieldNumber: 3)
+    }
+    try { if let v = self._dpi {
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 4)
+    } }()
+    if !self.outputs.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.outputs, fieldNumber: 5)
+    }
+    if self.createdSeconds != 0 {
+      try visitor.visitSingularInt64Field(value: self.createdSeconds, fieldNumber: 6)
+    }
+    if self.watches != 0 {
+      try visitor.visitSingularUInt64Field(value: self.watches, fieldNumber: 7)
+    }
+    if !self.models.isEmpty {
+      try visitor.visitSingularStringField(value: self.models, fieldNumber: 8)
+    }
+    if self.rotatePages != false {
+      try visitor.visitSingularBoolField(value: self.rotatePages, fieldNumber: 9)
+    }
+    if self.deskew != false {
+      try visitor.visitSingularBoolField(value: self.deskew, fieldNumber: 10)
+    }
+    try { if let v = self._sink {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 11)
+    } }()
+    try { if let v = self._improves {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 12)
+    } }()
+    if !self.quality.isEmpty {
+      try visitor.visitSingularStringField(value: self.quality, fieldNumber: 20)
+    }
+    if self.shrink != false {
+      try visitor.visitSingularBoolField(value: self.shrink, fieldNumber: 21)
+    }
+    try { if let v = self._reader {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 30)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_BatchDetail, rhs: Ocr_V1_BatchDetail) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._counts != rhs_storage._counts {return false}
-        if _storage._language != rhs_storage._language {return false}
-        if _storage._pageSegmentationMode != rhs_storage._pageSegmentationMode {return false}
-        if _storage._dpi != rhs_storage._dpi {return false}
-        if _storage._outputs != rhs_storage._outputs {return false}
-        if _storage._createdSeconds != rhs_storage._createdSeconds {return false}
-        if _storage._watches != rhs_storage._watches {return false}
-        if _storage._models != rhs_storage._models {return false}
-        if _storage._rotatePages != rhs_storage._rotatePages {return false}
-        if _storage._deskew != rhs_storage._deskew {return false}
-        if _storage._sink != rhs_storage._sink {return false}
-        if _storage._improves != rhs_storage._improves {return false}
-        if _storage._quality != rhs_storage._quality {return false}
-        if _storage._shrink != rhs_storage._shrink {return false}
-        if _storage._reader != rhs_storage._reader {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs._counts != rhs._counts {return false}
+    if lhs.language != rhs.language {return false}
+    if lhs.pageSegmentationMode != rhs.pageSegmentationMode {return false}
+    if lhs._dpi != rhs._dpi {return false}
+    if lhs.outputs != rhs.outputs {return false}
+    if lhs.createdSeconds != rhs.createdSeconds {return false}
+    if lhs.watches != rhs.watches {return false}
+    if lhs.models != rhs.models {return false}
+    if lhs.rotatePages != rhs.rotatePages {return false}
+    if lhs.deskew != rhs.deskew {return false}
+    if lhs._sink != rhs._sink {return false}
+    if lhs._improves != rhs._improves {return false}
+    if lhs.quality != rhs.quality {return false}
+    if lhs.shrink != rhs.shrink {return false}
+    if lhs._reader != rhs._reader {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -7833,109 +8005,61 @@ nonisolated extension Ocr_V1_ExportHeader: SwiftProtobuf.Message, SwiftProtobuf.
   package static let protoMessageName: String = _protobuf_package + ".ExportHeader"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}counts\0\u{3}unknown_shards\0\u{1}generation\0\u{3}created_seconds\0\u{1}outputs\0\u{2}\u{f}sink\0\u{1}unsunk\0")
 
-  fileprivate class _StorageClass {
-    var _counts: Ocr_V1_BatchStatus? = nil
-    var _unknownShards: UInt64 = 0
-    var _generation: UInt32 = 0
-    var _createdSeconds: Int64 = 0
-    var _outputs: [String] = []
-    var _sink: String? = nil
-    var _unsunk: UInt64 = 0
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _counts = source._counts
-      _unknownShards = source._unknownShards
-      _generation = source._generation
-      _createdSeconds = source._createdSeconds
-      _outputs = source._outputs
-      _sink = source._sink
-      _unsunk = source._unsunk
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._counts) }()
-        case 2: try { try decoder.decodeSingularUInt64Field(value: &_storage._unknownShards) }()
-        case 3: try { try decoder.decodeSingularUInt32Field(value: &_storage._generation) }()
-        case 4: try { try decoder.decodeSingularInt64Field(value: &_storage._createdSeconds) }()
-        case 5: try { try decoder.decodeRepeatedStringField(value: &_storage._outputs) }()
-        case 20: try { try decoder.decodeSingularStringField(value: &_storage._sink) }()
-        case 21: try { try decoder.decodeSingularUInt64Field(value: &_storage._unsunk) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._counts) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.unknownShards) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.generation) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.createdSeconds) }()
+      case 5: try { try decoder.decodeRepeatedStringField(value: &self.outputs) }()
+      case 20: try { try decoder.decodeSingularStringField(value: &self._sink) }()
+      case 21: try { try decoder.decodeSingularUInt64Field(value: &self.unsunk) }()
+      default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      try { if let v = _storage._counts {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-      } }()
-      if _storage._unknownShards != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._unknownShards, fieldNumber: 2)
-      }
-      if _storage._generation != 0 {
-        try visitor.visitSingularUInt32Field(value: _storage._generation, fieldNumber: 3)
-      }
-      if _storage._createdSeconds != 0 {
-        try visitor.visitSingularInt64Field(value: _storage._createdSeconds, fieldNumber: 4)
-      }
-      if !_storage._outputs.isEmpty {
-        try visitor.visitRepeatedStringField(value: _storage._outputs, fieldNumber: 5)
-      }
-      try { if let v = _storage._sink {
-        try visitor.visitSingularStringField(value: v, fieldNumber: 20)
-      } }()
-      if _storage._unsunk != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._unsunk, fieldNumber: 21)
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._counts {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if self.unknownShards != 0 {
+      try visitor.visitSingularUInt64Field(value: self.unknownShards, fieldNumber: 2)
+    }
+    if self.generation != 0 {
+      try visitor.visitSingularUInt32Field(value: self.generation, fieldNumber: 3)
+    }
+    if self.createdSeconds != 0 {
+      try visitor.visitSingularInt64Field(value: self.createdSeconds, fieldNumber: 4)
+    }
+    if !self.outputs.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.outputs, fieldNumber: 5)
+    }
+    try { if let v = self._sink {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 20)
+    } }()
+    if self.unsunk != 0 {
+      try visitor.visitSingularUInt64Field(value: self.unsunk, fieldNumber: 21)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_ExportHeader, rhs: Ocr_V1_ExportHeader) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._counts != rhs_storage._counts {return false}
-        if _storage._unknownShards != rhs_storage._unknownShards {return false}
-        if _storage._generation != rhs_storage._generation {return false}
-        if _storage._createdSeconds != rhs_storage._createdSeconds {return false}
-        if _storage._outputs != rhs_storage._outputs {return false}
-        if _storage._sink != rhs_storage._sink {return false}
-        if _storage._unsunk != rhs_storage._unsunk {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs._counts != rhs._counts {return false}
+    if lhs.unknownShards != rhs.unknownShards {return false}
+    if lhs.generation != rhs.generation {return false}
+    if lhs.createdSeconds != rhs.createdSeconds {return false}
+    if lhs.outputs != rhs.outputs {return false}
+    if lhs._sink != rhs._sink {return false}
+    if lhs.unsunk != rhs.unsunk {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

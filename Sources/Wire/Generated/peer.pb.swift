@@ -382,6 +382,9 @@ package nonisolated struct Ocr_V1_ReportResponse: Sendable {
   /// What the machines cost of which the node has heard, those that are gone among them.
   package var costs: [Ocr_V1_MachineCostMessage] = []
 
+  /// ShardSet.words: shards in which the node lacks jobs that its inventories name. Nodes before 0.2 leave it out.
+  package var shortShards: [UInt64] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -408,65 +411,87 @@ package nonisolated struct Ocr_V1_MachineCostMessage: Sendable {
   package init() {}
 }
 
-package nonisolated struct Ocr_V1_ReportBatch: @unchecked Sendable {
+/// BatchAccount. The n-th cell lacks the n-th number of jobs.
+package nonisolated struct Ocr_V1_AccountMessage: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var name: String {
-    get {_storage._name}
-    set {_uniqueStorage()._name = newValue}
-  }
+  package var digest: UInt64 = 0
 
-  package var generation: UInt32 {
-    get {_storage._generation}
-    set {_uniqueStorage()._generation = newValue}
-  }
+  package var submissionsDigest: UInt64 = 0
+
+  package var weight: UInt64 = 0
+
+  package var askedWeight: UInt64 = 0
+
+  package var shortCells: [UInt32] = []
+
+  package var missing: [UInt32] = []
+
+  /// Inventory.bytes.
+  package var waivers: Data = Data()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Ocr_V1_ReportBatch: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String = String()
+
+  package var generation: UInt32 = 0
 
   /// Of the shards that were asked for; `pending` are all that have not ended. `running` alone is of this node: what its
   /// slots work at, whatever the shard.
   package var counts: Ocr_V1_BatchStatus {
-    get {_storage._counts ?? Ocr_V1_BatchStatus()}
-    set {_uniqueStorage()._counts = newValue}
+    get {_counts ?? Ocr_V1_BatchStatus()}
+    set {_counts = newValue}
   }
   /// Returns true if `counts` has been explicitly set.
-  package var hasCounts: Bool {_storage._counts != nil}
+  package var hasCounts: Bool {self._counts != nil}
   /// Clears the value of `counts`. Subsequent reads from it will return its default value.
-  package mutating func clearCounts() {_uniqueStorage()._counts = nil}
+  package mutating func clearCounts() {self._counts = nil}
 
   /// Records of the batch that this node still owes to others that are there, in all shards.
-  package var owed: UInt64 {
-    get {_storage._owed}
-    set {_uniqueStorage()._owed = newValue}
-  }
+  package var owed: UInt64 = 0
 
   /// Of the shards that were asked for: jobs that have ended and are not in the batch's sink yet.
-  package var unsunk: UInt64 {
-    get {_storage._unsunk}
-    set {_uniqueStorage()._unsunk = newValue}
-  }
+  package var unsunk: UInt64 = 0
 
   /// What keeps this node from writing to the sink; empty when nothing does.
-  package var sinkTrouble: String {
-    get {_storage._sinkTrouble}
-    set {_uniqueStorage()._sinkTrouble = newValue}
-  }
+  package var sinkTrouble: String = String()
 
   /// Of the shards that were asked for; left out where it is not known.
   package var poorPages: UInt64 {
-    get {_storage._poorPages ?? 0}
-    set {_uniqueStorage()._poorPages = newValue}
+    get {_poorPages ?? 0}
+    set {_poorPages = newValue}
   }
   /// Returns true if `poorPages` has been explicitly set.
-  package var hasPoorPages: Bool {_storage._poorPages != nil}
+  package var hasPoorPages: Bool {self._poorPages != nil}
   /// Clears the value of `poorPages`. Subsequent reads from it will return its default value.
-  package mutating func clearPoorPages() {_uniqueStorage()._poorPages = nil}
+  package mutating func clearPoorPages() {self._poorPages = nil}
+
+  package var account: Ocr_V1_AccountMessage {
+    get {_account ?? Ocr_V1_AccountMessage()}
+    set {_account = newValue}
+  }
+  /// Returns true if `account` has been explicitly set.
+  package var hasAccount: Bool {self._account != nil}
+  /// Clears the value of `account`. Subsequent reads from it will return its default value.
+  package mutating func clearAccount() {self._account = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _counts: Ocr_V1_BatchStatus? = nil
+  fileprivate var _poorPages: UInt64? = nil
+  fileprivate var _account: Ocr_V1_AccountMessage? = nil
 }
 
 package nonisolated struct Ocr_V1_KeyringRequest: Sendable {
@@ -1095,46 +1120,41 @@ package nonisolated struct Ocr_V1_SampledJobMessage: Sendable {
   fileprivate var _specification: Ocr_V1_SpecificationMessage? = nil
 }
 
-package nonisolated struct Ocr_V1_RecogniseRequest: @unchecked Sendable {
+package nonisolated struct Ocr_V1_RecogniseRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var key: Data {
-    get {_storage._key}
-    set {_uniqueStorage()._key = newValue}
-  }
+  package var key: Data = Data()
 
   package var specification: Ocr_V1_SpecificationMessage {
-    get {_storage._specification ?? Ocr_V1_SpecificationMessage()}
-    set {_uniqueStorage()._specification = newValue}
+    get {_specification ?? Ocr_V1_SpecificationMessage()}
+    set {_specification = newValue}
   }
   /// Returns true if `specification` has been explicitly set.
-  package var hasSpecification: Bool {_storage._specification != nil}
+  package var hasSpecification: Bool {self._specification != nil}
   /// Clears the value of `specification`. Subsequent reads from it will return its default value.
-  package mutating func clearSpecification() {_uniqueStorage()._specification = nil}
+  package mutating func clearSpecification() {self._specification = nil}
 
   /// The job's batch: its profile counts.
   package var batch: Ocr_V1_BatchMessage {
-    get {_storage._batch ?? Ocr_V1_BatchMessage()}
-    set {_uniqueStorage()._batch = newValue}
+    get {_batch ?? Ocr_V1_BatchMessage()}
+    set {_batch = newValue}
   }
   /// Returns true if `batch` has been explicitly set.
-  package var hasBatch: Bool {_storage._batch != nil}
+  package var hasBatch: Bool {self._batch != nil}
   /// Clears the value of `batch`. Subsequent reads from it will return its default value.
-  package mutating func clearBatch() {_uniqueStorage()._batch = nil}
+  package mutating func clearBatch() {self._batch = nil}
 
   /// 16 bytes: an equal result is not sent.
-  package var knownDigest: Data {
-    get {_storage._knownDigest}
-    set {_uniqueStorage()._knownDigest = newValue}
-  }
+  package var knownDigest: Data = Data()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _specification: Ocr_V1_SpecificationMessage? = nil
+  fileprivate var _batch: Ocr_V1_BatchMessage? = nil
 }
 
 package nonisolated struct Ocr_V1_RecogniseAnswer: Sendable {
@@ -1742,7 +1762,7 @@ nonisolated extension Ocr_V1_ReportRequest: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Ocr_V1_ReportResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ReportResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}work\0\u{1}batches\0\u{3}primary_shards\0\u{3}replica_shards\0\u{3}synced_shards\0\u{3}stray_shards\0\u{3}batch_reports\0\u{1}watches\0\u{1}costs\0\u{4}\u{1e}poor_pages_complete\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}work\0\u{1}batches\0\u{3}primary_shards\0\u{3}replica_shards\0\u{3}synced_shards\0\u{3}stray_shards\0\u{3}batch_reports\0\u{1}watches\0\u{1}costs\0\u{4}\u{1e}poor_pages_complete\0\u{4}\u{a}short_shards\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1761,6 +1781,7 @@ nonisolated extension Ocr_V1_ReportResponse: SwiftProtobuf.Message, SwiftProtobu
       case 9: try { try decoder.decodeRepeatedMessageField(value: &self.watches) }()
       case 10: try { try decoder.decodeRepeatedMessageField(value: &self.costs) }()
       case 40: try { try decoder.decodeSingularBoolField(value: &self.poorPagesComplete) }()
+      case 50: try { try decoder.decodeRepeatedFixed64Field(value: &self.shortShards) }()
       default: break
       }
     }
@@ -1804,6 +1825,9 @@ nonisolated extension Ocr_V1_ReportResponse: SwiftProtobuf.Message, SwiftProtobu
     if self.poorPagesComplete != false {
       try visitor.visitSingularBoolField(value: self.poorPagesComplete, fieldNumber: 40)
     }
+    if !self.shortShards.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.shortShards, fieldNumber: 50)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1819,6 +1843,7 @@ nonisolated extension Ocr_V1_ReportResponse: SwiftProtobuf.Message, SwiftProtobu
     if lhs.poorPagesComplete != rhs.poorPagesComplete {return false}
     if lhs.watches != rhs.watches {return false}
     if lhs.costs != rhs.costs {return false}
+    if lhs.shortShards != rhs.shortShards {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1864,113 +1889,130 @@ nonisolated extension Ocr_V1_MachineCostMessage: SwiftProtobuf.Message, SwiftPro
   }
 }
 
-nonisolated extension Ocr_V1_ReportBatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".ReportBatch"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}generation\0\u{1}counts\0\u{1}owed\0\u{2}\u{6}unsunk\0\u{3}sink_trouble\0\u{4}\u{1d}poor_pages\0")
-
-  fileprivate class _StorageClass {
-    var _name: String = String()
-    var _generation: UInt32 = 0
-    var _counts: Ocr_V1_BatchStatus? = nil
-    var _owed: UInt64 = 0
-    var _unsunk: UInt64 = 0
-    var _sinkTrouble: String = String()
-    var _poorPages: UInt64? = nil
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _name = source._name
-      _generation = source._generation
-      _counts = source._counts
-      _owed = source._owed
-      _unsunk = source._unsunk
-      _sinkTrouble = source._sinkTrouble
-      _poorPages = source._poorPages
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
+nonisolated extension Ocr_V1_AccountMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".AccountMessage"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}digest\0\u{3}submissions_digest\0\u{1}weight\0\u{3}asked_weight\0\u{3}short_cells\0\u{1}missing\0\u{1}waivers\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
-        case 2: try { try decoder.decodeSingularUInt32Field(value: &_storage._generation) }()
-        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._counts) }()
-        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._owed) }()
-        case 10: try { try decoder.decodeSingularUInt64Field(value: &_storage._unsunk) }()
-        case 11: try { try decoder.decodeSingularStringField(value: &_storage._sinkTrouble) }()
-        case 40: try { try decoder.decodeSingularUInt64Field(value: &_storage._poorPages) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularFixed64Field(value: &self.digest) }()
+      case 2: try { try decoder.decodeSingularFixed64Field(value: &self.submissionsDigest) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.weight) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.askedWeight) }()
+      case 5: try { try decoder.decodeRepeatedUInt32Field(value: &self.shortCells) }()
+      case 6: try { try decoder.decodeRepeatedUInt32Field(value: &self.missing) }()
+      case 7: try { try decoder.decodeSingularBytesField(value: &self.waivers) }()
+      default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      if !_storage._name.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 1)
-      }
-      if _storage._generation != 0 {
-        try visitor.visitSingularUInt32Field(value: _storage._generation, fieldNumber: 2)
-      }
-      try { if let v = _storage._counts {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-      } }()
-      if _storage._owed != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._owed, fieldNumber: 4)
-      }
-      if _storage._unsunk != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._unsunk, fieldNumber: 10)
-      }
-      if !_storage._sinkTrouble.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._sinkTrouble, fieldNumber: 11)
-      }
-      try { if let v = _storage._poorPages {
-        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 40)
-      } }()
+    if self.digest != 0 {
+      try visitor.visitSingularFixed64Field(value: self.digest, fieldNumber: 1)
+    }
+    if self.submissionsDigest != 0 {
+      try visitor.visitSingularFixed64Field(value: self.submissionsDigest, fieldNumber: 2)
+    }
+    if self.weight != 0 {
+      try visitor.visitSingularUInt64Field(value: self.weight, fieldNumber: 3)
+    }
+    if self.askedWeight != 0 {
+      try visitor.visitSingularUInt64Field(value: self.askedWeight, fieldNumber: 4)
+    }
+    if !self.shortCells.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.shortCells, fieldNumber: 5)
+    }
+    if !self.missing.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.missing, fieldNumber: 6)
+    }
+    if !self.waivers.isEmpty {
+      try visitor.visitSingularBytesField(value: self.waivers, fieldNumber: 7)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Ocr_V1_ReportBatch, rhs: Ocr_V1_ReportBatch) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._name != rhs_storage._name {return false}
-        if _storage._generation != rhs_storage._generation {return false}
-        if _storage._counts != rhs_storage._counts {return false}
-        if _storage._owed != rhs_storage._owed {return false}
-        if _storage._unsunk != rhs_storage._unsunk {return false}
-        if _storage._sinkTrouble != rhs_storage._sinkTrouble {return false}
-        if _storage._poorPages != rhs_storage._poorPages {return false}
-        return true
+  package static func ==(lhs: Ocr_V1_AccountMessage, rhs: Ocr_V1_AccountMessage) -> Bool {
+    if lhs.digest != rhs.digest {return false}
+    if lhs.submissionsDigest != rhs.submissionsDigest {return false}
+    if lhs.weight != rhs.weight {return false}
+    if lhs.askedWeight != rhs.askedWeight {return false}
+    if lhs.shortCells != rhs.shortCells {return false}
+    if lhs.missing != rhs.missing {return false}
+    if lhs.waivers != rhs.waivers {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_ReportBatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ReportBatch"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}generation\0\u{1}counts\0\u{1}owed\0\u{2}\u{6}unsunk\0\u{3}sink_trouble\0\u{4}\u{1d}poor_pages\0\u{2}\u{a}account\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.generation) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._counts) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.owed) }()
+      case 10: try { try decoder.decodeSingularUInt64Field(value: &self.unsunk) }()
+      case 11: try { try decoder.decodeSingularStringField(value: &self.sinkTrouble) }()
+      case 40: try { try decoder.decodeSingularUInt64Field(value: &self._poorPages) }()
+      case 50: try { try decoder.decodeSingularMessageField(value: &self._account) }()
+      default: break
       }
-      if !storagesAreEqual {return false}
     }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if self.generation != 0 {
+      try visitor.visitSingularUInt32Field(value: self.generation, fieldNumber: 2)
+    }
+    try { if let v = self._counts {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    if self.owed != 0 {
+      try visitor.visitSingularUInt64Field(value: self.owed, fieldNumber: 4)
+    }
+    if self.unsunk != 0 {
+      try visitor.visitSingularUInt64Field(value: self.unsunk, fieldNumber: 10)
+    }
+    if !self.sinkTrouble.isEmpty {
+      try visitor.visitSingularStringField(value: self.sinkTrouble, fieldNumber: 11)
+    }
+    try { if let v = self._poorPages {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 40)
+    } }()
+    try { if let v = self._account {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_ReportBatch, rhs: Ocr_V1_ReportBatch) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.generation != rhs.generation {return false}
+    if lhs._counts != rhs._counts {return false}
+    if lhs.owed != rhs.owed {return false}
+    if lhs.unsunk != rhs.unsunk {return false}
+    if lhs.sinkTrouble != rhs.sinkTrouble {return false}
+    if lhs._poorPages != rhs._poorPages {return false}
+    if lhs._account != rhs._account {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2987,88 +3029,46 @@ nonisolated extension Ocr_V1_RecogniseRequest: SwiftProtobuf.Message, SwiftProto
   package static let protoMessageName: String = _protobuf_package + ".RecogniseRequest"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}specification\0\u{1}batch\0\u{3}known_digest\0")
 
-  fileprivate class _StorageClass {
-    var _key: Data = Data()
-    var _specification: Ocr_V1_SpecificationMessage? = nil
-    var _batch: Ocr_V1_BatchMessage? = nil
-    var _knownDigest: Data = Data()
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _key = source._key
-      _specification = source._specification
-      _batch = source._batch
-      _knownDigest = source._knownDigest
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularBytesField(value: &_storage._key) }()
-        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._specification) }()
-        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._batch) }()
-        case 4: try { try decoder.decodeSingularBytesField(value: &_storage._knownDigest) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.key) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._specification) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._batch) }()
+      case 4: try { try decoder.decodeSingularBytesField(value: &self.knownDigest) }()
+      default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      if !_storage._key.isEmpty {
-        try visitor.visitSingularBytesField(value: _storage._key, fieldNumber: 1)
-      }
-      try { if let v = _storage._specification {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-      } }()
-      try { if let v = _storage._batch {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-      } }()
-      if !_storage._knownDigest.isEmpty {
-        try visitor.visitSingularBytesField(value: _storage._knownDigest, fieldNumber: 4)
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.key.isEmpty {
+      try visitor.visitSingularBytesField(value: self.key, fieldNumber: 1)
+    }
+    try { if let v = self._specification {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._batch {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    if !self.knownDigest.isEmpty {
+      try visitor.visitSingularBytesField(value: self.knownDigest, fieldNumber: 4)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_RecogniseRequest, rhs: Ocr_V1_RecogniseRequest) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._key != rhs_storage._key {return false}
-        if _storage._specification != rhs_storage._specification {return false}
-        if _storage._batch != rhs_storage._batch {return false}
-        if _storage._knownDigest != rhs_storage._knownDigest {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs.key != rhs.key {return false}
+    if lhs._specification != rhs._specification {return false}
+    if lhs._batch != rhs._batch {return false}
+    if lhs.knownDigest != rhs.knownDigest {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -160,6 +160,8 @@ private final class ExportReception: @unchecked Sendable {
     private func begin(_ header: Ocr_V1_ExportHeader) throws {
         if header.unknownShards > 0 {
             Output.message("note: \(header.unknownShards) shards are unavailable; their jobs are missing")
+        } else if let problem = header.counts.completeness.problem {
+            Output.message("note: \(problem); the export may lack jobs")
         }
         counts = header.counts
         guard counts.pending + counts.running == 0 || acceptsPartial else {
@@ -172,7 +174,7 @@ private final class ExportReception: @unchecked Sendable {
         let facts = ExportFacts(
             batch: batch, generation: header.generation, createdSeconds: header.createdSeconds)
         if let resuming, resuming.identity.facts != facts { throw StaleExport() }
-        plan.lacksShards = header.unknownShards > 0
+        plan.lacksShards = header.unknownShards > 0 || counts.completeness.isIncomplete
         run = try ExportRun(plan, facts, output: output, resuming: resuming)
     }
 
@@ -184,6 +186,14 @@ private final class ExportReception: @unchecked Sendable {
             throw ExportProgress.pendingFailure(
                 done: UInt64(tally.done + tally.reused), failed: UInt64(tally.failed),
                 cancelled: UInt64(tally.cancelled), pending: UInt64(tally.pending))
+        }
+        // A shard may be handed over, and dropped by the node that was asked, between the count and the rows.
+        guard resuming != nil || UInt64(tally.total) >= counts.total else {
+            run?.abandon()
+            run = nil
+            throw CommandFailure(
+                "only \(tally.total) of \(counts.total) jobs arrived, because shards moved: nothing was written",
+                hint: "run the export again", exitCode: 2)
         }
         guard resuming != nil else { return }
         // Rows from before and rows of now must be of the same state of the batch.

@@ -356,6 +356,7 @@ package struct RunCommand: AsyncParsableCommand {
             var shown = due
             for try await progress in response.messages {
                 if progress.finished { return true }
+                if progress.stalled { throw WaitCommand.failure(stalled: progress, batch: batch) }
                 if isInteractive {
                     Output.draw(WaitCommand.bar(progress))
                 } else if ContinuousClock.now - shown >= Self.lineInterval {

@@ -12,6 +12,9 @@ package struct StatusCommand: AsyncParsableCommand {
             The node you are connected to is marked with *. With more than 40 nodes, those with problems are listed \
             first, then the busiest.
 
+            Exit status: 0 the counts cover everything that was submitted; 2 they may not, because jobs are lost, data is \
+            moving or a submission has not finished. With a node's name, the exit status is 0 whenever the node answers.
+
             Example: node status --watch
             """)
 
@@ -35,19 +38,19 @@ package struct StatusCommand: AsyncParsableCommand {
 
     package func run() async throws {
         try await runCommand {
-            try await client.withNode { admin in
+            try await client.withNode { admin -> Int32 in
                 var options = CallOptions.defaults
                 options.timeout = timeout.duration
                 let isRedrawn = watch && !json && Terminal.isInteractive(STDOUT_FILENO)
                 var request = Ocr_V1_StatusRequest()
                 if let node { request.node = node }
-                repeat {
-                    let report = StatusReport(try await admin.status(request, options: options))
-                    show(report, isRedrawn: isRedrawn)
-                    if watch { try await Task.sleep(for: .seconds(1)) }
-                } while watch
+                while true {
+                    let response = try await admin.status(request, options: options)
+                    show(StatusReport(response), isRedrawn: isRedrawn)
+                    guard watch else { return node == nil && response.work.completeness.isIncomplete ? 2 : 0 }
+                    try await Task.sleep(for: .seconds(1))
+                }
             }
-            return 0
         }
     }
 

@@ -11,7 +11,8 @@ package struct WaitCommand: AsyncParsableCommand {
         discussion: """
             Does not wait for files that a running watch submits later.
 
-            Exit status: 0 all done; 1 some jobs failed, were cancelled or are missing a page; 2 timed out.
+            Exit status: 0 all done; 1 some jobs failed, were cancelled or are missing a page; 2 timed out, jobs are \
+            lost, or a submission was interrupted.
 
             Example: node wait --batch letters --timeout 1h
             """)
@@ -53,6 +54,7 @@ package struct WaitCommand: AsyncParsableCommand {
                 Output.message(
                     "note: \(HumanText.count(last.watches)) watches are running: more jobs may arrive (node watch ls)")
             }
+            if let last, last.stalled { throw Self.failure(stalled: last, batch: batch) }
             guard let last, last.finished else {
                 throw CommandFailure("the node stopped before everything was finished", exitCode: 2)
             }
@@ -93,6 +95,11 @@ package struct WaitCommand: AsyncParsableCommand {
         }
     }
 
+    /// The error for a wait that cannot finish without an operator.
+    static func failure(stalled progress: Ocr_V1_WaitProgress, batch: String?) -> CommandFailure {
+        CommandFailure(text(progress), hint: progress.completeness.remedy(batch: batch), exitCode: 2)
+    }
+
     static func text(_ progress: Ocr_V1_WaitProgress) -> String {
         var parts = [
             "\(HumanText.count(progress.done)) done", "\(HumanText.count(progress.failed)) failed",
@@ -109,6 +116,8 @@ package struct WaitCommand: AsyncParsableCommand {
         }
         if progress.unknownShards > 0 {
             parts.append("\(HumanText.count(progress.unknownShards)) shards are unavailable")
+        } else if let problem = progress.completeness.problem {
+            parts.append(problem)
         }
         if progress.paused { parts.append("paused") }
         return parts.joined(separator: ", ")
@@ -133,7 +142,7 @@ package struct WaitCommand: AsyncParsableCommand {
             ("eta_seconds", .known(progress.hasEtaSeconds, progress.etaSeconds)),
             ("finished", .bool(progress.finished)), ("paused", .bool(progress.paused)),
             ("unknown_shards", .unsigned(progress.unknownShards)), ("watches", .unsigned(progress.watches)),
-            ("unsunk", .unsigned(progress.unsunk)),
+            ("unsunk", .unsigned(progress.unsunk)), ("completeness", progress.completeness.json),
             ("sink_trouble", .known(!progress.sinkTrouble.isEmpty, progress.sinkTrouble)),
             ("obstacle", .known(!progress.obstacle.isEmpty, progress.obstacle)),
             ("poor_pages", .known(progress.hasPoorPages, progress.poorPages)),
