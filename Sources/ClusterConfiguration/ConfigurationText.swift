@@ -13,7 +13,7 @@ extension ConfigurationKey.Text {
         case .language: "names of language models such as \"eng\" or \"deu+eng\""
         case .address: "\"ADDRESS:PORT\" (an IPv6 address in brackets), or \"\""
         case .storeURL: "\"http://HOST\" or \"https://HOST\", optionally with :PORT and /PATH, or an empty string"
-        case .seed: "\"HOST\" or \"HOST:PORT\" (an IPv6 address in brackets)"
+        case .seed: "\"HOST\" or \"HOST:PORT\" (an IPv6 address in brackets), \"s3://BUCKET/PREFIX\" or \"/FOLDER\""
         case .origin: "\"http://HOST\" or \"http://HOST:PORT\" without a path, or \"\""
         }
     }
@@ -33,7 +33,7 @@ extension ConfigurationKey.Text {
                     }
         case .language: LanguageSpecification.names(in: text) != nil
         case .address: text.isEmpty || AddressText.isAddress(text)
-        case .seed: AddressText.isSeed(text)
+        case .seed: AddressText.isSeed(text) || AddressText.isRegistry(text)
         case .origin:
             text.isEmpty
                 || (text.hasPrefix("http://")
@@ -63,6 +63,17 @@ package enum AddressText {
         text.utf8.count <= byteCount
             && (isAddress(text) || isHost(text[...]) || (!inBrackets && isNumeric(text, AF_INET6)))
     }
+
+    /// "s3://BUCKET[/PREFIX]" or the absolute path of a folder: a location at which nodes register.
+    package static func isRegistry(_ text: String) -> Bool {
+        guard text.utf8.count <= registryByteCount, text.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }) else {
+            return false
+        }
+        return text.hasPrefix("/") || (text.hasPrefix("s3://") && isHost(text.dropFirst(5).prefix { $0 != "/" }))
+    }
+
+    /// Leaves room for the name of an entry within the 1,024 bytes of an S3 key.
+    private static let registryByteCount = 512
 
     /// A name, an IPv4 address, or an IPv6 address in brackets.
     private static func isHost(_ host: Substring) -> Bool {

@@ -17,6 +17,8 @@ struct Exchange: Hashable, Sendable {
         case periodic
         /// First contact through an address of the seed list.
         case join
+        /// With a seed at which no live member is known, while this node has company.
+        case seedCheck
         /// A look at a dead member.
         case reconnect
         /// After a pause.
@@ -144,7 +146,9 @@ extension Membership {
             if exchange.purpose == .join { seedFailed(exchange.endpoint, why: why, at: now, into: &effects) }
         case .answered(.refused(let refusal)):
             counters.exchangesFailed += 1
-            if exchange.purpose == .join { seedRefused(exchange.endpoint, refusal, at: now, into: &effects) }
+            if exchange.purpose == .join || (exchange.purpose == .seedCheck && refusal == .yourself) {
+                seedRefused(exchange.endpoint, refusal, at: now, into: &effects)
+            }
         case .answered(.state(let state)):
             if let mismatch = cluster.mismatch(with: state.cluster) {
                 counters.exchangesFailed += 1
@@ -153,8 +157,12 @@ extension Membership {
                 }
                 return
             }
+            let isStranger = table[state.sender.identity.id] == nil
             take(state, at: now, into: &effects)
-            if viewDigest != state.digest, exchange.purpose == .periodic || exchange.purpose == .refresh {
+            if exchange.purpose == .seedCheck, isStranger {
+                effects.append(.event(.joined(through: exchange.endpoint, members: table.presentCount)))
+            }
+            if viewDigest != state.digest, [.periodic, .refresh, .seedCheck].contains(exchange.purpose) {
                 beginExchange(
                     .push, with: exchange.endpoint, member: exchange.member, sendsMembers: true, at: now,
                     into: &effects)

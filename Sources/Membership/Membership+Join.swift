@@ -1,30 +1,107 @@
-// Becoming part of a cluster: seeds are asked until one answers, and again whenever this node finds itself alone.
+// Becoming part of a cluster, and merging clusters that formed separately.
+//
+// A node that has not joined, or finds itself alone, asks its seeds with backoff until one answers. A node that has company
+// still asks, now and then, each seed at which it knows no live member: a replaced seed may have started a cluster of its own.
+// A member remembered from an earlier run is asked by its id, so a stranger that now has its address is never joined.
 
 internal import ClusterModel
 
-/// Addresses through which a cluster may be found.
+/// An address through which a cluster may be found, and where it came from.
+struct Seed: Hashable, Sendable {
+    enum Origin: Hashable, Sendable {
+        /// Given by the operator.
+        case named
+        /// A member of the previous run. Asked only while this node has not joined or is alone.
+        case remembered
+        /// The current result of a host name or a registry.
+        case discovered(source: Int)
+    }
+
+    let contact: SeedContact
+    let origin: Origin
+
+    var endpoint: Endpoint { contact.endpoint }
+}
+
+/// All seeds of a node, and the state of its search.
 struct SeedList: Hashable, Sendable {
-    var endpoints: [Endpoint] = []
+    /// At most `Limits.seedCount` of each origin.
+    var all: [Seed] = []
+    /// Addresses that turned out to lead to this node itself.
+    var aliases: [Endpoint] = []
     /// Set while no seed has answered since they were named, or since this node found itself alone.
     var nextTry: Instant?
     var failures = 0
     /// Where a try is under way.
     var pending: [Endpoint] = []
+
+    /// Each address once, in the order of asking. An address that any node may answer is not narrowed to one member.
+    var contacts: [SeedContact] {
+        let open = Set(all.filter { $0.contact.member == nil }.map(\.endpoint))
+        var seen: Set<SeedContact> = []
+        return all.map(\.contact).filter {
+            ($0.member == nil || !open.contains($0.endpoint)) && seen.insert($0).inserted
+        }
+    }
+
+    /// Replaces the seeds of one origin and puts the new ones first.
+    mutating func replace(_ origin: Seed.Origin, with contacts: [SeedContact]) {
+        var seen: Set<SeedContact> = []
+        let seeds = contacts.filter { seen.insert($0).inserted }.prefix(Limits.seedCount)
+            .map { Seed(contact: $0, origin: origin) }
+        let others = all.filter { $0.origin != origin }
+        all = origin == .remembered ? others + seeds : seeds + others
+    }
+
+    func contacts(of origin: Seed.Origin) -> [SeedContact] { all.filter { $0.origin == origin }.map(\.contact) }
 }
 
 extension Membership {
     /// Seeds that are asked at the same time.
     private static let concurrentSeeds = 3
+    /// Lowest probability of a seed check per reconnect interval: a seed that only one node of many knows is still asked.
+    private static let lowestCheckChance = 1.0 / 12
+
+    // MARK: Seeds coming in
 
     mutating func join(_ endpoints: [Endpoint], at now: Instant, into effects: inout [MembershipEffect]) {
         // Those named last come first: an earlier one that answers would end the search before they are asked.
-        let named = endpoints + seeds.endpoints
-        seeds.endpoints = []
-        for endpoint in named where endpoint != own.facts.endpoint && !seeds.endpoints.contains(endpoint) {
-            guard seeds.endpoints.count < Limits.seedCount else { break }
-            seeds.endpoints.append(endpoint)
+        let named = endpoints.filter { $0 != own.facts.endpoint }.map { SeedContact($0) }
+        seeds.replace(.named, with: named + seeds.contacts(of: .named))
+        beginSearch(at: now, into: &effects)
+    }
+
+    mutating func rejoin(_ members: [RememberedMember], at now: Instant, into effects: inout [MembershipEffect]) {
+        seeds.replace(.remembered, with: members.map { SeedContact($0.endpoint, member: $0.id) }.filter { isOther($0) })
+        beginSearch(at: now, into: &effects)
+    }
+
+    mutating func discover(
+        _ found: [SeedContact], source: Int, at now: Instant, into effects: inout [MembershipEffect]
+    ) {
+        let origin = Seed.Origin.discovered(source: source)
+        let before = Set(seeds.contacts(of: origin))
+        let usable = found.filter { isOther($0) && !seeds.aliases.contains($0.endpoint) }
+        let new = usable.filter { !before.contains($0) }
+        seeds.replace(origin, with: new + usable)
+        if seeds.all.isEmpty { isJoined = true }
+        if isJoined, table.presentCount > 1 {
+            for contact in strangers(among: new + usable).prefix(Self.concurrentSeeds) {
+                check(contact, at: now, into: &effects)
+            }
+        } else if !new.isEmpty {
+            beginSearch(at: now, into: &effects)
         }
-        guard !seeds.endpoints.isEmpty, !isLeaving else { return }
+    }
+
+    private func isOther(_ contact: SeedContact) -> Bool {
+        contact.endpoint != own.facts.endpoint && contact.member != identity.id
+    }
+
+    // MARK: Searching
+
+    private mutating func beginSearch(at now: Instant, into effects: inout [MembershipEffect]) {
+        guard !seeds.all.isEmpty, !isLeaving else { return }
         isJoined = false
         seeds.failures = 0
         trySeeds(at: now, into: &effects)
@@ -34,14 +111,15 @@ extension Membership {
         seeds.nextTry = nil
         guard !isLeaving else { return }
         if isJoined, table.presentCount > 1 { return }
-        var candidates = seeds.endpoints.filter { !seeds.pending.contains($0) }
+        var candidates = seeds.contacts.filter { !seeds.pending.contains($0.endpoint) }
         // The order in which they were named at first; later at random, so that one that hangs holds nobody up.
         if seeds.failures > 0 { candidates.shuffle(using: &generator) }
-        for endpoint in candidates.prefix(max(0, Self.concurrentSeeds - seeds.pending.count)) {
-            seeds.pending.append(endpoint)
-            beginExchange(.join, with: endpoint, member: nil, sendsMembers: true, at: now, into: &effects)
+        for contact in candidates.prefix(max(0, Self.concurrentSeeds - seeds.pending.count)) {
+            seeds.pending.append(contact.endpoint)
+            beginExchange(
+                .join, with: contact.endpoint, member: contact.member, sendsMembers: true, at: now, into: &effects)
         }
-        if seeds.pending.isEmpty, !seeds.endpoints.isEmpty { seeds.nextTry = now + backoff() }
+        if seeds.pending.isEmpty, !seeds.all.isEmpty { seeds.nextTry = now + backoff() }
     }
 
     /// Doubles from a probe interval to the ceiling, with full jitter in its upper half.
@@ -84,8 +162,9 @@ extension Membership {
         seeds.pending.removeAll { $0 == endpoint }
         if case .yourself = refusal {
             // The list may be the same on all machines: this node's own address is in it.
-            seeds.endpoints.removeAll { $0 == endpoint }
-            if seeds.endpoints.isEmpty { isJoined = true }
+            seeds.all.removeAll { $0.endpoint == endpoint }
+            seeds.aliases = (seeds.aliases.filter { $0 != endpoint } + [endpoint]).suffix(Limits.seedCount)
+            if seeds.all.isEmpty { isJoined = true } else if !isJoined { _ = planNextTry(at: now) }
             return
         }
         if isJoined, table.presentCount > 1 { return }
@@ -96,10 +175,41 @@ extension Membership {
 
     /// Called when members have gone: a node that is alone looks for its cluster again.
     mutating func lookForCluster(at now: Instant) {
-        guard table.presentCount == 1, !seeds.endpoints.isEmpty, seeds.nextTry == nil, seeds.pending.isEmpty,
+        guard table.presentCount == 1, !seeds.all.isEmpty, seeds.nextTry == nil, seeds.pending.isEmpty,
             !isLeaving
         else { return }
         seeds.failures = min(seeds.failures + 1, 10)
         seeds.nextTry = now + backoff()
+    }
+
+    // MARK: Merging
+
+    /// Asks a seed at which no live member is known. All nodes together ask each such seed about once a reconnect interval.
+    mutating func checkSeeds(at now: Instant, into effects: inout [MembershipEffect]) {
+        guard isJoined, table.presentCount > 1 else { return }
+        let candidates = strangers(among: seeds.all.filter { $0.origin != .remembered }.map(\.contact))
+        guard !candidates.isEmpty else { return }
+        let chance = max(Self.lowestCheckChance, Double(candidates.count) / Double(table.presentCount))
+        guard Double.random(in: 0..<1, using: &generator) < chance,
+            let contact = candidates.randomElement(using: &generator)
+        else { return }
+        check(contact, at: now, into: &effects)
+    }
+
+    /// The seeds that may belong to another cluster and are not being asked, each address once.
+    private func strangers(among contacts: [SeedContact]) -> [SeedContact] {
+        guard !contacts.isEmpty else { return [] }
+        var taken = Set(table.entries.filter(\.status.isPresent).map(\.facts.endpoint))
+        for exchange in exchanges.values where exchange.purpose == .seedCheck { taken.insert(exchange.endpoint) }
+        return contacts.filter { contact in
+            let status = contact.member.flatMap { table[$0]?.status }
+            return (status == nil || status == .dead) && taken.insert(contact.endpoint).inserted
+        }
+    }
+
+    private mutating func check(_ contact: SeedContact, at now: Instant, into effects: inout [MembershipEffect]) {
+        guard !isLeaving else { return }
+        beginExchange(
+            .seedCheck, with: contact.endpoint, member: contact.member, sendsMembers: false, at: now, into: &effects)
     }
 }

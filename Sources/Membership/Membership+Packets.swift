@@ -22,15 +22,15 @@ extension Membership {
             counters.inconsistent += 1
             return nil
         }
+        guard !isMisdirected(packet) else {
+            counters.misdirected += 1
+            return nil
+        }
         for update in packet.updates { merge(update, isFullState: false, at: now, into: &effects) }
         for load in packet.loads { note(load, at: now) }
         let corrections = corrections(of: packet)
         switch packet.kind {
-        case .ping(let sequence, let target):
-            if let target, target != identity.id {
-                counters.misdirected += 1
-                return nil
-            }
+        case .ping(let sequence, _):
             return self.packet(
                 .ack(sequence: sequence), to: table[packet.sender.id],
                 saying: namesake(of: packet.sender) + corrections, at: now)
@@ -49,6 +49,22 @@ extension Membership {
             effects.append(.send(answer, to: source))
         }
         return nil
+    }
+
+    /// Whether a packet was meant for a node that had this address before. Taking in its updates would merge two clusters that
+    /// share nothing but a key and a name. Packets that name no addressee count as ours when they mention any known member.
+    private func isMisdirected(_ packet: GossipPacket) -> Bool {
+        switch packet.kind {
+        case .ping(_, let target): return target != nil && target != identity.id
+        case .pingRequest(_, let target, _): return table[target] == nil && !mentionsMember(packet)
+        case .gossip: return !mentionsMember(packet)
+        case .ack, .nack, .claim: return false
+        }
+    }
+
+    private func mentionsMember(_ packet: GossipPacket) -> Bool {
+        table[packet.sender.id] != nil || packet.updates.contains { table[$0.identity.id] != nil }
+            || packet.loads.contains { table[$0.node] != nil }
     }
 
     /// Corrections in one answer: with the longest labels they fit into a packet beside what every packet has.

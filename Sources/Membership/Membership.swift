@@ -116,6 +116,8 @@ package struct Membership: Sendable {
                 effects.append(.send(answer, to: source))
             }
         case .join(let endpoints): join(endpoints, at: now, into: &effects)
+        case .rejoin(let members): rejoin(members, at: now, into: &effects)
+        case .discovered(let contacts, let source): discover(contacts, source: source, at: now, into: &effects)
         case .load(let figures): noteOwnLoad(figures, at: now)
         case .exchangeRequested(let stream, let state):
             let reply = answer(state, at: now, into: &effects)
@@ -158,7 +160,10 @@ package struct Membership: Sendable {
         if now >= nextProbe { beginRound(at: now, into: &effects) }
         if let due = nextGossip, now >= due { gossip(at: now, into: &effects) }
         if now >= nextExchange { beginPeriodicExchange(at: now, into: &effects) }
-        if now >= nextReconnect { reconnect(at: now, into: &effects) }
+        if now >= nextReconnect {
+            reconnect(at: now, into: &effects)
+            checkSeeds(at: now, into: &effects)
+        }
         if let due = seeds.nextTry, now >= due { trySeeds(at: now, into: &effects) }
         advanceDoubts(at: now, into: &effects)
         lookForCluster(at: now)
@@ -172,7 +177,9 @@ package struct Membership: Sendable {
         switch input {
         case .exchangeRequested(let stream, _): effects.append(.replyToExchange(stream, .refused(.unavailable)))
         case .probeRequested(let stream, _): effects.append(.replyToProbe(stream, nil))
-        case .timer, .datagram, .join, .load, .exchanged, .probed, .standing, .leave, .leaveForRestart: break
+        case .timer, .datagram, .join, .rejoin, .discovered, .load, .exchanged, .probed, .standing, .leave,
+            .leaveForRestart:
+            break
         }
     }
 
@@ -197,7 +204,8 @@ package struct Membership: Sendable {
         MemberView(
             identity: member.identity, incarnation: member.incarnation, status: member.status, facts: member.facts,
             since: member.since, load: member.load, loadReceived: member.loadReceived,
-            hasDatagrams: member.hasDatagrams, isSelf: member.id == identity.id)
+            hasDatagrams: member.hasDatagrams, isSelf: member.id == identity.id,
+            isStopped: member.status == .dead && member.accuser == member.id)
     }
 
     /// Equal at two nodes exactly when (up to hash collisions) they have the same view of all members.

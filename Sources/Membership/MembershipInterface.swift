@@ -29,6 +29,10 @@ package enum MembershipInput: Hashable, Sendable {
     case datagram(GossipPacket, from: Endpoint)
     /// Become part of the cluster that one of these nodes is in; repeated with backoff until one answers.
     case join([Endpoint])
+    /// Find the cluster of the previous run again. Each address is asked only for the member that was there.
+    case rejoin([RememberedMember])
+    /// What a host name or a registry yields now, most promising first; replaces what that source yielded before.
+    case discovered([SeedContact], source: Int)
     /// This node's own load, whenever it changes.
     case load(LoadFigures)
     /// A peer began an exchange: answered by `.replyToExchange` with the same id.
@@ -64,6 +68,18 @@ package enum MembershipEffect: Hashable, Sendable {
     case refuseToRun(DuplicateIdentity)
     /// The good-bye is said as far as it can be.
     case left
+}
+
+/// An address at which a node of the cluster may be found.
+package struct SeedContact: Hashable, Sendable {
+    package let endpoint: Endpoint
+    /// The node that has to answer; nil accepts any node with the cluster's key and name.
+    package let member: NodeID?
+
+    package init(_ endpoint: Endpoint, member: NodeID? = nil) {
+        self.endpoint = endpoint
+        self.member = member
+    }
 }
 
 /// A member as it is kept on disk.
@@ -118,7 +134,7 @@ package enum MembershipEvent: Hashable, Sendable {
     /// TCP reaches the member, datagrams do not: a firewall or a security group. Said once until it changes.
     case datagramsBlocked(NodeID)
     case datagramsFlow(NodeID)
-    /// The first exchange with a seed has succeeded.
+    /// The first exchange with a seed has succeeded, or a later one has merged two clusters.
     case joined(through: Endpoint, members: Int)
     /// One try to join has failed; tried again after the wait.
     case joinFailed(Endpoint, why: String, retryIn: Duration)
@@ -146,10 +162,12 @@ package struct MemberView: Hashable, Sendable {
     /// False when only TCP reaches it from here.
     package var hasDatagrams: Bool
     package var isSelf: Bool
+    /// It is dead by its own announcement: it was stopped on purpose and keeps its data.
+    package var isStopped: Bool
 
     package init(
         identity: MemberIdentity, incarnation: UInt32, status: MemberStatus, facts: MemberFacts, since: Instant,
-        load: LoadRecord?, loadReceived: Instant?, hasDatagrams: Bool, isSelf: Bool
+        load: LoadRecord?, loadReceived: Instant?, hasDatagrams: Bool, isSelf: Bool, isStopped: Bool = false
     ) {
         self.identity = identity
         self.incarnation = incarnation
@@ -160,6 +178,7 @@ package struct MemberView: Hashable, Sendable {
         self.loadReceived = loadReceived
         self.hasDatagrams = hasDatagrams
         self.isSelf = isSelf
+        self.isStopped = isStopped
     }
 }
 
@@ -174,7 +193,7 @@ package struct MembershipCounters: Hashable, Sendable {
     package var exchangesFailed = 0
     /// Inputs whose fields did not agree with each other or with the limits.
     package var inconsistent = 0
-    /// Pings that were meant for another node.
+    /// Packets that were meant for another node.
     package var misdirected = 0
 
     package init() {}

@@ -66,6 +66,9 @@ extension World {
         case .timer, .load: nil
         case .datagram(let packet, let source): "\(name(at: source)): \(text(packet))"
         case .join(let endpoints): "join \(endpoints.map { name(at: $0) }.joined(separator: ", "))"
+        case .rejoin(let members): "rejoin \(members.map { name(of: $0.id) }.joined(separator: ", "))"
+        case .discovered(let contacts, _):
+            "discovered \(contacts.map { name(at: $0.endpoint) }.joined(separator: ", "))"
         case .exchangeRequested(_, let state):
             "\(name(of: state.sender.identity.id)): exchange, \(state.members?.count ?? 0) members"
         case .exchanged(_, .answered(.state(let state))):

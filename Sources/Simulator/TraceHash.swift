@@ -73,6 +73,12 @@ package struct TraceHash: Hashable, Sendable {
         case .join(let endpoints):
             add(3)
             for endpoint in endpoints { add(endpoint.address.low) }
+        case .rejoin(let members):
+            add(21)
+            for member in members { add(member.id) }
+        case .discovered(let contacts, _):
+            add(22)
+            for contact in contacts { add(contact.endpoint.address.low) }
         case .load(let figures):
             add(4)
             add(figures.backlog)

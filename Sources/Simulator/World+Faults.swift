@@ -55,8 +55,10 @@ extension World {
             seed: chance.generator.next(), at: node.local(now))
         node.figures = firstFigures
         handle(.load(node.figures), by: node)
-        let endpoints = node.remembered.map(\.endpoint) + seeds.filter { $0 !== node }.map(\.endpoint)
+        let endpoints = seeds.filter { $0 !== node }.map(\.endpoint)
+        let remembered = node.remembered
         if !endpoints.isEmpty { handle(.join(endpoints), by: node) }
+        if !remembered.isEmpty { handle(.rejoin(remembered), by: node) }
         if let mean = loadChangeMean {
             queue.insert(.loadChanges(node: node.index, life: node.life), at: now + chance.exponential(mean: mean))
         }

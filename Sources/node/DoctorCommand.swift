@@ -62,7 +62,7 @@ struct DoctorCommand: AsyncParsableCommand {
     private static let lowDiskBytes = 1 << 30
 
     func validate() throws {
-        for seed in seeds where !AddressText.isSeed(seed) {
+        for seed in seeds where !AddressText.isSeed(seed) && !AddressText.isRegistry(seed) {
             throw ValidationError("'\(seed)': expected HOST or HOST:PORT (put an IPv6 address in brackets).")
         }
     }
@@ -193,14 +193,15 @@ struct DoctorCommand: AsyncParsableCommand {
     private func cluster(
         _ configuration: NodeConfiguration, _ directory: String, _ status: Ocr_V1_StatusResponse?
     ) async -> [Finding] {
+        let (seeds, probe) = (chosenSeeds(configuration, directory), seedProbe(configuration, directory))
+        let hosts = await ClusterChecks.seeds(seeds.filter { !SeedRegistries.isRegistry($0) }, probe: probe)
+        let registries = await RegistryChecks.findings(
+            seeds.filter(SeedRegistries.isRegistry), configuration, directory: directory, probe: probe)
         return [
             ClusterChecks.key(configuration, directory: directory),
             ClusterChecks.listen(
                 configuration, directory: directory, running: status?.own, probe: ClusterChecks.portState),
-        ]
-            + (await ClusterChecks.seeds(
-                chosenSeeds(configuration, directory), probe: seedProbe(configuration, directory)))
-            + (status.map(ClusterChecks.datagrams) ?? [])
+        ] + hosts + registries + (status.map(ClusterChecks.datagrams) ?? [])
     }
 
     private static let callOptions: CallOptions = {

@@ -59,31 +59,38 @@ import Testing
 
     @Test(arguments: [
         "", "a b", "host:", ":7400", "host:0", "host:65536", "host:x", "10.1", "[10.0.0.1]", "[]", "[::1", "[host]",
-        "[::1]7400", "[fe80::1%eth0]", "a/b", "tcp://host:7400", "a:b:1",
+        "[::1]7400", "[fe80::1%eth0]", "a/b", "tcp://host:7400", "a:b:1", "s3://", "s3:///seeds", "gs://a/b",
     ])
     func `a text that is no seed is refused, and its element is named`(text: String) {
         let error = refusal("[cluster]\nseeds = [\n  \"good\", # one\n  \"\(text)\",\n]")
         #expect(error?.line == 4)
         #expect(error?.key == "[cluster] seeds")
         #expect(error?.problem == "element 2 is \"\(text)\"")
-        #expect(error?.expected == "\"HOST\" or \"HOST:PORT\" (an IPv6 address in brackets)")
+        #expect(error?.expected == "\"HOST\" or \"HOST:PORT\" (an IPv6 address in brackets)" + Self.registries)
+    }
+
+    private static let registries = ", \"s3://BUCKET/PREFIX\" or \"/FOLDER\""
+
+    @Test(arguments: ["s3://scans", "s3://scans/fleet/seeds/", "/mnt/shared/ocr seeds"])
+    func `a bucket prefix or an absolute folder is a seed`(text: String) throws {
+        #expect(try parsed("cluster.seeds = [\"\(text)\"]").cluster.seeds == [text])
     }
 
     @Test(arguments: [
         (
             "[cluster]\nseeds = \"a\"",
             "cluster.conf:2: [cluster] seeds: is a text; expected an array of at most 64 strings, each \"HOST\" or "
-                + "\"HOST:PORT\" (an IPv6 address in brackets)"
+                + "\"HOST:PORT\" (an IPv6 address in brackets), \"s3://BUCKET/PREFIX\" or \"/FOLDER\""
         ),
         (
             "cluster.seeds = [\"a\",\n\n[\"x,y\"], 7]",
             "cluster.conf:3: [cluster] seeds: element 2 is an array; expected \"HOST\" or \"HOST:PORT\" (an IPv6 address "
-                + "in brackets)"
+                + "in brackets), \"s3://BUCKET/PREFIX\" or \"/FOLDER\""
         ),
         (
             "cluster = { seeds = [3] }",
             "cluster.conf:1: [cluster] seeds: element 1 is an integer; expected \"HOST\" or "
-                + "\"HOST:PORT\" (an IPv6 address in brackets)"
+                + "\"HOST:PORT\" (an IPv6 address in brackets), \"s3://BUCKET/PREFIX\" or \"/FOLDER\""
         ),
         (
             "[membership]\nsuspicion_min_factor = \"2\"",

@@ -328,9 +328,12 @@ struct World {
             precondition(packet.byteCount <= GossipPacket.payloadByteCount, "a packet is too long: \(packet.byteCount)")
             guard let peer = number(at: to), passes(node, peer, .datagram) else { return }
             arrive(.datagram(packet, from: from), at: peer)
-        case .exchange(let own, let state, let to, _, let timeout):
+        case .exchange(let own, let state, let to, let member, let timeout):
             let stream = open(.exchange(node, own))
-            guard let peer = number(at: to), passes(node, peer, .stream), passes(peer, node, .stream) else {
+            // TLS proves who answers before anything is sent.
+            guard let peer = number(at: to), passes(node, peer, .stream), passes(peer, node, .stream),
+                member == nil || member == self[peer].identity.id
+            else {
                 waiting[stream] = nil
                 return arrive(.exchanged(own, .failed("nobody there")), at: node, after: timeout)
             }

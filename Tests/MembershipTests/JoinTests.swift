@@ -161,7 +161,7 @@ import Testing
     @Test func `seeds are bounded`() {
         var driver = Driver(Make.core(1))
         driver.give(.join((2...200).map { Make.endpoint($0) }))
-        #expect(driver.core.seeds.endpoints.count == Limits.seedCount)
+        #expect(driver.core.seeds.contacts.count == Limits.seedCount)
     }
 
     @Test func `a seed that is named later is asked first, however many were named before`() {
@@ -170,7 +170,7 @@ import Testing
         for exchange in exchanges(driver) { driver.give(.exchanged(exchange.stream, .failed("refused"))) }
         driver.give(.join([Make.endpoint(201)]))
         #expect(exchanges(driver).dropFirst(3).first?.to == Make.endpoint(201))
-        #expect(driver.core.seeds.endpoints.count == Limits.seedCount)
+        #expect(driver.core.seeds.contacts.count == Limits.seedCount)
     }
 
     // MARK: Remembering

@@ -10,26 +10,24 @@ import Testing
     private let second = Endpoint(ipv4: 0x7F00_0002, port: 7_400)
     private let third = Endpoint(ipv4: 0x7F00_0003, port: 7_400)
 
-    @Test func `a name without an address is a trouble until it has one, which is joined once`() {
+    @Test func `a name without an address is a problem until it has one`() {
         let names = SeedNames(["seed:7400"], addresses: [])
-        #expect(names.note([], members: [own]).isEmpty)
+        #expect(names.note([], isAlone: true).isEmpty)
         #expect(names.trouble == "none of its seeds can be resolved: seed")
-        #expect(names.note([own, second], members: [own]) == [second])
+        #expect(names.note([own, second], isAlone: true) == [own, second])
         #expect(names.trouble == nil)
-        // A name server that fails for a while makes no address new.
-        #expect(names.note([], members: [own]).isEmpty)
-        #expect(names.note([own, second], members: [own]).isEmpty)
     }
 
-    @Test func `a cluster joins the strangers that its name gets, and not its members`() {
-        let names = SeedNames(["seed"], addresses: [own])
-        #expect(names.note([own, second, third], members: [own, second]) == [third])
+    @Test func `a lookup replaces the addresses, unless it fails`() {
+        let names = SeedNames(["seed"], addresses: [own, second])
+        #expect(names.note([], isAlone: false) == [own, second])
+        #expect(names.note([own, third], isAlone: false) == [own, third])
     }
 
     @Test func `a node without seeds, or with company, has no trouble`() {
         #expect(SeedNames([], addresses: []).trouble == nil)
         let names = SeedNames(["seed"], addresses: [])
-        _ = names.note([], members: [own, second])
+        _ = names.note([], isAlone: false)
         #expect(names.trouble == nil)
     }
 }

@@ -24,6 +24,7 @@ import Testing
             "rate of questions while others take a node that has ended for alive"
         ),
         ("Sources/NodeRuntime/Gossip/SeedNames.swift", "Task.sleep", "rate of looks at the names of seeds"),
+        ("Sources/NodeRuntime/Gossip/RegistryVisitor.swift", "Task.sleep", "rate of visits to a seed registry"),
         ("Sources/NodeRuntime/Node.swift", "Task.sleep", "gives open streams a bounded time to end"),
         ("Sources/NodeRuntime/Admin/AdminService+Drain.swift", "Task.sleep", "rate of the progress messages"),
         (

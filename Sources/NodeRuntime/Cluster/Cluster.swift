@@ -47,7 +47,7 @@ final class Cluster: Sendable {
     private let options: NodeOptions
     private let logger: Logger
     private let joinState: JoinState
-    private let seedNames: SeedNames
+    private let search: SeedSearch
     private let reached: ReachedAddress
     private let keyless = KeylessMembers()
 
@@ -71,7 +71,7 @@ final class Cluster: Sendable {
         if let exposure = ClusterFiles.exposure(directory: options.dataDirectory, file: options.keyFile) {
             logger.warning("\(exposure)")
         }
-        let seeds = try await resolve(options.seeds, logger)
+        let seeds = try await SeedSearch.Seeds(options, logger)
         let clusterIdentity = ClusterIdentity(
             name: options.clusterName, shardCount: options.layout.count, protocolVersions: protocolVersions)
         let clients: PeerClients
@@ -103,7 +103,7 @@ final class Cluster: Sendable {
                 settings.listening(at: "\(listening.endpoint.host):0"), logger: logger, parts: parts, onFatal: onFatal
             )
         }
-        let advertised = try await advertisedEndpoint(options, bound, seeds, logger)
+        let advertised = try await advertisedEndpoint(options, bound, seeds.addresses, logger)
         let joinState = JoinState(isJoining: options.isJoining, onFatal: onFatal)
         let calls = PeerCalls(
             clients: clients, cluster: clusterIdentity, directory: options.dataDirectory, logger: logger)
@@ -174,8 +174,9 @@ final class Cluster: Sendable {
             identity: identity, clusterIdentity: clusterIdentity, endpoint: advertised, loop: loop, clients: clients,
             keys: keys, feed: feed, spooling: parts.sources.spooling, server: server,
             service: service, calls: calls, options: options, logger: logger, joinState: joinState,
-            seedNames: SeedNames(options.seeds, addresses: seeds), reached: reached)
-        cluster.begin(seeds: seeds)
+            search: SeedSearch(seeds, cluster: options.clusterName, identity: identity, endpoint: advertised, logger),
+            reached: reached)
+        cluster.begin(remembering: remembered)
         logger.info("listening at \(bound) (UDP and TCP), advertised as \(advertised)")
         return cluster
     }
@@ -184,7 +185,7 @@ final class Cluster: Sendable {
         identity: MemberIdentity, clusterIdentity: ClusterIdentity, endpoint: Endpoint, loop: GossipLoop,
         clients: PeerClients, keys: KeyringStore, feed: MemberFeed, spooling: any DrainSpooling, server: PeerServer,
         service: PeerService, calls: PeerCalls, options: NodeOptions,
-        logger: Logger, joinState: JoinState, seedNames: SeedNames, reached: ReachedAddress
+        logger: Logger, joinState: JoinState, search: SeedSearch, reached: ReachedAddress
     ) {
         self.reached = reached
         self.identity = identity
@@ -201,20 +202,14 @@ final class Cluster: Sendable {
         self.options = options
         self.logger = logger
         self.joinState = joinState
-        self.seedNames = seedNames
+        self.search = search
     }
 
-    private func begin(seeds: [Endpoint]) {
-        // Those that were members in the latest run are asked as well: a restarted node needs no seed.
-        let remembered = ClusterFiles.members(directory: options.dataDirectory).filter { $0 != endpoint }
-        let all = seeds + remembered.filter { !seeds.contains($0) }
-        if !all.isEmpty { loop.post(.join(all)) }
+    /// - Parameter remembered: the members of the previous run; a restarted node needs no seed.
+    private func begin(remembering remembered: [RememberedMember]) {
+        search.start(loop, keys: keys, joinState: joinState)
+        if !remembered.isEmpty { loop.post(.rejoin(remembered)) }
         feed.start(loop)
-        seedNames.start { [loop] in
-            await loop.inspect { core, _ in core.members.filter(\.status.isPresent).map(\.facts.endpoint) }
-        } join: { [loop] in
-            loop.post(.join($0))
-        }
         if options.isJoining, let timeout = options.joinTimeout { joinState.giveUp(after: timeout, options.seeds) }
     }
 
@@ -246,7 +241,7 @@ final class Cluster: Sendable {
     // MARK: Figures
 
     /// Why this node is alone although it was told to join others; nil when it is not.
-    var joinTrouble: String? { joinState.trouble ?? seedNames.trouble }
+    var joinTrouble: String? { joinState.trouble ?? search.trouble }
     /// Why the others do not reach it at the address that it tells them; nil when they do, or nobody has tried.
     var addressTrouble: String? { reached.trouble.flatMap { $0.text(endpoint) } }
     /// Members with which it has no key in common.
@@ -270,9 +265,10 @@ final class Cluster: Sendable {
     ///
     /// - Parameter comesBack: the node keeps its data and will be started again.
     func leave(comesBack: Bool) async {
-        seedNames.stop()
+        async let withdrawal: Void = search.stop()
         feed.stop()
         await loop.leave(comesBack: comesBack)
+        await withdrawal
         await calls.finishWriting()
     }
 
@@ -303,7 +299,7 @@ final class Cluster: Sendable {
     /// All addresses of all seeds. A name that is not known is said and left out.
     static func resolve(_ seeds: [String], _ logger: Logger) async throws -> [Endpoint] {
         var endpoints: [Endpoint] = []
-        for seed in seeds {
+        for seed in seeds where !SeedRegistries.isRegistry(seed) {
             do throws(TransportFailure) {
                 for endpoint in try await HostAddress(seed, defaultPort: defaultPort).resolve().get()
                 where !endpoints.contains(endpoint) { endpoints.append(endpoint) }

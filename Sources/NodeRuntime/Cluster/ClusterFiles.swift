@@ -176,13 +176,15 @@ package enum ClusterFiles {
     }
 
     /// Where the members of the latest run were. A line that cannot be read is passed over: this is a help, not a truth.
-    static func members(directory: String) -> [Endpoint] {
+    static func members(directory: String) -> [RememberedMember] {
         guard let text = try? read(membersPath(in: directory)) else { return [] }
         return text.split(whereSeparator: \.isNewline).prefix(Limits.seedCount).compactMap { line in
             let fields = line.split(separator: " ", maxSplits: 3, omittingEmptySubsequences: false)
-            guard fields.count >= 3, let address = Bits128(hex: fields[1]), let port = UInt16(fields[2]), port != 0
+            guard fields.count >= 3, let id = Bits128(hex: fields[0]), let address = Bits128(hex: fields[1]),
+                let port = UInt16(fields[2]), port != 0
             else { return nil }
-            return Endpoint(address: address, port: port)
+            return RememberedMember(
+                id: NodeID(id), name: fields.dropFirst(3).joined(), endpoint: Endpoint(address: address, port: port))
         }
     }
 

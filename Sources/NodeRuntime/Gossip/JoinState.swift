@@ -64,6 +64,11 @@ final class JoinState: Sendable {
         }
     }
 
+    /// Drops the complaints about addresses that are no longer seeds.
+    func forget(_ endpoints: some Sequence<Endpoint>) {
+        state.withLock { state in for endpoint in endpoints { state.complaints[endpoint] = nil } }
+    }
+
     private func failWaiters(_ failure: NodeFailure) {
         let waiters = state.withLock { state in
             defer { state.waiters = [:] }

@@ -21,7 +21,8 @@ final class SeedNames: Sendable {
 
     /// - Parameter addresses: what all seeds had at the start.
     init(_ seeds: [String], addresses: [Endpoint]) {
-        names = seeds.compactMap { try? HostAddress($0) }.filter { HostAddress.numeric($0.host) == nil }
+        names = seeds.compactMap { try? HostAddress($0, defaultPort: Cluster.defaultPort) }
+            .filter { HostAddress.numeric($0.host) == nil }
         state = Mutex(State(addresses: addresses))
     }
 
@@ -31,28 +32,24 @@ final class SeedNames: Sendable {
         return "none of its seeds can be resolved: \(names.map(\.host).joined(separator: ", "))"
     }
 
-    /// Notes what a look has found, and returns the addresses to join: those that are new and of no member.
-    ///
-    /// - Parameter members: where those are that are present, this node included.
-    func note(_ found: [Endpoint], members: [Endpoint]) -> [Endpoint] {
+    /// Takes the result of a lookup and returns the addresses to use: after a failed lookup, the previous ones.
+    func note(_ found: [Endpoint], isAlone: Bool) -> [Endpoint] {
         state.withLock { state in
-            let known = Set(state.addresses + members)
-            state.isAlone = members.count <= 1
+            state.isAlone = isAlone
             if !found.isEmpty { state.addresses = found }
-            return found.filter { !known.contains($0) }
+            return state.addresses
         }
     }
 
-    /// Looks until `stop`, or until `members` is nil. Does nothing where all seeds are numeric.
-    func start(members: @escaping @Sendable () async -> [Endpoint]?, join: @escaping @Sendable ([Endpoint]) -> Void) {
+    /// Looks until `stop`, or until `isAlone` is nil. Does nothing where all seeds are numeric.
+    func start(isAlone: @escaping @Sendable () async -> Bool?, report: @escaping @Sendable ([Endpoint]) -> Void) {
         guard !names.isEmpty else { return }
         let task = Task {
             while (try? await Task.sleep(for: interval)) != nil {
                 var found: [Endpoint] = []
                 for name in names { found += (try? await name.resolve().get()) ?? [] }
-                guard let present = await members() else { return }
-                let strangers = note(found, members: present)
-                if !strangers.isEmpty { join(strangers) }
+                guard let isAlone = await isAlone() else { return }
+                report(note(found, isAlone: isAlone))
             }
         }
         state.withLock { $0.task = task }

@@ -7,6 +7,7 @@
 internal import ClusterModel
 internal import Ledger
 internal import Logging
+internal import Membership
 internal import Transport
 internal import Wire
 
@@ -27,7 +28,7 @@ enum DirectoryCheck {
         }
         let endpoints =
             try await Cluster.resolve(remembered + options.seeds, logger)
-            + ClusterFiles.members(directory: directory)
+            + ClusterFiles.members(directory: directory).map(\.endpoint)
         guard !endpoints.isEmpty else { return }
         logger.info("\(doubt): checking whether node \(id) is running elsewhere")
         let cluster = ClusterIdentity(

@@ -215,6 +215,8 @@ final class S3Request: RequestOrigin {
             return fail(.unavailable, "the clock of this machine is wrong (\(said)): enable time synchronisation (NTP)")
         case (403, "InvalidObjectState"):
             return fail(.denied, "the object is archived (\(said)): restore it first")
+        case (403, _) where method == "DELETE" && query.isEmpty:
+            return fail(.denied, "access is denied (\(said)): the credentials need s3:DeleteObject")
         case (403, _) where method != "GET", (401, _) where method != "GET":
             return fail(
                 .denied,

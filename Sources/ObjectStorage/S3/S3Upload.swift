@@ -27,6 +27,15 @@ extension S3Client {
         _ = try await change("PUT", location, [], bytes)
     }
 
+    /// Deletes an object. One that does not exist is no error.
+    package func delete(_ location: S3Location) async throws(StoreError) {
+        do {
+            _ = try await change("DELETE", location, [], [])
+        } catch  where error.kind == .missing {
+            return
+        }
+    }
+
     /// Begins an upload in parts. Returns its id.
     package func beginUpload(_ location: S3Location) async throws(StoreError) -> String {
         let answer = try await change("POST", location, [("uploads", "")], [])
