@@ -379,8 +379,8 @@ let package = Package(
             name: "NodeTests",
             dependencies: [
                 "CloudMetadata", "ClusterModel", "ClusterConfiguration", "Coordination", "Dashboard", "ImageSources",
-                "MetadataFixture", "NodeObservation", "NodeRuntime", "ObjectStorage", "PageFiles", "Readers",
-                "Results", "Transport", "Wire", "WorkerPool", "bare-loop", "bench-cluster", "node",
+                "MetadataFixture", "NodeCore", "NodeObservation", "NodeRuntime", "ObjectStorage", "PageFiles",
+                "Readers", "Results", "Transport", "Wire", "WorkerPool", "bare-loop", "bench-cluster", "node",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "HummingbirdTesting", package: "hummingbird"),

@@ -39,7 +39,7 @@ package struct ConfigurationKey: Sendable {
         case language
         /// "ADDR:PORT" or empty.
         case address
-        /// "HOST[:PORT]".
+        /// "HOST[:PORT]", "s3://BUCKET[/PREFIX]" or an absolute path.
         case seed
         /// "http://HOST[:PORT]" or empty.
         case origin
@@ -158,6 +158,15 @@ extension ConfigurationKey {
                 "how long a source may be unreachable before its jobs fail"),
             ConfigurationKey(
                 "work", "reuse", .reuse(\.work.reuse), "whether identical images are deduplicated"),
+            ConfigurationKey(
+                "work", "exit_when_idle", .duration(\.work.exitWhenIdle, .seconds(0) ... .seconds(30 * 86_400)),
+                "time for which all work must be complete before the node exits; 0s is never"),
+            ConfigurationKey(
+                "work", "wait_for_work", .duration(\.work.waitForWork, .seconds(0) ... .seconds(30 * 86_400)),
+                "with exit_when_idle, time that a cluster without any batch waits for one; 0s is forever"),
+            ConfigurationKey(
+                "work", "idle_command", .texts(\.work.idleCommand, .words, atMost: 64),
+                "program and arguments to run after the node has exited for lack of work"),
 
             ConfigurationKey(
                 "limits", "max_pixels", .integer(\.limits.maxPixels, 10_000...2_000_000_000),

@@ -69,6 +69,12 @@ package struct NodeConfiguration: Hashable, Sendable {
         }
         /// Whether an image that was recognised before gets the result of then.
         package var reuse = Reuse.on
+        /// How long all work must have been complete before the node exits by itself; zero: it never does.
+        package var exitWhenIdle = Duration.zero
+        /// With `exitWhenIdle`: how long a cluster without any batch waits for one; zero waits forever.
+        package var waitForWork = Duration.zero
+        /// The program, with its arguments, that runs after such an exit; empty for none.
+        package var idleCommand: [String] = []
     }
 
     /// What an image may be at most; checked before it is decoded.

@@ -39,6 +39,8 @@ package struct Node: Sendable {
     package enum End: Hashable, Sendable {
         /// In order, as it was asked to.
         case stopped
+        /// By `[work] exit_when_idle`, with everything that it held proven to be elsewhere: its machine may go.
+        case idle
         /// The ledger was set aside: the program is to be started anew, with the same process id where somebody watches it. Signals,
         /// files and sockets of this run would be in the way of another one in this process.
         case startAgain
@@ -55,13 +57,7 @@ package struct Node: Sendable {
             }
             try await DirectoryCheck.run(options, logger)
         }
-        guard let reason = try await runOnce() else { return .stopped }
-        do throws(LedgerError) {
-            try LedgerRenewal.setAside(options, because: reason, logger)
-        } catch {
-            throw NodeFailure(error)
-        }
-        return .startAgain
+        return try await runOnce()
     }
 
     /// The owner of a data directory commands its node; its group does, too, where the directory says so by its setgid bit
@@ -71,8 +67,8 @@ package struct Node: Sendable {
         return (FileStatus(directory)?.permissions ?? 0) & marks == marks ? 0o660 : 0o600
     }
 
-    /// Runs until the stop. Returns why the node has to start again with a new ledger, nil when it has not.
-    private func runOnce() async throws -> String? {
+    /// Runs until the stop.
+    private func runOnce() async throws -> End {
         let socketPath = options.dataDirectory + "/node.sock"
         guard socketPath.utf8.count < Self.socketPathByteCount else {
             throw NodeFailure(
@@ -85,7 +81,7 @@ package struct Node: Sendable {
         unlink(socketPath)
         let server = GRPCServer(transport: LocalServer.transport(at: socketPath), services: [parts.service])
         let signals = parts.watchSignals(options, logger)
-        try await withThrowingTaskGroup(of: Void.self) { group in
+        let verdict = try await withThrowingTaskGroup(of: Void.self, returning: ExitVerdict.self) { group in
             group.addTask { try await server.serve() }
             guard try await server.listeningAddress != nil else { throw NodeFailure("the admin socket does not exist") }
             chmod(socketPath, Self.socketMode(in: options.dataDirectory))
@@ -97,29 +93,31 @@ package struct Node: Sendable {
             await departure.requested()
             try await background.stop()
             await parts.cluster.leave(comesBack: departure.mode == .restart || ending.startsAgain)
+            let verdict = await ExitVerdict(parts.drainControl, parts.service.own)
             // In this order: the next socket of that name belongs to whoever has the lock then.
             unlink(socketPath)
             parts.engine.directory.unlock()
             // Those who follow the stop, here or at another node, hear of its end before anything closes.
             departure.advance(to: .left)
-            await departure.followersAreTold(within: Self.streamPatience)
+            await departure.followersAreTold(within: max(Self.streamPatience, parts.drainControl.relayTime))
             await parts.cluster.close()
             server.beginGracefulShutdown()
             // Streams that follow something (wait, status) do not end by themselves.
             group.addTask { try await Task.sleep(for: Self.streamPatience) }
             try await group.next()
             group.cancelAll()
+            return verdict
         }
         signals.cancel()
         departure.advance(to: .over)
-        if let reason = try ending.outcome() { return reason }
-        if let left = departure.leftBehind {
-            logger.warning(
-                "node \(facts.name) has stopped, and no running node has \(left) of \(options.dataDirectory): restart it there"
-            )
-        } else {
-            logger.info("node \(facts.name) has stopped")
+        if let reason = try ending.outcome() {
+            do throws(LedgerError) {
+                try LedgerRenewal.setAside(options, because: reason, logger)
+            } catch {
+                throw NodeFailure(error)
+            }
+            return .startAgain
         }
-        return nil
+        return try verdict.conclude(node: facts.name, directory: options.dataDirectory, logger)
     }
 }

@@ -21,6 +21,10 @@ package struct NodeOptions: Sendable {
     package var backoffCeiling: Duration = .seconds(60)
     /// Time that running jobs have when the node is asked to stop.
     package var stopDeadline: Duration = .seconds(30)
+    /// How long all work must have been complete before the node exits by itself; nil: it never does.
+    package var exitWhenIdle: Duration?
+    /// With `exitWhenIdle`: how long a cluster without any batch waits for one; nil waits forever.
+    package var waitForWork: Duration?
     package var defaultLanguage = "eng"
     package var defaultProfile = Profile.standard
     /// "HOST[:PORT]": nodes through which the cluster is found.

@@ -7,6 +7,7 @@ import Foundation
 import ImageSources
 internal import Ledger
 internal import Logging
+internal import NodeCore
 internal import Wire
 internal import WorkerPool
 
@@ -44,8 +45,11 @@ struct NodeParts: Sendable {
         let (loop, facts, reader, executor) = (engine.loop, engine.facts, engine.reader, engine.executor)
 
         // What goes on beside them.
+        let idle = IdleExit(
+            options.exitWhenIdle.map { IdlePolicy(idleTime: $0, firstWorkTime: options.waitForWork) }, node: facts.id,
+            loop: loop, logger: logger)
         let drainControl = DrainControl(
-            ending.departure, loop: loop, cluster: reference, standing: standing, logger: logger)
+            ending.departure, idle: idle, loop: loop, cluster: reference, standing: standing, logger: logger)
         let notices = CloudNotices(options.cloud, loop: loop, drainControl: drainControl, logger: logger)
         let indexes: LedgerIndexes
         do throws(LedgerError) {
@@ -140,6 +144,8 @@ struct NodeParts: Sendable {
                 BackgroundWork(start: { parts.sinks.start() }, stop: { parts.sinks.stop() }),
                 BackgroundWork(start: { parts.watches.start(parts.service) }, stop: { parts.watches.stop() }),
                 BackgroundWork(start: { parts.notices.start(seed: seed) }, stop: { parts.notices.stop() }),
+                BackgroundWork(
+                    start: { parts.drainControl.idle.start(parts.service) }, stop: { parts.drainControl.idle.stop() }),
             ]
     }
 

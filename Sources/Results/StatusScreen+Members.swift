@@ -76,10 +76,10 @@ struct MemberTable {
     }
 
     private static func style(_ node: Ocr_V1_NodeStatus) -> StyledLine.Style {
-        switch node.state {
+        switch node.shownState {
         case "dead": .bad
         case "suspect", "draining": .doubtful
-        case "left": .gone
+        case "left", "stopped": .gone
         default:
             if !node.ledger.isEmpty {
                 .bad
@@ -141,9 +141,9 @@ struct MemberTable {
 
     /// Capitals for what needs somebody: seen without colour, and found by `grep`.
     private static func state(_ node: Ocr_V1_NodeStatus) -> String {
-        switch node.state {
+        switch node.shownState {
         case "suspect", "dead": node.state.uppercased()
-        default: HumanText.printable(node.state)
+        default: HumanText.printable(node.shownState)
         }
     }
 

@@ -76,8 +76,8 @@ extension StatusReport {
         let alive = HumanText.count(cluster.hasNodesAlive ? cluster.nodesAlive : nil)
         let total = HumanText.count(cluster.hasNodesTotal ? cluster.nodesTotal : nil)
         var line = "\(HumanText.printable(cluster.name)): \(alive) of \(total) nodes alive"
-        for state in ["draining", "suspect", "dead", "left"] {
-            let count = response.nodes.filter { $0.state == state }.count
+        for state in ["draining", "suspect", "stopped", "dead", "left"] {
+            let count = response.nodes.filter { $0.shownState == state }.count
             if count > 0, response.nodes.count > 1 { line += ", \(count) \(state)" }
         }
         if cluster.hasShards, cluster.hasReplicas {

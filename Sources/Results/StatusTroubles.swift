@@ -74,7 +74,8 @@ extension StatusReport {
     }
 
     private var absences: [Trouble] {
-        let dead = Self.names(response.nodes.filter { $0.state == "dead" })
+        // A node that was stopped on purpose is a problem only while its data is needed.
+        let dead = Self.names(response.nodes.filter { $0.state == "dead" && !($0.stopped && response.work.complete) })
         guard !dead.isEmpty else { return [] }
         let isSafe = response.work.complete
         return [

@@ -21,7 +21,9 @@ extension RootCommand {
             ]),
         CommandGroup(
             name: "Cluster",
-            subcommands: [StartCommand.self, PauseCommand.self, ResumeCommand.self, DoctorCommand.self]),
+            subcommands: [
+                StartCommand.self, StopCommand.self, PauseCommand.self, ResumeCommand.self, DoctorCommand.self,
+            ]),
         CommandGroup(
             name: "Setup",
             subcommands: [KeygenCommand.self, KeysCommand.self, HTTPTokenCommand.self, ReadersCommand.self]),

@@ -83,6 +83,7 @@ struct PrivateNode: Sendable {
         configuration.cloud = standard.cloud
         configuration.http.listen = standard.http.listen
         configuration.log.file = ""
+        configuration.work.exitWhenIdle = standard.work.exitWhenIdle
         configuration.search.index = false
         return configuration
     }

@@ -103,6 +103,8 @@ package struct RunOptions: ParsableArguments {
         options.backoffCeiling = configuration.work.retryBackoffMax
         options.sourcePatience = configuration.work.sourcePatience
         options.stopDeadline = configuration.work.stopDeadline
+        options.exitWhenIdle = configuration.work.exitWhenIdle > .zero ? configuration.work.exitWhenIdle : nil
+        options.waitForWork = configuration.work.waitForWork > .zero ? configuration.work.waitForWork : nil
         options.defaultLanguage = configuration.ocr.language
         options.defaultProfile = configuration.profile
         options.replicas = configuration.cluster.replicaCount

@@ -61,14 +61,17 @@ package struct StartCommand: AsyncParsableCommand {
     /// Runs until the node is asked to stop.
     static func runInForeground(_ options: NodeOptions, _ configuration: NodeConfiguration) async throws {
         let inherited = openFiles()
+        let idleCommand = try IdleCommand(options.exitWhenIdle == nil ? [] : configuration.work.idleCommand)
         try makeDirectory(options.dataDirectory)
         umask(0o077)
         if let file = options.logFile { try appendErrors(to: file) }
         var logger = Logger(label: "node") { StreamLogHandler.standardError(label: $0) }
         logger.logLevel = RunOptions.logLevel(configuration)
         do {
-            if try await Node(options, logger: logger).run() == .startAgain {
-                try startAgain(keeping: inherited)
+            switch try await Node(options, logger: logger).run() {
+            case .stopped: break
+            case .idle: try await idleCommand?.run(logger)
+            case .startAgain: try startAgain(keeping: inherited)
             }
         } catch let failure as NodeFailure {
             throw CommandFailure(failure.message, hint: failure.hint, exitCode: failure.exitCode)

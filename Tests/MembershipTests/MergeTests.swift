@@ -25,7 +25,7 @@ import Testing
         }
     }
 
-    @Test(arguments: 1...5 as ClosedRange<UInt64>)
+    @Test(arguments: [1, 2, 3, 4, 5] as [UInt64])
     func `seeds that are replaced by empty machines merge with the cluster`(seed: UInt64) {
         let seeds = [Make.endpoint(1), Make.endpoint(2)]
         var world = World(count: 5, seed: seed)
@@ -89,7 +89,7 @@ import Testing
         #expect(world.agrees && world[2].presentCount == 2)
     }
 
-    @Test(arguments: 1...5 as ClosedRange<UInt64>)
+    @Test(arguments: [1, 2, 3, 4, 5] as [UInt64])
     func `probes and gossip for a dead member do not draw in the stranger at its address`(seed: UInt64) {
         var world = World(count: 5, seed: seed)
         world.stop(1)

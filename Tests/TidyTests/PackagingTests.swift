@@ -50,7 +50,7 @@ import Testing
         #expect(settings["[Service] Type"] == "exec")
         #expect(settings["[Service] Restart"] == "on-failure")
         let codes = Set((settings["[Service] RestartPreventExitStatus"] ?? "").split(separator: " "))
-        #expect(codes == ["3", "64", "78"])
+        #expect(codes == ["2", "3", "64", "78"])
         let example = try SourceTree.text("cluster.conf.example")
         let deadline = try #require(example.firstMatch(of: #/# stop_deadline = "(\d+)s"/#).flatMap { Int($0.output.1) })
         let stop = try #require(settings["[Service] TimeoutStopSec"].flatMap { Int($0) })

@@ -25,6 +25,9 @@ import Testing
         ),
         ("Sources/NodeRuntime/Gossip/SeedNames.swift", "Task.sleep", "rate of looks at the names of seeds"),
         ("Sources/NodeRuntime/Gossip/RegistryVisitor.swift", "Task.sleep", "rate of visits to a seed registry"),
+        ("Sources/NodeRuntime/Departure/IdleExit.swift", "Task.sleep", "rate of checks whether the cluster is idle"),
+        ("Sources/NodeRuntime/Admin/AdminService+DrainGroup.swift", "Task.sleep", "rate of checks of the sinks"),
+        ("Sources/node/IdleCommand.swift", "Task.sleep", "pause before a failed command is run again"),
         ("Sources/NodeRuntime/Node.swift", "Task.sleep", "gives open streams a bounded time to end"),
         ("Sources/NodeRuntime/Admin/AdminService+Drain.swift", "Task.sleep", "rate of the progress messages"),
         (

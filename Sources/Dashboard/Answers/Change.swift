@@ -20,7 +20,8 @@ package enum Change: Hashable, Sendable {
     case resume(node: String)
     /// Hands everything over and leaves.
     /// - Parameter isTrial: says what would be left, and changes nothing.
-    case drain(node: String, isTrial: Bool)
+    /// - Parameter allowsFewerReplicas: also if fewer nodes than replicas remain.
+    case drain(node: String, isTrial: Bool, allowsFewerReplicas: Bool = false)
 
     /// How pages are to be read, where it is not as before.
     package struct Reading: Hashable, Sendable {
@@ -50,6 +51,7 @@ package enum Change: Hashable, Sendable {
         var job: String?
         var node: String?
         var isTrial: Bool?
+        var allowFewerReplicas: Bool?
         var below: Float?
         var language: String?
         var models: String?
@@ -96,7 +98,9 @@ package enum Change: Hashable, Sendable {
         case "resume": self = .resume(node: try named(form.node, "node"))
         case "drain":
             // Whoever forgets to say so gets the trial.
-            self = .drain(node: try named(form.node, "node"), isTrial: form.isTrial ?? true)
+            self = .drain(
+                node: try named(form.node, "node"), isTrial: form.isTrial ?? true,
+                allowsFewerReplicas: form.allowFewerReplicas ?? false)
         default:
             throw AnswerFailure(
                 .badQuestion, "unknown change '\(form.kind)'", hint: "expected one of retry, redo, pause, resume, drain"

@@ -135,6 +135,8 @@ package struct NodeRow: Encodable, Hashable, Sendable {
     package var id: String
     /// alive, suspect, draining, left or dead.
     package var state: String
+    /// A dead node that was stopped on purpose.
+    package var isStopped = false
     package var isPaused = false
     @Known package var zone: String?
     @Known package var workers: UInt64?

@@ -12,8 +12,8 @@ export function nodeTable(nodes) {
     h("th.number", {}, "Files/s"), h("th.number.optional", {}, "Pending"), h("th.number.optional", {}, "Stolen in / out"),
     h("th.optional", {}, ""));
   return h("table", {}, h("thead", {}, head), h("tbody", {}, sorted.map((node) => h("tr", {},
-    h("td", {}, h("a", { href: address("/node", { name: node.id }), class: `state ${node.state}` }, name(node.name)),
-      h("span.hidden", {}, ` ${node.state}`), note(node) && h("div.quiet.small", {}, note(node))),
+    h("td", {}, h("a", { href: address("/node", { name: node.id }), class: `state ${state(node)}` }, name(node.name)),
+      h("span.hidden", {}, ` ${state(node)}`), note(node) && h("div.quiet.small", {}, note(node))),
     h("td.optional.quiet", {}, name(node.zone ?? "")), h("td", {}, slots(node)),
     h("td.number", {}, rate(node.jobs_per_second)), h("td.number.optional", {}, count(node.pending)),
     h("td.number.optional", {}, `${count(node.stolen_in)} / ${count(node.stolen_out)}`),
@@ -33,7 +33,13 @@ function slots(node) {
 }
 
 /** @param {any} node */
+function state(node) {
+  return node.is_stopped ? "stopped" : node.state;
+}
+
+/** @param {any} node */
 function note(node) {
+  if (node.is_stopped) return `stopped ${duration(node.age_seconds)} ago; it keeps its data`;
   if (node.state === "dead") return `unreachable for ${duration(node.age_seconds)}; other nodes do its work`;
   if (node.drain_deadline !== null) {
     return `draining, ${duration(node.drain_deadline)} left${node.drain_reason ? `: ${printable(node.drain_reason)}` : ""}`;
@@ -60,14 +66,16 @@ export async function node(main, questions) {
       await load().catch(() => {});
       return said;
     });
-    show(main, section(printable(answer.node.name), answer.node.state, nodeTable([answer.node]),
+    // The preview says so when fewer nodes than replicas would remain; confirming it accepts that.
+    const drain = { kind: "drain", node: answer.node.id, allow_fewer_replicas: true };
+    show(main, section(printable(answer.node.name), state(answer.node), nodeTable([answer.node]),
       mayChange && h("p.tools", {},
         answer.node.is_paused ? act("Resume", { kind: "resume" }) : act("Pause", { kind: "pause" }),
-        act("Preview drain", { kind: "drain", is_trial: true }),
+        act("Preview drain", { ...drain, is_trial: true }),
         button("Drain…", async () => {
-          const trial = await change({ kind: "drain", node: answer.node.id, is_trial: true });
+          const trial = await change({ ...drain, is_trial: true });
           if (!confirm(`${trial}\n\nDrain this node and shut it down?`)) return "Nothing was changed.";
-          return change({ kind: "drain", node: answer.node.id, is_trial: false });
+          return change({ ...drain, is_trial: false });
         }))),
       workerTable(answer.workers),
       h("dl", {}, answer.facts.map((/** @type {any} */ fact) => [h("dt", {}, fact.name), h("dd", {}, name(fact.value))])));

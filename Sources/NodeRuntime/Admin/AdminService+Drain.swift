@@ -7,6 +7,7 @@ import Foundation
 package import GRPCCore
 internal import Ledger
 internal import Membership
+internal import NodeCore
 package import Wire
 
 extension AdminService {
@@ -29,23 +30,30 @@ extension AdminService {
         if request.cancel { return try await cancelDrain(write) }
         let isUnderWay = departure.stage != .serving
         if request.monitor, !isUnderWay { throw AdminError.refused("drain-none", "no drain is in progress") }
+        if request.dryRun, request.wholeCluster { return try await write(try await shutdownForecast(request)) }
         if !request.monitor {
+            if request.idle { try await checkIdleOrder(request) }
             let refusal = isUnderWay ? nil : try await refusal(of: request)
             if request.dryRun { return try await write(try await forecast(request, refusal)) }
             if let refusal { throw refusal }
-            let deadline =
-                request.hasDeadlineMs
-                ? Duration.milliseconds(max(0, min(request.deadlineMs, Self.drainDeadlineLimitMs))) : facts.stopDeadline
             await drainControl.begin(
                 DrainWish(
-                    mode: request.restart ? .restart : .leave, deadline: deadline, endsAtDeadline: request.force,
-                    isUsualDeadline: !request.hasDeadlineMs, reason: request.reason))
+                    mode: request.restart ? .restart : .leave, deadline: deadline(of: request),
+                    endsAtDeadline: request.force,
+                    isUsualDeadline: !request.hasDeadlineMs, reason: request.reason),
+                purpose: DeparturePurpose(stopsCluster: request.wholeCluster, isIdle: request.idle))
         }
         var first = try await drainProgress()
         first.phase = request.monitor ? first.phase : "announcing"
         try await write(first)
         if request.detach { return }
         try await departure.following { try await follow(first, write) }
+    }
+
+    /// The time that running jobs get under an order.
+    func deadline(of request: Ocr_V1_DrainRequest) -> Duration {
+        guard request.hasDeadlineMs else { return facts.stopDeadline }
+        return .milliseconds(max(0, min(request.deadlineMs, Self.drainDeadlineLimitMs)))
     }
 
     private static let drainDeadlineLimitMs: Int64 = 86_400_000
@@ -77,7 +85,9 @@ extension AdminService {
             switch departure.end {
             // Whoever hears it may take the machine away: by then the others know that it has left.
             case .safe, .forced: departure.stage >= .left
-            case .stopped: hasStopped
+            // One that will be started again has released its data directory by then.
+            case .stopped:
+                departure.mode == .restart || drainControl.purpose.stopsCluster ? departure.stage >= .left : hasStopped
             // Ended by somebody else: a second signal, an error.
             case nil: departure.stage >= .left
             }
@@ -124,14 +134,54 @@ extension AdminService {
             return AdminError.refused(
                 "last-node",
                 "this is the last node: \(left.pending) jobs and \(left.total - left.pending) results exist only on this node",
-                hint: "export them and use --force, or use --restart to stop a node temporarily")
+                hint: "export them and use --force, or use `node stop` to keep them on this disk")
         }
-        guard remaining < facts.replicas else { return nil }
-        let copies = remaining == 1 ? "one replica" : "\(remaining) replicas"
+        return replicaRefusal(request, remaining: remaining)
+    }
+
+    /// Refuses to go below the replication factor, unless the order accepts that.
+    func replicaRefusal(_ request: Ocr_V1_DrainRequest, remaining: Int) -> AdminError? {
+        guard remaining < facts.replicas, !request.allowFewerReplicas else { return nil }
         return AdminError.refused(
             "too-few-nodes",
-            "\(remaining) of the other nodes would remain, fewer than the replication factor of \(facts.replicas)",
-            hint: "add a node first, or use --force: everything then has \(copies)")
+            "\(Self.nodeCount(remaining)) would remain, fewer than the replication factor of \(facts.replicas)",
+            hint: "add a node first, or use --allow-fewer-replicas")
+    }
+
+    /// Throws unless this node may follow another node's decision that the cluster is idle.
+    private func checkIdleOrder(_ request: Ocr_V1_DrainRequest) async throws {
+        guard drainControl.idle.policy != nil else {
+            throw AdminError.refused("not-idle", "[work] exit_when_idle is not set on this node")
+        }
+        guard request.wholeCluster else { return }
+        let holdings = try await own.holdings()
+        guard holdings.isEmpty else { throw AdminError.refused("not-idle", "it holds \(holdings.text)") }
+    }
+
+    /// What a node that prepares to stop the whole cluster needs to know of this one.
+    private func shutdownForecast(_ request: Ocr_V1_DrainRequest) async throws -> Ocr_V1_DrainProgress {
+        if let checker = Bits128(hex: request.idleChecker) { drainControl.idle.noteCheck(by: NodeID(checker)) }
+        var progress = Ocr_V1_DrainProgress()
+        progress.finished = true
+        progress.holdings = try await own.holdings().message
+        if let seconds = departure.remainingSeconds { progress.remainingSeconds = seconds }
+        if let policy = drainControl.idle.policy {
+            progress.exitWhenIdleMs = policy.idleTime.nanoseconds / 1_000_000
+            if let time = policy.firstWorkTime { progress.waitForWorkMs = time.nanoseconds / 1_000_000 }
+        }
+        return progress
+    }
+
+    /// The verdict of a dry run whose drain would be refused.
+    static func refusalText(_ refusal: AdminError) -> String {
+        "NOT safe to terminate: a drain would be refused: \(refusal)"
+    }
+
+    /// How many nodes would remain, and what that means for the replicas.
+    func remainderText(_ remaining: Int) -> String {
+        let shortage =
+            (1..<facts.replicas).contains(remaining) ? ", fewer than the \(facts.replicas) replicas wanted" : ""
+        return "\(Self.nodeCount(remaining)) would remain\(shortage)"
     }
 
     /// What `--dry-run` says.
@@ -159,17 +209,21 @@ extension AdminService {
                 progress.files = files.examples.map { Data($0.bytes) }
             }
         }
+        if let refusal {
+            progress.refused = true
+            progress.exitCode = 3
+            progress.message = Self.refusalText(refusal)
+            return progress
+        }
         progress.safe = progress.jobsLeft == 0 && progress.resultsLeft == 0 && progress.filesLeft == 0
-        progress.exitCode = refusal == nil && (progress.safe || request.restart) ? 0 : 3
+        progress.exitCode = progress.safe || request.restart ? 0 : 3
         progress.message = Self.summary(progress, "exist")
-        if remaining > 0 { progress.message += "; \(remaining) nodes would remain" }
+        if remaining > 0 { progress.message += "; " + remainderText(remaining) }
         if !silent.isEmpty {
             progress.message +=
                 "; no response from \(silent.prefix(5).map { own.nodeName($0) }.joined(separator: ", "))"
         }
-        if let refusal {
-            progress.message += "; a drain would be refused: \(refusal.message)"
-        } else if !progress.safe, silent.count < remaining {
+        if !progress.safe, silent.count < remaining {
             progress.message += "; `node drain` copies them first"
         }
         return progress
@@ -244,6 +298,7 @@ extension AdminService {
         var last = try await drainProgress()
         last.phase = "done"
         last.finished = true
+        if drainControl.purpose.stopsCluster { last.holdings = try await own.holdings().message }
         if departure.mode == .restart {
             last.message = "stopped; everything is in \(facts.dataDirectory) for the next start"
             last.exitCode = 0

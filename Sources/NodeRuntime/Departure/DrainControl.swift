@@ -7,6 +7,7 @@ internal import ClusterModel
 internal import Coordination
 internal import Logging
 internal import Membership
+import Synchronization
 
 /// Copies files that only this machine can read to others; the bytes of jobs that are still pending.
 protocol DrainSpooling: Sendable {
@@ -21,25 +22,52 @@ protocol DrainSpooling: Sendable {
     func look(within deadline: Duration) async throws -> SpoolingProgress
 }
 
+/// What a departure is part of; decides what the node checks and does after its ledger is closed.
+struct DeparturePurpose: Hashable, Sendable {
+    /// All nodes stop together, so only sinks count as safe.
+    var stopsCluster = false
+    /// `[work] exit_when_idle` ordered it.
+    var isIdle = false
+}
+
 /// Begins drains of one node and calls them off.
 final class DrainControl: Sendable {
     /// Files that nobody took are offered again after this, for at least so long.
     private static let spoolPause = Duration.seconds(1)
     private static let spoolWindowSeconds = 10.0
 
+    /// Beyond their deadline, the time that other nodes get to say good-bye and report it.
+    private static let relayMargin = Duration.seconds(10)
+
     let departure: Departure
+    let idle: IdleExit
+    private let order = Mutex<(purpose: DeparturePurpose, relayEnd: ContinuousClock.Instant?)>(
+        (DeparturePurpose(), nil))
     private let loop: StepLoop
     private let cluster: ClusterReference
     private let standing: OwnStanding
     private let logger: Logger
 
-    init(_ departure: Departure, loop: StepLoop, cluster: ClusterReference, standing: OwnStanding, logger: Logger) {
+    init(
+        _ departure: Departure, idle: IdleExit, loop: StepLoop, cluster: ClusterReference, standing: OwnStanding,
+        logger: Logger
+    ) {
         self.departure = departure
+        self.idle = idle
         self.loop = loop
         self.cluster = cluster
         self.standing = standing
         self.logger = logger
     }
+
+    /// Of the departure under way.
+    var purpose: DeparturePurpose { order.withLock { $0.purpose } }
+
+    /// How much longer a command may be following other nodes through this one.
+    var relayTime: Duration { order.withLock { $0.relayEnd }.map { max(.zero, $0 - .now) } ?? .zero }
+
+    /// Notes that a command follows other nodes through this one, which drain within that deadline.
+    func relay(for deadline: Duration) { order.withLock { $0.relayEnd = ContinuousClock.now + deadline + Self.relayMargin } }
 
     /// Nodes that stay and could take over: present, not on their way out themselves.
     func remainingNodes() async -> Int {
@@ -47,7 +75,11 @@ final class DrainControl: Sendable {
     }
 
     /// Begins a drain, or changes the deadline of the one that is under way. Without another node it stops the process.
-    func begin(_ order: DrainWish) async {
+    func begin(_ order: DrainWish, purpose: DeparturePurpose = DeparturePurpose()) async {
+        self.order.withLock { current in
+            if purpose.stopsCluster { current.purpose.stopsCluster = true }
+            if purpose.isIdle { current.purpose.isIdle = true }
+        }
         let remaining = await remainingNodes()
         let spooling = order.mode == .leave ? cluster.value?.spooling : nil
         let begun = departure.begin(order, remaining: remaining, spools: spooling != nil)
@@ -70,6 +102,7 @@ final class DrainControl: Sendable {
     /// Calls the drain off. Returns false when none is under way, or the process is ending already.
     func cancel() -> Bool {
         guard departure.cancel() else { return false }
+        order.withLock { $0.purpose = DeparturePurpose() }
         loop.post(.cancelDrain)
         standing.note(isDraining: false)
         logger.info("the drain was cancelled")

@@ -65,7 +65,7 @@ final class JoinState: Sendable {
     }
 
     /// Drops the complaints about addresses that are no longer seeds.
-    func forget(_ endpoints: some Sequence<Endpoint>) {
+    func forget(_ endpoints: Set<Endpoint>) {
         state.withLock { state in for endpoint in endpoints { state.complaints[endpoint] = nil } }
     }
 

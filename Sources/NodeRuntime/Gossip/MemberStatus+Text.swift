@@ -24,6 +24,7 @@ extension Ocr_V1_NodeStatus {
         version = member.facts.version
         if !member.facts.zone.isEmpty { zone = member.facts.zone }
         state = Self.state(member)
+        stopped = member.isStopped
         boot = member.identity.boot.rawValue
         incarnation = UInt64(member.incarnation)
         if member.isSelf {

@@ -26,7 +26,8 @@ extension AdminAnswers {
                 try await retry(try await failedJobs(in: batch).filter { $0.reason == reason }.map(\.job))
             case .pause(let node): try await pause(node, resumes: false)
             case .resume(let node): try await pause(node, resumes: true)
-            case .drain(let node, let isTrial): try await drain(node, isTrial: isTrial)
+            case .drain(let node, let isTrial, let allowsFewer):
+                try await drain(node, isTrial: isTrial, allowsFewerReplicas: allowsFewer)
             }
         }
     }
@@ -96,10 +97,11 @@ extension AdminAnswers {
         return ChangeAnswer("Node paused; \(answer.running) jobs still running.")
     }
 
-    private func drain(_ node: String, isTrial: Bool) async throws -> ChangeAnswer {
+    private func drain(_ node: String, isTrial: Bool, allowsFewerReplicas: Bool) async throws -> ChangeAnswer {
         var request = Ocr_V1_DrainRequest()
         request.node = node
         request.dryRun = isTrial
+        request.allowFewerReplicas = allowsFewerReplicas
         request.detach = !isTrial
         request.reason = "requested from the dashboard"
         let last = try await client.drain(request, options: Self.options) { response in
@@ -107,7 +109,7 @@ extension AdminAnswers {
             for try await progress in response.messages { last = progress }
             return last
         }
-        if last.finished, last.exitCode == 3 { throw AnswerFailure(.refused, last.message) }
+        if last.refused { throw AnswerFailure(.refused, last.message) }
         return ChangeAnswer(
             last.message.isEmpty ? "Drain started: the node hands over its data and leaves the cluster." : last.message)
     }

@@ -73,6 +73,7 @@ extension BatchRow {
 extension NodeRow {
     init(_ node: Ocr_V1_NodeStatus) {
         self.init(name: node.name, id: node.id, state: node.state)
+        isStopped = node.stopped
         isPaused = node.paused
         zone = node.hasZone ? node.zone : nil
         workers = node.hasWorkers ? node.workers : nil

@@ -1,6 +1,7 @@
 // Figures for `/metrics` that no command shows.
 
 internal import Dashboard
+internal import Results
 import Synchronization
 internal import Wire
 
@@ -77,8 +78,8 @@ extension NodeFigures {
         stolenOut = node.stolenOut
         underReplicatedShards = status.cluster.underReplicatedShards
         // All of them, so that a series does not end when nobody is in that state any more.
-        members = ["alive", "suspect", "draining", "dead"].map { state in
-            (state, UInt64(status.nodes.count { $0.state == state }))
+        members = ["alive", "suspect", "draining", "stopped", "dead"].map { state in
+            (state, UInt64(status.nodes.count { $0.shownState == state }))
         }
         droppedDatagrams = node.droppedDatagrams.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
         suspicionsRefuted = node.hasSuspicionsRefuted ? node.suspicionsRefuted : nil

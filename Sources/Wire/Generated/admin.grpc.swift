@@ -302,6 +302,19 @@ package enum Ocr_V1_Admin: Sendable {
                 type: .serverStreaming
             )
         }
+        /// Namespace for "DrainGroup" metadata.
+        package enum DrainGroup: Sendable {
+            /// Request type for "DrainGroup".
+            package typealias Input = Ocr_V1_DrainGroupRequest
+            /// Response type for "DrainGroup".
+            package typealias Output = Ocr_V1_DrainProgress
+            /// Descriptor for "DrainGroup".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "ocr.v1.Admin"),
+                method: "DrainGroup",
+                type: .serverStreaming
+            )
+        }
         /// Namespace for "Join" metadata.
         package enum Join: Sendable {
             /// Request type for "Join".
@@ -351,6 +364,7 @@ package enum Ocr_V1_Admin: Sendable {
             Search.descriptor,
             Verify.descriptor,
             Drain.descriptor,
+            DrainGroup.descriptor,
             Join.descriptor,
             Keys.descriptor
         ]
@@ -715,6 +729,24 @@ extension Ocr_V1_Admin {
         /// - Returns: A streaming response of `Ocr_V1_DrainProgress` messages.
         func drain(
             request: GRPCCore.StreamingServerRequest<Ocr_V1_DrainRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_DrainProgress>
+
+        /// Handle the "DrainGroup" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The same for several nodes or the whole cluster: last messages of single nodes, each with `node`, then the verdict.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Ocr_V1_DrainGroupRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Ocr_V1_DrainProgress` messages.
+        func drainGroup(
+            request: GRPCCore.StreamingServerRequest<Ocr_V1_DrainGroupRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_DrainProgress>
 
@@ -1100,6 +1132,24 @@ extension Ocr_V1_Admin {
         /// - Returns: A streaming response of `Ocr_V1_DrainProgress` messages.
         func drain(
             request: GRPCCore.ServerRequest<Ocr_V1_DrainRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_DrainProgress>
+
+        /// Handle the "DrainGroup" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The same for several nodes or the whole cluster: last messages of single nodes, each with `node`, then the verdict.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Ocr_V1_DrainGroupRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Ocr_V1_DrainProgress` messages.
+        func drainGroup(
+            request: GRPCCore.ServerRequest<Ocr_V1_DrainGroupRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_DrainProgress>
 
@@ -1494,6 +1544,25 @@ extension Ocr_V1_Admin {
             context: GRPCCore.ServerContext
         ) async throws
 
+        /// Handle the "DrainGroup" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The same for several nodes or the whole cluster: last messages of single nodes, each with `node`, then the verdict.
+        ///
+        /// - Parameters:
+        ///   - request: A `Ocr_V1_DrainGroupRequest` message.
+        ///   - response: A response stream of `Ocr_V1_DrainProgress` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        func drainGroup(
+            request: Ocr_V1_DrainGroupRequest,
+            response: GRPCCore.RPCWriter<Ocr_V1_DrainProgress>,
+            context: GRPCCore.ServerContext
+        ) async throws
+
         /// Handle the "Join" method.
         ///
         /// > Source IDL Documentation:
@@ -1769,6 +1838,17 @@ extension Ocr_V1_Admin.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Ocr_V1_Admin.Method.DrainGroup.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Ocr_V1_DrainGroupRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Ocr_V1_DrainProgress>(),
+            handler: { request, context in
+                try await self.drainGroup(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Ocr_V1_Admin.Method.Join.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Ocr_V1_JoinRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Ocr_V1_JoinResponse>(),
@@ -2010,6 +2090,17 @@ extension Ocr_V1_Admin.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_DrainProgress> {
         let response = try await self.drain(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return response
+    }
+
+    package func drainGroup(
+        request: GRPCCore.StreamingServerRequest<Ocr_V1_DrainGroupRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_DrainProgress> {
+        let response = try await self.drainGroup(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -2338,6 +2429,23 @@ extension Ocr_V1_Admin.SimpleServiceProtocol {
             metadata: [:],
             producer: { writer in
                 try await self.drain(
+                    request: request.message,
+                    response: writer,
+                    context: context
+                )
+                return [:]
+            }
+        )
+    }
+
+    package func drainGroup(
+        request: GRPCCore.ServerRequest<Ocr_V1_DrainGroupRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_DrainProgress> {
+        return GRPCCore.StreamingServerResponse<Ocr_V1_DrainProgress>(
+            metadata: [:],
+            producer: { writer in
+                try await self.drainGroup(
                     request: request.message,
                     response: writer,
                     context: context
@@ -2822,6 +2930,29 @@ extension Ocr_V1_Admin {
         func drain<Result>(
             request: GRPCCore.ClientRequest<Ocr_V1_DrainRequest>,
             serializer: some GRPCCore.MessageSerializer<Ocr_V1_DrainRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Ocr_V1_DrainProgress>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Ocr_V1_DrainProgress>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "DrainGroup" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The same for several nodes or the whole cluster: last messages of single nodes, each with `node`, then the verdict.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Ocr_V1_DrainGroupRequest` message.
+        ///   - serializer: A serializer for `Ocr_V1_DrainGroupRequest` messages.
+        ///   - deserializer: A deserializer for `Ocr_V1_DrainProgress` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func drainGroup<Result>(
+            request: GRPCCore.ClientRequest<Ocr_V1_DrainGroupRequest>,
+            serializer: some GRPCCore.MessageSerializer<Ocr_V1_DrainGroupRequest>,
             deserializer: some GRPCCore.MessageDeserializer<Ocr_V1_DrainProgress>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Ocr_V1_DrainProgress>) async throws -> Result
@@ -3550,6 +3681,38 @@ extension Ocr_V1_Admin {
             )
         }
 
+        /// Call the "DrainGroup" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The same for several nodes or the whole cluster: last messages of single nodes, each with `node`, then the verdict.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Ocr_V1_DrainGroupRequest` message.
+        ///   - serializer: A serializer for `Ocr_V1_DrainGroupRequest` messages.
+        ///   - deserializer: A deserializer for `Ocr_V1_DrainProgress` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func drainGroup<Result>(
+            request: GRPCCore.ClientRequest<Ocr_V1_DrainGroupRequest>,
+            serializer: some GRPCCore.MessageSerializer<Ocr_V1_DrainGroupRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Ocr_V1_DrainProgress>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Ocr_V1_DrainProgress>) async throws -> Result
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.serverStreaming(
+                request: request,
+                descriptor: Ocr_V1_Admin.Method.DrainGroup.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
         /// Call the "Join" method.
         ///
         /// > Source IDL Documentation:
@@ -4172,6 +4335,33 @@ extension Ocr_V1_Admin.ClientProtocol {
         try await self.drain(
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Ocr_V1_DrainRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Ocr_V1_DrainProgress>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "DrainGroup" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > The same for several nodes or the whole cluster: last messages of single nodes, each with `node`, then the verdict.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Ocr_V1_DrainGroupRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func drainGroup<Result>(
+        request: GRPCCore.ClientRequest<Ocr_V1_DrainGroupRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Ocr_V1_DrainProgress>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        try await self.drainGroup(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Ocr_V1_DrainGroupRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Ocr_V1_DrainProgress>(),
             options: options,
             onResponse: handleResponse
@@ -4874,6 +5064,37 @@ extension Ocr_V1_Admin.ClientProtocol {
             metadata: metadata
         )
         return try await self.drain(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "DrainGroup" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > The same for several nodes or the whole cluster: last messages of single nodes, each with `node`, then the verdict.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func drainGroup<Result>(
+        _ message: Ocr_V1_DrainGroupRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Ocr_V1_DrainProgress>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Ocr_V1_DrainGroupRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.drainGroup(
             request: request,
             options: options,
             onResponse: handleResponse

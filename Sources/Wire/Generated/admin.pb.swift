@@ -1341,6 +1341,12 @@ package nonisolated struct Ocr_V1_NodeStatus: @unchecked Sendable {
   /// Clears the value of `diskBytes`. Subsequent reads from it will return its default value.
   package mutating func clearDiskBytes() {_uniqueStorage()._diskBytes = nil}
 
+  /// Its state is "dead" by its own announcement: it was stopped on purpose and keeps its data.
+  package var stopped: Bool {
+    get {_storage._stopped}
+    set {_uniqueStorage()._stopped = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -3777,6 +3783,18 @@ package nonisolated struct Ocr_V1_DrainRequest: Sendable {
   /// Follow a drain that is under way, begin none.
   package var monitor: Bool = false
 
+  /// Drain even if fewer nodes than replicas remain, as long as one does.
+  package var allowFewerReplicas: Bool = false
+
+  /// All nodes stop together (always with `restart`): the dry run and the last message have `holdings`.
+  package var wholeCluster: Bool = false
+
+  /// Ordered by `exit_when_idle`. Refused by a node without that setting.
+  package var idle: Bool = false
+
+  /// Id of the node that asks in order to decide `exit_when_idle` for all; otherwise empty.
+  package var idleChecker: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -3785,56 +3803,177 @@ package nonisolated struct Ocr_V1_DrainRequest: Sendable {
   fileprivate var _deadlineMs: Int64? = nil
 }
 
-package nonisolated struct Ocr_V1_DrainProgress: Sendable {
+package nonisolated struct Ocr_V1_DrainGroupRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// announcing, finishing, pushing, verifying, leaving, done, cancelled.
-  package var phase: String = String()
+  /// Either names or ids of nodes, or the whole cluster.
+  package var nodes: [String] = []
 
-  package var running: UInt64 = 0
+  package var cluster: Bool = false
 
-  /// What exists only here.
-  package var jobsLeft: UInt64 = 0
-
-  package var resultsLeft: UInt64 = 0
-
-  package var outboxLeft: UInt64 = 0
-
-  /// Seconds until the deadline.
-  package var remainingSeconds: Double {
-    get {_remainingSeconds ?? 0}
-    set {_remainingSeconds = newValue}
+  package var order: Ocr_V1_DrainRequest {
+    get {_order ?? Ocr_V1_DrainRequest()}
+    set {_order = newValue}
   }
-  /// Returns true if `remainingSeconds` has been explicitly set.
-  package var hasRemainingSeconds: Bool {self._remainingSeconds != nil}
-  /// Clears the value of `remainingSeconds`. Subsequent reads from it will return its default value.
-  package mutating func clearRemainingSeconds() {self._remainingSeconds = nil}
-
-  package var finished: Bool = false
-
-  /// 0 jobs and 0 results exist only here.
-  package var safe: Bool = false
-
-  package var message: String = String()
-
-  /// With `finished`: 0 safe, 2 deadline passed, 3 refused.
-  package var exitCode: UInt32 = 0
-
-  /// Sources of pending jobs that only this machine can read, and the first 20 of them.
-  package var filesLeft: UInt64 = 0
-
-  package var files: [Data] = []
-
-  /// Nodes that will be left, draining ones not counted.
-  package var remainingNodes: UInt64 = 0
+  /// Returns true if `order` has been explicitly set.
+  package var hasOrder: Bool {self._order != nil}
+  /// Clears the value of `order`. Subsequent reads from it will return its default value.
+  package mutating func clearOrder() {self._order = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _remainingSeconds: Double? = nil
+  fileprivate var _order: Ocr_V1_DrainRequest? = nil
+}
+
+/// Records on one node's disk that no sink has.
+package nonisolated struct Ocr_V1_DiskHoldings: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var pending: UInt64 = 0
+
+  /// Results of batches without a sink.
+  package var sinkless: UInt64 = 0
+
+  /// Results that have yet to be written to their sink.
+  package var unsunk: UInt64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Ocr_V1_DrainProgress: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// announcing, finishing, pushing, verifying, leaving, done, cancelled.
+  package var phase: String {
+    get {_storage._phase}
+    set {_uniqueStorage()._phase = newValue}
+  }
+
+  package var running: UInt64 {
+    get {_storage._running}
+    set {_uniqueStorage()._running = newValue}
+  }
+
+  /// What exists only here.
+  package var jobsLeft: UInt64 {
+    get {_storage._jobsLeft}
+    set {_uniqueStorage()._jobsLeft = newValue}
+  }
+
+  package var resultsLeft: UInt64 {
+    get {_storage._resultsLeft}
+    set {_uniqueStorage()._resultsLeft = newValue}
+  }
+
+  package var outboxLeft: UInt64 {
+    get {_storage._outboxLeft}
+    set {_uniqueStorage()._outboxLeft = newValue}
+  }
+
+  /// Seconds until the deadline.
+  package var remainingSeconds: Double {
+    get {_storage._remainingSeconds ?? 0}
+    set {_uniqueStorage()._remainingSeconds = newValue}
+  }
+  /// Returns true if `remainingSeconds` has been explicitly set.
+  package var hasRemainingSeconds: Bool {_storage._remainingSeconds != nil}
+  /// Clears the value of `remainingSeconds`. Subsequent reads from it will return its default value.
+  package mutating func clearRemainingSeconds() {_uniqueStorage()._remainingSeconds = nil}
+
+  package var finished: Bool {
+    get {_storage._finished}
+    set {_uniqueStorage()._finished = newValue}
+  }
+
+  /// 0 jobs and 0 results exist only here.
+  package var safe: Bool {
+    get {_storage._safe}
+    set {_uniqueStorage()._safe = newValue}
+  }
+
+  package var message: String {
+    get {_storage._message}
+    set {_uniqueStorage()._message = newValue}
+  }
+
+  /// With `finished`: 0 safe, 2 deadline passed, 3 refused.
+  package var exitCode: UInt32 {
+    get {_storage._exitCode}
+    set {_uniqueStorage()._exitCode = newValue}
+  }
+
+  /// Sources of pending jobs that only this machine can read, and the first 20 of them.
+  package var filesLeft: UInt64 {
+    get {_storage._filesLeft}
+    set {_uniqueStorage()._filesLeft = newValue}
+  }
+
+  package var files: [Data] {
+    get {_storage._files}
+    set {_uniqueStorage()._files = newValue}
+  }
+
+  /// Nodes that will be left, draining ones not counted.
+  package var remainingNodes: UInt64 {
+    get {_storage._remainingNodes}
+    set {_uniqueStorage()._remainingNodes = newValue}
+  }
+
+  /// In a group: the name of the node that this message is about; empty for the group as a whole.
+  package var node: String {
+    get {_storage._node}
+    set {_uniqueStorage()._node = newValue}
+  }
+
+  /// Of a dry run: the drain would be refused.
+  package var refused: Bool {
+    get {_storage._refused}
+    set {_uniqueStorage()._refused = newValue}
+  }
+
+  /// These three answer `whole_cluster`. The times are the node's settings; left out where they are off.
+  package var holdings: Ocr_V1_DiskHoldings {
+    get {_storage._holdings ?? Ocr_V1_DiskHoldings()}
+    set {_uniqueStorage()._holdings = newValue}
+  }
+  /// Returns true if `holdings` has been explicitly set.
+  package var hasHoldings: Bool {_storage._holdings != nil}
+  /// Clears the value of `holdings`. Subsequent reads from it will return its default value.
+  package mutating func clearHoldings() {_uniqueStorage()._holdings = nil}
+
+  package var exitWhenIdleMs: Int64 {
+    get {_storage._exitWhenIdleMs ?? 0}
+    set {_uniqueStorage()._exitWhenIdleMs = newValue}
+  }
+  /// Returns true if `exitWhenIdleMs` has been explicitly set.
+  package var hasExitWhenIdleMs: Bool {_storage._exitWhenIdleMs != nil}
+  /// Clears the value of `exitWhenIdleMs`. Subsequent reads from it will return its default value.
+  package mutating func clearExitWhenIdleMs() {_uniqueStorage()._exitWhenIdleMs = nil}
+
+  package var waitForWorkMs: Int64 {
+    get {_storage._waitForWorkMs ?? 0}
+    set {_uniqueStorage()._waitForWorkMs = newValue}
+  }
+  /// Returns true if `waitForWorkMs` has been explicitly set.
+  package var hasWaitForWorkMs: Bool {_storage._waitForWorkMs != nil}
+  /// Clears the value of `waitForWorkMs`. Subsequent reads from it will return its default value.
+  package mutating func clearWaitForWorkMs() {_uniqueStorage()._waitForWorkMs = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
@@ -4831,7 +4970,7 @@ nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}address\0\u{1}version\0\u{1}state\0\u{1}boot\0\u{1}incarnation\0\u{3}age_seconds\0\u{1}zone\0\u{1}workers\0\u{1}busy\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{3}stolen_in\0\u{3}stolen_out\0\u{1}outbox\0\u{3}shards_primary\0\u{3}shards_held\0\u{3}jobs_per_second\0\u{3}rss_bytes\0\u{3}suspicions_refuted\0\u{3}drain_deadline\0\u{1}pid\0\u{3}uptime_seconds\0\u{1}paused\0\u{1}sandbox\0\u{1}languages\0\u{1}engine\0\u{1}slots\0\u{3}data_dir\0\u{3}dropped_datagrams\0\u{3}datagrams_blocked\0\u{3}seconds_to_drain\0\u{1}leased\0\u{1}ledger\0\u{3}refused_connections\0\u{3}malformed_requests\0\u{1}held\0\u{3}drain_reason\0\u{3}steal_answers\0\u{3}steal_ms_median\0\u{3}steal_ms_p99\0\u{4}\u{6}cloud_notice\0\u{1}stealing\0\u{2}\u{9}reused\0\u{3}waiting_seconds\0\u{3}waiting_share\0\u{3}fetched_images\0\u{3}fetched_bytes\0\u{3}instruction_set\0\u{3}engine_mode\0\u{4}\u{4}cost_per_hour\0\u{3}cost_so_far\0\u{2}\u{9}waits\0\u{1}replicas\0\u{3}join_trouble\0\u{3}keyless_members\0\u{3}address_trouble\0\u{2}$readers\0\u{4}F\u{1}web_address\0\u{3}disk_free_bytes\0\u{3}disk_bytes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}address\0\u{1}version\0\u{1}state\0\u{1}boot\0\u{1}incarnation\0\u{3}age_seconds\0\u{1}zone\0\u{1}workers\0\u{1}busy\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{3}stolen_in\0\u{3}stolen_out\0\u{1}outbox\0\u{3}shards_primary\0\u{3}shards_held\0\u{3}jobs_per_second\0\u{3}rss_bytes\0\u{3}suspicions_refuted\0\u{3}drain_deadline\0\u{1}pid\0\u{3}uptime_seconds\0\u{1}paused\0\u{1}sandbox\0\u{1}languages\0\u{1}engine\0\u{1}slots\0\u{3}data_dir\0\u{3}dropped_datagrams\0\u{3}datagrams_blocked\0\u{3}seconds_to_drain\0\u{1}leased\0\u{1}ledger\0\u{3}refused_connections\0\u{3}malformed_requests\0\u{1}held\0\u{3}drain_reason\0\u{3}steal_answers\0\u{3}steal_ms_median\0\u{3}steal_ms_p99\0\u{4}\u{6}cloud_notice\0\u{1}stealing\0\u{2}\u{9}reused\0\u{3}waiting_seconds\0\u{3}waiting_share\0\u{3}fetched_images\0\u{3}fetched_bytes\0\u{3}instruction_set\0\u{3}engine_mode\0\u{4}\u{4}cost_per_hour\0\u{3}cost_so_far\0\u{2}\u{9}waits\0\u{1}replicas\0\u{3}join_trouble\0\u{3}keyless_members\0\u{3}address_trouble\0\u{2}$readers\0\u{4}F\u{1}web_address\0\u{3}disk_free_bytes\0\u{3}disk_bytes\0\u{2}&stopped\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -4898,6 +5037,7 @@ nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._M
     var _webAddress: String? = nil
     var _diskFreeBytes: UInt64? = nil
     var _diskBytes: UInt64? = nil
+    var _stopped: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -4972,6 +5112,7 @@ nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._M
       _webAddress = source._webAddress
       _diskFreeBytes = source._diskFreeBytes
       _diskBytes = source._diskBytes
+      _stopped = source._stopped
     }
   }
 
@@ -5054,6 +5195,7 @@ nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._M
         case 190: try { try decoder.decodeSingularStringField(value: &_storage._webAddress) }()
         case 191: try { try decoder.decodeSingularUInt64Field(value: &_storage._diskFreeBytes) }()
         case 192: try { try decoder.decodeSingularUInt64Field(value: &_storage._diskBytes) }()
+        case 230: try { try decoder.decodeSingularBoolField(value: &_storage._stopped) }()
         default: break
         }
       }
@@ -5258,6 +5400,9 @@ nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._M
       try { if let v = _storage._diskBytes {
         try visitor.visitSingularUInt64Field(value: v, fieldNumber: 192)
       } }()
+      if _storage._stopped != false {
+        try visitor.visitSingularBoolField(value: _storage._stopped, fieldNumber: 230)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -5331,6 +5476,7 @@ nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._webAddress != rhs_storage._webAddress {return false}
         if _storage._diskFreeBytes != rhs_storage._diskFreeBytes {return false}
         if _storage._diskBytes != rhs_storage._diskBytes {return false}
+        if _storage._stopped != rhs_storage._stopped {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -8866,7 +9012,7 @@ nonisolated extension Ocr_V1_VerifySummary: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Ocr_V1_DrainRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DrainRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{3}deadline_ms\0\u{1}restart\0\u{1}force\0\u{3}dry_run\0\u{1}cancel\0\u{1}reason\0\u{1}detach\0\u{1}monitor\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{3}deadline_ms\0\u{1}restart\0\u{1}force\0\u{3}dry_run\0\u{1}cancel\0\u{1}reason\0\u{1}detach\0\u{1}monitor\0\u{3}allow_fewer_replicas\0\u{3}whole_cluster\0\u{1}idle\0\u{3}idle_checker\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -8883,6 +9029,10 @@ nonisolated extension Ocr_V1_DrainRequest: SwiftProtobuf.Message, SwiftProtobuf.
       case 7: try { try decoder.decodeSingularStringField(value: &self.reason) }()
       case 8: try { try decoder.decodeSingularBoolField(value: &self.detach) }()
       case 9: try { try decoder.decodeSingularBoolField(value: &self.monitor) }()
+      case 10: try { try decoder.decodeSingularBoolField(value: &self.allowFewerReplicas) }()
+      case 11: try { try decoder.decodeSingularBoolField(value: &self.wholeCluster) }()
+      case 12: try { try decoder.decodeSingularBoolField(value: &self.idle) }()
+      case 13: try { try decoder.decodeSingularStringField(value: &self.idleChecker) }()
       default: break
       }
     }
@@ -8920,6 +9070,18 @@ nonisolated extension Ocr_V1_DrainRequest: SwiftProtobuf.Message, SwiftProtobuf.
     if self.monitor != false {
       try visitor.visitSingularBoolField(value: self.monitor, fieldNumber: 9)
     }
+    if self.allowFewerReplicas != false {
+      try visitor.visitSingularBoolField(value: self.allowFewerReplicas, fieldNumber: 10)
+    }
+    if self.wholeCluster != false {
+      try visitor.visitSingularBoolField(value: self.wholeCluster, fieldNumber: 11)
+    }
+    if self.idle != false {
+      try visitor.visitSingularBoolField(value: self.idle, fieldNumber: 12)
+    }
+    if !self.idleChecker.isEmpty {
+      try visitor.visitSingularStringField(value: self.idleChecker, fieldNumber: 13)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -8933,14 +9095,18 @@ nonisolated extension Ocr_V1_DrainRequest: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.reason != rhs.reason {return false}
     if lhs.detach != rhs.detach {return false}
     if lhs.monitor != rhs.monitor {return false}
+    if lhs.allowFewerReplicas != rhs.allowFewerReplicas {return false}
+    if lhs.wholeCluster != rhs.wholeCluster {return false}
+    if lhs.idle != rhs.idle {return false}
+    if lhs.idleChecker != rhs.idleChecker {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
 }
 
-nonisolated extension Ocr_V1_DrainProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".DrainProgress"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}phase\0\u{1}running\0\u{3}jobs_left\0\u{3}results_left\0\u{3}outbox_left\0\u{3}remaining_seconds\0\u{1}finished\0\u{1}safe\0\u{1}message\0\u{3}exit_code\0\u{3}files_left\0\u{1}files\0\u{3}remaining_nodes\0")
+nonisolated extension Ocr_V1_DrainGroupRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DrainGroupRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}nodes\0\u{1}cluster\0\u{1}order\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -8948,19 +9114,9 @@ nonisolated extension Ocr_V1_DrainProgress: SwiftProtobuf.Message, SwiftProtobuf
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.phase) }()
-      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.running) }()
-      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.jobsLeft) }()
-      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.resultsLeft) }()
-      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.outboxLeft) }()
-      case 6: try { try decoder.decodeSingularDoubleField(value: &self._remainingSeconds) }()
-      case 7: try { try decoder.decodeSingularBoolField(value: &self.finished) }()
-      case 8: try { try decoder.decodeSingularBoolField(value: &self.safe) }()
-      case 9: try { try decoder.decodeSingularStringField(value: &self.message) }()
-      case 10: try { try decoder.decodeSingularUInt32Field(value: &self.exitCode) }()
-      case 11: try { try decoder.decodeSingularUInt64Field(value: &self.filesLeft) }()
-      case 12: try { try decoder.decodeRepeatedBytesField(value: &self.files) }()
-      case 13: try { try decoder.decodeSingularUInt64Field(value: &self.remainingNodes) }()
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.nodes) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.cluster) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._order) }()
       default: break
       }
     }
@@ -8971,62 +9127,251 @@ nonisolated extension Ocr_V1_DrainProgress: SwiftProtobuf.Message, SwiftProtobuf
     // allocates stack space for every if/case branch local when no optimizations
     // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
     // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.phase.isEmpty {
-      try visitor.visitSingularStringField(value: self.phase, fieldNumber: 1)
+    if !self.nodes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.nodes, fieldNumber: 1)
     }
-    if self.running != 0 {
-      try visitor.visitSingularUInt64Field(value: self.running, fieldNumber: 2)
+    if self.cluster != false {
+      try visitor.visitSingularBoolField(value: self.cluster, fieldNumber: 2)
     }
-    if self.jobsLeft != 0 {
-      try visitor.visitSingularUInt64Field(value: self.jobsLeft, fieldNumber: 3)
-    }
-    if self.resultsLeft != 0 {
-      try visitor.visitSingularUInt64Field(value: self.resultsLeft, fieldNumber: 4)
-    }
-    if self.outboxLeft != 0 {
-      try visitor.visitSingularUInt64Field(value: self.outboxLeft, fieldNumber: 5)
-    }
-    try { if let v = self._remainingSeconds {
-      try visitor.visitSingularDoubleField(value: v, fieldNumber: 6)
+    try { if let v = self._order {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
     } }()
-    if self.finished != false {
-      try visitor.visitSingularBoolField(value: self.finished, fieldNumber: 7)
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_DrainGroupRequest, rhs: Ocr_V1_DrainGroupRequest) -> Bool {
+    if lhs.nodes != rhs.nodes {return false}
+    if lhs.cluster != rhs.cluster {return false}
+    if lhs._order != rhs._order {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_DiskHoldings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DiskHoldings"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pending\0\u{1}sinkless\0\u{1}unsunk\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.pending) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.sinkless) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.unsunk) }()
+      default: break
+      }
     }
-    if self.safe != false {
-      try visitor.visitSingularBoolField(value: self.safe, fieldNumber: 8)
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.pending != 0 {
+      try visitor.visitSingularUInt64Field(value: self.pending, fieldNumber: 1)
     }
-    if !self.message.isEmpty {
-      try visitor.visitSingularStringField(value: self.message, fieldNumber: 9)
+    if self.sinkless != 0 {
+      try visitor.visitSingularUInt64Field(value: self.sinkless, fieldNumber: 2)
     }
-    if self.exitCode != 0 {
-      try visitor.visitSingularUInt32Field(value: self.exitCode, fieldNumber: 10)
+    if self.unsunk != 0 {
+      try visitor.visitSingularUInt64Field(value: self.unsunk, fieldNumber: 3)
     }
-    if self.filesLeft != 0 {
-      try visitor.visitSingularUInt64Field(value: self.filesLeft, fieldNumber: 11)
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_DiskHoldings, rhs: Ocr_V1_DiskHoldings) -> Bool {
+    if lhs.pending != rhs.pending {return false}
+    if lhs.sinkless != rhs.sinkless {return false}
+    if lhs.unsunk != rhs.unsunk {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_DrainProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DrainProgress"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}phase\0\u{1}running\0\u{3}jobs_left\0\u{3}results_left\0\u{3}outbox_left\0\u{3}remaining_seconds\0\u{1}finished\0\u{1}safe\0\u{1}message\0\u{3}exit_code\0\u{3}files_left\0\u{1}files\0\u{3}remaining_nodes\0\u{1}node\0\u{1}refused\0\u{1}holdings\0\u{3}exit_when_idle_ms\0\u{3}wait_for_work_ms\0")
+
+  fileprivate class _StorageClass {
+    var _phase: String = String()
+    var _running: UInt64 = 0
+    var _jobsLeft: UInt64 = 0
+    var _resultsLeft: UInt64 = 0
+    var _outboxLeft: UInt64 = 0
+    var _remainingSeconds: Double? = nil
+    var _finished: Bool = false
+    var _safe: Bool = false
+    var _message: String = String()
+    var _exitCode: UInt32 = 0
+    var _filesLeft: UInt64 = 0
+    var _files: [Data] = []
+    var _remainingNodes: UInt64 = 0
+    var _node: String = String()
+    var _refused: Bool = false
+    var _holdings: Ocr_V1_DiskHoldings? = nil
+    var _exitWhenIdleMs: Int64? = nil
+    var _waitForWorkMs: Int64? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _phase = source._phase
+      _running = source._running
+      _jobsLeft = source._jobsLeft
+      _resultsLeft = source._resultsLeft
+      _outboxLeft = source._outboxLeft
+      _remainingSeconds = source._remainingSeconds
+      _finished = source._finished
+      _safe = source._safe
+      _message = source._message
+      _exitCode = source._exitCode
+      _filesLeft = source._filesLeft
+      _files = source._files
+      _remainingNodes = source._remainingNodes
+      _node = source._node
+      _refused = source._refused
+      _holdings = source._holdings
+      _exitWhenIdleMs = source._exitWhenIdleMs
+      _waitForWorkMs = source._waitForWorkMs
     }
-    if !self.files.isEmpty {
-      try visitor.visitRepeatedBytesField(value: self.files, fieldNumber: 12)
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
     }
-    if self.remainingNodes != 0 {
-      try visitor.visitSingularUInt64Field(value: self.remainingNodes, fieldNumber: 13)
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._phase) }()
+        case 2: try { try decoder.decodeSingularUInt64Field(value: &_storage._running) }()
+        case 3: try { try decoder.decodeSingularUInt64Field(value: &_storage._jobsLeft) }()
+        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._resultsLeft) }()
+        case 5: try { try decoder.decodeSingularUInt64Field(value: &_storage._outboxLeft) }()
+        case 6: try { try decoder.decodeSingularDoubleField(value: &_storage._remainingSeconds) }()
+        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._finished) }()
+        case 8: try { try decoder.decodeSingularBoolField(value: &_storage._safe) }()
+        case 9: try { try decoder.decodeSingularStringField(value: &_storage._message) }()
+        case 10: try { try decoder.decodeSingularUInt32Field(value: &_storage._exitCode) }()
+        case 11: try { try decoder.decodeSingularUInt64Field(value: &_storage._filesLeft) }()
+        case 12: try { try decoder.decodeRepeatedBytesField(value: &_storage._files) }()
+        case 13: try { try decoder.decodeSingularUInt64Field(value: &_storage._remainingNodes) }()
+        case 14: try { try decoder.decodeSingularStringField(value: &_storage._node) }()
+        case 15: try { try decoder.decodeSingularBoolField(value: &_storage._refused) }()
+        case 16: try { try decoder.decodeSingularMessageField(value: &_storage._holdings) }()
+        case 17: try { try decoder.decodeSingularInt64Field(value: &_storage._exitWhenIdleMs) }()
+        case 18: try { try decoder.decodeSingularInt64Field(value: &_storage._waitForWorkMs) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._phase.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._phase, fieldNumber: 1)
+      }
+      if _storage._running != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._running, fieldNumber: 2)
+      }
+      if _storage._jobsLeft != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._jobsLeft, fieldNumber: 3)
+      }
+      if _storage._resultsLeft != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._resultsLeft, fieldNumber: 4)
+      }
+      if _storage._outboxLeft != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._outboxLeft, fieldNumber: 5)
+      }
+      try { if let v = _storage._remainingSeconds {
+        try visitor.visitSingularDoubleField(value: v, fieldNumber: 6)
+      } }()
+      if _storage._finished != false {
+        try visitor.visitSingularBoolField(value: _storage._finished, fieldNumber: 7)
+      }
+      if _storage._safe != false {
+        try visitor.visitSingularBoolField(value: _storage._safe, fieldNumber: 8)
+      }
+      if !_storage._message.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._message, fieldNumber: 9)
+      }
+      if _storage._exitCode != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._exitCode, fieldNumber: 10)
+      }
+      if _storage._filesLeft != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._filesLeft, fieldNumber: 11)
+      }
+      if !_storage._files.isEmpty {
+        try visitor.visitRepeatedBytesField(value: _storage._files, fieldNumber: 12)
+      }
+      if _storage._remainingNodes != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._remainingNodes, fieldNumber: 13)
+      }
+      if !_storage._node.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._node, fieldNumber: 14)
+      }
+      if _storage._refused != false {
+        try visitor.visitSingularBoolField(value: _storage._refused, fieldNumber: 15)
+      }
+      try { if let v = _storage._holdings {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
+      } }()
+      try { if let v = _storage._exitWhenIdleMs {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 17)
+      } }()
+      try { if let v = _storage._waitForWorkMs {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 18)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_DrainProgress, rhs: Ocr_V1_DrainProgress) -> Bool {
-    if lhs.phase != rhs.phase {return false}
-    if lhs.running != rhs.running {return false}
-    if lhs.jobsLeft != rhs.jobsLeft {return false}
-    if lhs.resultsLeft != rhs.resultsLeft {return false}
-    if lhs.outboxLeft != rhs.outboxLeft {return false}
-    if lhs._remainingSeconds != rhs._remainingSeconds {return false}
-    if lhs.finished != rhs.finished {return false}
-    if lhs.safe != rhs.safe {return false}
-    if lhs.message != rhs.message {return false}
-    if lhs.exitCode != rhs.exitCode {return false}
-    if lhs.filesLeft != rhs.filesLeft {return false}
-    if lhs.files != rhs.files {return false}
-    if lhs.remainingNodes != rhs.remainingNodes {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._phase != rhs_storage._phase {return false}
+        if _storage._running != rhs_storage._running {return false}
+        if _storage._jobsLeft != rhs_storage._jobsLeft {return false}
+        if _storage._resultsLeft != rhs_storage._resultsLeft {return false}
+        if _storage._outboxLeft != rhs_storage._outboxLeft {return false}
+        if _storage._remainingSeconds != rhs_storage._remainingSeconds {return false}
+        if _storage._finished != rhs_storage._finished {return false}
+        if _storage._safe != rhs_storage._safe {return false}
+        if _storage._message != rhs_storage._message {return false}
+        if _storage._exitCode != rhs_storage._exitCode {return false}
+        if _storage._filesLeft != rhs_storage._filesLeft {return false}
+        if _storage._files != rhs_storage._files {return false}
+        if _storage._remainingNodes != rhs_storage._remainingNodes {return false}
+        if _storage._node != rhs_storage._node {return false}
+        if _storage._refused != rhs_storage._refused {return false}
+        if _storage._holdings != rhs_storage._holdings {return false}
+        if _storage._exitWhenIdleMs != rhs_storage._exitWhenIdleMs {return false}
+        if _storage._waitForWorkMs != rhs_storage._waitForWorkMs {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -10,16 +10,22 @@ package struct DrainCommand: AsyncParsableCommand {
         commandName: "drain",
         abstract: "Move a node's work and data to other nodes so that its machine can be terminated.",
         discussion: """
-            Exit status: 0 safe to terminate; 2 the deadline passed (what remains is listed); 3 refused.
+            With --cluster, all nodes stop where they are. Their disks may be deleted only if all work is complete and every \
+            result is in a sink; the last line and the exit status say whether that is so.
 
-            Example: node drain --deadline 100s
+            Exit status: 0 safe to terminate; 2 the deadline passed (what remains is listed), or the disks must be kept; \
+            3 refused.
+
+            Example: node drain scan-7 scan-8 --deadline 100s
             """)
 
     @OptionGroup package var client: ClientOptions
 
-    @Argument(
-        help: ArgumentHelp("Node name or ID (default: the local node).", valueName: "node"))
-    package var node: String?
+    @Argument(help: ArgumentHelp("Node names or IDs (default: the local node).", valueName: "node"))
+    package var nodes: [String] = []
+
+    @Flag(help: "Stop every node, and say whether the disks may be deleted: only if every result is in a sink.")
+    package var cluster = false
 
     @Option(help: ArgumentHelp("How long running jobs may take to finish.", valueName: "time"))
     package var deadline: TimeSpan?
@@ -27,7 +33,10 @@ package struct DrainCommand: AsyncParsableCommand {
     @Flag(help: "Stop for a restart: the node keeps its data.")
     package var restart = false
 
-    @Flag(help: "Drain even if this is the last node, or fewer nodes than the replication factor would remain.")
+    @Flag(help: "Drain even if fewer nodes than replicas remain. Nothing is left behind.")
+    package var allowFewerReplicas = false
+
+    @Flag(help: "Drain even the last node, and exit at the deadline even if data is left behind.")
     package var force = false
 
     @Flag(help: "Return immediately; the drain continues in the background.")
@@ -53,49 +62,83 @@ package struct DrainCommand: AsyncParsableCommand {
     package func validate() throws {
         let modes = [detach, monitor, cancel, dryRun].filter { $0 }.count
         if modes > 1 { throw ValidationError("--detach, --monitor, --cancel and --dry-run are mutually exclusive.") }
+        if cluster, !nodes.isEmpty { throw ValidationError("Name nodes or use --cluster, not both.") }
+        if cluster, detach || monitor || cancel {
+            throw ValidationError("--cluster cannot be combined with --detach, --monitor or --cancel.")
+        }
     }
 
     package func run() async throws {
-        try await runCommand {
-            let last = try await client.withNode { admin in
-                var request = Ocr_V1_DrainRequest()
-                if let node { request.node = node }
-                if let deadline { request.deadlineMs = deadline.milliseconds }
-                request.restart = restart
-                request.force = force
-                request.detach = detach
-                request.monitor = monitor
-                request.cancel = cancel
-                request.dryRun = dryRun
-                request.reason = reason
-                return try await admin.drain(request) { response in
-                    var last: Ocr_V1_DrainProgress?
-                    var news = DrainNews()
-                    for try await progress in response.messages {
-                        last = progress
-                        show(progress, isNews: news.isNews(progress))
-                    }
-                    return last
-                }
+        var order = Ocr_V1_DrainRequest()
+        if let deadline { order.deadlineMs = deadline.milliseconds }
+        order.restart = restart
+        order.force = force
+        order.allowFewerReplicas = allowFewerReplicas
+        order.detach = detach
+        order.monitor = monitor
+        order.cancel = cancel
+        order.dryRun = dryRun
+        order.reason = reason
+        let call = DrainCall(order: order, nodes: nodes, isCluster: cluster, isJSON: json)
+        try await runCommand { try await call.run(client) }
+    }
+}
+
+/// Gives an order to one node, several or all, and shows their progress; shared by `drain` and `stop`.
+struct DrainCall: Sendable {
+    let order: Ocr_V1_DrainRequest
+    let nodes: [String]
+    let isCluster: Bool
+    let isJSON: Bool
+
+    private var isGroup: Bool { isCluster || nodes.count > 1 }
+
+    /// Returns the command's exit status.
+    func run(_ client: ClientOptions) async throws -> Int32 {
+        let last = try await client.withNode { admin in
+            guard isGroup else {
+                var request = order
+                if let node = nodes.first { request.node = node }
+                return try await admin.drain(request) { try await follow($0) }
             }
-            Output.endProgress()
-            guard let last else { throw CommandFailure("the node did not report on its drain") }
-            if !json, !last.message.isEmpty, last.finished || detach {
-                Output.resultLine(HumanText.printable(last.message))
-            }
-            if last.finished { return Int32(clamping: last.exitCode) }
-            if detach { return 0 }
-            throw CommandFailure(
-                "the node exited before its drain was verified", hint: "do not terminate it yet", exitCode: 2)
+            var request = Ocr_V1_DrainGroupRequest()
+            (request.nodes, request.cluster, request.order) = (nodes, isCluster, order)
+            return try await admin.drainGroup(request) { try await follow($0) }
         }
+        Output.endProgress()
+        guard let last else { throw CommandFailure("the node did not report on its drain") }
+        if !isJSON, !last.message.isEmpty, last.finished || order.detach {
+            Output.resultLine(HumanText.printable(last.message))
+        }
+        if last.finished { return Int32(clamping: last.exitCode) }
+        if order.detach { return 0 }
+        throw CommandFailure(
+            "the node exited before its drain was verified", hint: "do not terminate it yet", exitCode: 2)
+    }
+
+    /// Returns the last message that is not about a single node of a group.
+    private func follow(
+        _ response: StreamingClientResponse<Ocr_V1_DrainProgress>
+    ) async throws -> Ocr_V1_DrainProgress? {
+        var last: Ocr_V1_DrainProgress?
+        var news = DrainNews()
+        for try await progress in response.messages {
+            if progress.node.isEmpty { last = progress }
+            show(progress, isNews: news.isNews(progress))
+        }
+        return last
     }
 
     private func show(_ progress: Ocr_V1_DrainProgress, isNews: Bool) {
-        if json {
+        if isJSON {
             Output.resultLine(document(progress).line)
             return
         }
+        guard progress.node.isEmpty else {
+            return Output.resultLine(HumanText.printable("\(progress.node): \(progress.message)"))
+        }
         guard !progress.finished else { return }
+        guard !isGroup else { return Output.message(HumanText.printable(progress.message)) }
         let left = progress.hasRemainingSeconds ? ", \(HumanText.duration(progress.remainingSeconds)) left" : ""
         // At first nobody has been asked yet: what is here may well be elsewhere, too.
         let rest =
@@ -118,6 +161,7 @@ package struct DrainCommand: AsyncParsableCommand {
             ("finished", .bool(progress.finished)), ("safe", .bool(progress.safe)),
             ("message", .text(progress.message)),
             ("exit_code", progress.finished ? .unsigned(UInt64(progress.exitCode)) : .null),
+            ("node", progress.node.isEmpty ? .null : .text(progress.node)),
         ])
     }
 }

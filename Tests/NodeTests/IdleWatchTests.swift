@@ -1,0 +1,120 @@
+// When nodes exit for lack of work, and when a cluster's disks may go.
+
+import ClusterModel
+import NodeCore
+import Testing
+
+@Suite struct IdleWatchTests {
+    private static let policy = IdlePolicy(idleTime: .seconds(600))
+
+    private static func id(_ number: Int) -> NodeID { NodeID(Bits128(high: 0, low: UInt64(number))) }
+    private static func at(_ seconds: Int) -> Instant { .origin + .seconds(seconds) }
+
+    /// Five nodes with the setting and one finished batch whose results are in its sink.
+    private static func fleet(_ change: (inout FleetState) -> Void = { _ in }) -> FleetState {
+        let nodes = (1...5).map { FleetState.Node(id: id($0), holdings: NodeHoldings(), policy: policy) }
+        var fleet = FleetState(nodes: nodes, isComplete: true, replicas: 3)
+        (fleet.batchCount, fleet.jobCount) = (1, 100)
+        change(&fleet)
+        return fleet
+    }
+
+    private static func watch(_ number: Int = 1) -> IdleWatch { IdleWatch(node: id(number), policy: policy, at: at(0)) }
+
+    /// The decision once the cluster has been like this for so long.
+    private static func decision(_ fleet: FleetState, after seconds: Int = 86_400) -> IdleWatch.Decision {
+        var watch = watch()
+        #expect(watch.decide(fleet, at: at(0)) == .stay)
+        return watch.decide(fleet, at: at(seconds))
+    }
+
+    @Test func `a fleet whose results are all in sinks stops as a whole, after the idle time`() {
+        #expect(Self.decision(Self.fleet(), after: 599) == .stay)
+        #expect(Self.decision(Self.fleet(), after: 600) == .stopCluster)
+        #expect(Self.decision(Self.fleet { $0.nodes.removeLast(4) }) == .stopCluster)
+    }
+
+    @Test func `nobody exits without proof that the work is complete`() {
+        let fleets = [
+            Self.fleet { $0.isComplete = false }, Self.fleet { $0.pendingCount = 1 },
+            Self.fleet { $0.unansweredCount = 1 }, Self.fleet { $0.nodes[4].holdings?.pendingCount = 1 },
+        ]
+        #expect(fleets.map(\.obstacle) == [.incomplete, .pendingJobs, .unanswered, .pendingJobs])
+        for fleet in fleets + [Self.fleet { $0.watchCount = 1 }] { #expect(Self.decision(fleet) == .stay) }
+    }
+
+    @Test(arguments: [NodeHoldings(sinklessCount: 1), NodeHoldings(unsunkCount: 1)])
+    func `one result outside a sink keeps as many nodes as there are replicas`(holdings: NodeHoldings) {
+        var fleet = Self.fleet { $0.nodes[1].holdings = holdings }
+        #expect(fleet.obstacle == (holdings.unsunkCount > 0 ? .unsunk : .noSink))
+        #expect(Self.decision(fleet) == .drain([Self.id(4), Self.id(5)]))
+        fleet.nodes[4].isLeaving = true
+        #expect(Self.decision(fleet) == .drain([Self.id(4)]))
+        fleet.nodes.removeLast(2)
+        #expect(Self.decision(fleet) == .stay)
+        fleet.nodes = [fleet.nodes[1]]
+        #expect(Self.decision(fleet) == .stay)
+    }
+
+    @Test func `nodes without the setting stay and take over, also those of an older release`() {
+        let others = [1, 2, 4, 5].map(Self.id)
+        #expect(Self.decision(Self.fleet { $0.nodes[2].policy = nil }) == .drain(others))
+        let mixed = Self.fleet { $0.nodes[2] = FleetState.Node(id: Self.id(3), holdings: nil) }
+        #expect(mixed.obstacle == .unverifiable)
+        #expect(Self.decision(mixed) == .drain(others))
+    }
+
+    @Test func `the stop waits for a node that is handing over`() {
+        #expect(Self.decision(Self.fleet { $0.nodes[0].isLeaving = true }) == .stay)
+    }
+
+    @Test func `each node keeps its own idle time`() {
+        let fleet = Self.fleet { $0.nodes[4].policy?.idleTime = .seconds(3_600) }
+        #expect(Self.decision(fleet, after: 600) == .drain([Self.id(3), Self.id(4)]))
+        #expect(Self.decision(fleet, after: 3_600) == .stopCluster)
+    }
+
+    @Test func `a fleet that never had a batch waits for one, forever unless a limit is set`() {
+        var unused = Self.fleet { ($0.batchCount, $0.jobCount) = (0, 0) }
+        #expect(Self.decision(unused) == .stay)
+        for index in unused.nodes.indices { unused.nodes[index].policy?.firstWorkTime = .seconds(1_800) }
+        #expect(Self.decision(unused, after: 1_799) == .stay)
+        #expect(Self.decision(unused, after: 1_800) == .stopCluster)
+    }
+
+    @Test func `a fleet whose only batch was removed has had its work`() {
+        var watch = Self.watch()
+        let empty = Self.fleet { ($0.batchCount, $0.jobCount) = (0, 0) }
+        #expect(watch.decide(Self.fleet(), at: Self.at(0)) == .stay)
+        #expect(watch.decide(empty, at: Self.at(10)) == .stay)
+        #expect(watch.decide(empty, at: Self.at(610)) == .stopCluster)
+    }
+
+    @Test func `new work restarts the idle time, and a replaced machine does not`() {
+        var watch = Self.watch()
+        let larger = Self.fleet { $0.jobCount = 101 }
+        #expect(watch.decide(Self.fleet(), at: Self.at(0)) == .stay)
+        watch.noteWork(at: Self.at(300))
+        #expect(watch.decide(Self.fleet(), at: Self.at(600)) == .stay)
+        #expect(watch.decide(larger, at: Self.at(1_200)) == .stay, "a job came and went between two checks")
+        #expect(watch.decide(Self.fleet { $0.isComplete = false }, at: Self.at(1_500)) == .stay)
+        #expect(watch.decide(larger, at: Self.at(1_800)) == .stopCluster)
+    }
+
+    @Test func `of 200 nodes one checks, and another takes over when it is gone`() {
+        var watches = (0..<200).map { Self.watch($0) }
+        func checkers(from first: Int, during seconds: Range<Int>) -> [Int] {
+            var checkers: [Int] = []
+            for second in seconds {
+                let due = (first..<200).filter { watches[$0].beginCheck(rank: $0 - first, at: Self.at(second)) }
+                for checker in due {
+                    for other in first..<200 { watches[other].noteCheck(by: Self.id(checker), at: Self.at(second)) }
+                }
+                checkers += due
+            }
+            return checkers
+        }
+        #expect(checkers(from: 0, during: 0..<300) == Array(repeating: 0, count: 10))
+        #expect(Set(checkers(from: 1, during: 300..<600)) == [1])
+    }
+}
