@@ -67,7 +67,9 @@ final class DrainControl: Sendable {
     var relayTime: Duration { order.withLock { $0.relayEnd }.map { max(.zero, $0 - .now) } ?? .zero }
 
     /// Notes that a command follows other nodes through this one, which drain within that deadline.
-    func relay(for deadline: Duration) { order.withLock { $0.relayEnd = ContinuousClock.now + deadline + Self.relayMargin } }
+    func relay(for deadline: Duration) {
+        order.withLock { $0.relayEnd = ContinuousClock.now + deadline + Self.relayMargin }
+    }
 
     /// Nodes that stay and could take over: present, not on their way out themselves.
     func remainingNodes() async -> Int {
