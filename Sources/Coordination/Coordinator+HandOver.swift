@@ -62,7 +62,8 @@ extension Coordinator {
     private mutating func entrust(
         _ shard: ShardIndex, _ digests: [RecordDigest], to keeper: NodeID, in step: inout Step<some Ledger>
     ) throws(LedgerError) {
-        handOver.shards[shard]?.nextOffer[keeper] = step.now + timing.resend
+        let next = step.now + timing.resend
+        handOver.shards[shard]?.nextOffer[keeper] = next
         for bucket in digests.indices
         where digests[bucket].count > 0 && !handOver.isConfirmed(shard, bucket, digests[bucket], by: keeper) {
             guard peers[keeper]?.repairs.count ?? 0 < Limits.repairCount else { return }
