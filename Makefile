@@ -20,8 +20,9 @@ RELEASE = $(BUILD) -c release -Xlinker "$$(scripts/commit-object.sh)" $(RELEASE_
 # starts comes with it.
 DEBUG = $(BUILD) --product ocr-clusterPackageTests
 
-.PHONY: help demo test test-long fuzz check reference bench bench-membership build package test-package install clean toolchain \
-    packages-build packages-check packages-test packages-bench packages-bench-membership packages-package
+.PHONY: help demo samples test test-long fuzz check reference bench bench-membership build package test-package install clean toolchain \
+    packages-build packages-check packages-test packages-bench packages-bench-membership packages-package \
+    packages-samples
 .DEFAULT_GOAL := help
 
 help: ## show this list
@@ -66,6 +67,9 @@ bench-membership: toolchain packages-bench-membership ## measure crash detection
 	$(RELEASE) --product node
 	@Benchmarks/run.sh --membership
 
+samples: packages-samples ## regenerate the sample scans and the test images
+	/usr/bin/python3 -B scripts/samples/generate.py
+
 build: toolchain packages-build ## the release binary, .build/release/node
 	$(RELEASE) --product node
 
@@ -93,5 +97,5 @@ toolchain:
 	    echo "Swift 6.2 or newer is needed and was neither found in PATH nor in /opt/swift/usr/bin." >&2; \
 	    echo "Get it from https://www.swift.org/install/linux/ and put its usr/bin into PATH." >&2; exit 1; }
 
-packages-build packages-check packages-test packages-bench packages-bench-membership packages-package: packages-%:
+packages-build packages-check packages-test packages-bench packages-bench-membership packages-package packages-samples: packages-%:
 	@scripts/install-packages.sh $*

@@ -66,6 +66,8 @@ from recognisers import (
 )
 
 NODE_CPU_TARGET = 0.02
+# The sample scans alone take too little time to measure.
+SAMPLE_COPIES, QUICK_SAMPLE_COPIES = 20, 3
 # (tool, compared with): targets for its pages a second on the corpus and on the ten smallest images, and for the CPU of
 # the other one against its own on the corpus.
 PAIRS = {
@@ -179,8 +181,11 @@ def add_image_rows(settings: Settings, report: Report, parts: list[str]) -> None
             try:
                 if part == "images":
                     chosen = within_budget(everything, settings.corpus_cpu_seconds)
-                    if settings.corpus_repeat > 1:
-                        chosen = copies(chosen, settings.corpus_repeat, scratch / "set")
+                    times = settings.corpus_repeat
+                    if folder == "Samples" and "BENCH_CORPUS_REPEAT" not in os.environ:
+                        times = QUICK_SAMPLE_COPIES if settings.quick else SAMPLE_COPIES
+                    if times > 1:
+                        chosen = copies(chosen, times, scratch / "set")
                         warm_page_cache(chosen, tessdata)
                     label = f"{folder}, {len(chosen)} images, {page_count(chosen)} pages"
                 elif tools:

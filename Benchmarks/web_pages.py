@@ -22,7 +22,7 @@ CPU_TARGET_SHARE = 0.01
 ANSWER_TARGET_SECONDS = 0.3
 MEMORY_TARGET_BYTES = 200_000_000
 BATCH = "web"
-SAMPLE = ROOT / "Samples" / "eng_keystone.png"
+SAMPLE = ROOT / "Samples" / "eng_letter.png"
 # Addresses that the browser opens, each with an element that shows that its data has come.
 VIEWS = {"/": ".share", f"/batch?name={BATCH}": ".facts", "/review?below=100": "td a"}
 

@@ -59,6 +59,7 @@ exchanges='^(TransportTests|ObjectStorageTests|ObjectStorageCredentialsTests|Clo
 services='^NodeTests\.(BrowserTests|PreemptionTests|PrefixWatchTests|ContentPostTests|SourcePeerTests|FaultyStoreTests|GrowingObjectTests)/'
 clusters='^ClusterTests\.'
 busy='^ClusterTests\.ClusterTests/BusyMachines/'
+faults='^ClusterTests\.(ChaosTests|DrainTests)/'
 images='^(OCRTests|WorkerPoolTests)\.'
 ledgers='^LedgerTests\.'
 cores='^(SimulatorTests|CoordinationTests|MembershipTests)\.'
@@ -81,9 +82,9 @@ finish ledgers images nodes
 start exchanges --no-parallel --filter "$exchanges"
 if [ -n "${OCR_LONG-}" ]; then
     finish exchanges
-    start clusters --no-parallel --filter "$clusters" --skip "$busy"
+    start clusters --no-parallel --filter "$clusters" --skip "$busy|$faults"
 else
-    start clusters --filter "$clusters" --skip "$busy"
+    start clusters --filter "$clusters" --skip "$busy|$faults"
 fi
 finish clusters
 start services --no-parallel --filter "$services"
@@ -94,6 +95,9 @@ launch manual scripts/test-docs.py
 finish benchmarks manual
 launch deployment .build/moto/bin/python -B -m unittest discover -v -s Tests/Deployment
 finish deployment
+# Chaos and drains with real nodes: a short round of each, or with OCR_LONG a long one.
+start faults --no-parallel --filter "$faults"
+finish faults
 start busy --filter "$busy"
 finish busy
 

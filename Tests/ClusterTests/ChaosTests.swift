@@ -7,14 +7,13 @@ import Testing
 
 @Suite(
     .serialized,
-    .enabled(
-        if: Places.isLong || ProcessInfo.processInfo.environment["OCR_CHAOS_SEED"] != nil,
-        "takes minutes: make test-long"),
     .enabled(if: NetworkLab.isPossible, "needs root, ip and nft; the reason stands in the output"),
-    .enabled("the corpus is not here") { Places.corpus != nil }, .timeLimit(.minutes(60)))
+    .timeLimit(.minutes(Places.isLong ? 60 : 10)))
 struct ChaosTests {
+    /// The short round always has the same faults, so that a change fails because of what is in it. Long runs explore.
     private static let seed: UInt64 =
-        ProcessInfo.processInfo.environment["OCR_CHAOS_SEED"].flatMap { UInt64($0) } ?? UInt64.random(in: 0..<1 << 32)
+        ProcessInfo.processInfo.environment["OCR_CHAOS_SEED"].flatMap { UInt64($0) }
+        ?? (Places.isLong ? UInt64.random(in: 0..<1 << 32) : 1)
 
     @Test func `nothing is lost and every text is right, whatever is killed, cut off, stopped, full and drained`()
         async throws
@@ -102,11 +101,11 @@ struct ChaosTests {
     }
 
     @Test func `the jobs of a crashed machine run elsewhere`() async throws {
-        // One page takes longer than it takes to notice the crash.
-        let pages = Array(try LabImages.corpus(maximumSeconds: 99).filter { $0.name.contains("honolulu") })
-        try #require(pages.count == 1)
+        // A page that takes seconds, so that it is seen running.
+        let pages = [LabImages.Page(path: Places.fixtures + "/formats/eng_broadsheet_g4.tif", language: "eng+deu+fra")]
         // Each has a slot to spare, so that what the victim ran has a place to go.
-        let cluster = try await LabCluster(nodes: 3, configuration: LabRun.configuration) { $0.workers = 2 }
+        let cluster = try await LabCluster(nodes: 3, configuration: LabRun.configuration + "[work]\nreuse = \"off\"\n")
+        { $0.workers = 2 }
         let images = try LabImages(pages, copies: 0..<2, in: cluster.lab.directory + "/images")
         let work = LabRun(in: cluster.lab)
         // Somewhere else than on the node that has the images.
@@ -125,7 +124,9 @@ struct ChaosTests {
         try await cluster.eventually("its page runs elsewhere", seconds: 60) {
             var now: Set<String> = []
             for node in cluster.running { now.formUnion(try await running(on: node)) }
-            return orphans.isSubset(of: now)
+            // It may also have begun and ended between two looks.
+            let done = try await cluster[1].run("jobs", "--outcome", "done", "--json").lines
+            return orphans.isSubset(of: now.union(done.compactMap { $0["job"] as? String }))
         }
         print("crash to running elsewhere: \((ContinuousClock.now - crashed) / .seconds(1)) s")
     }

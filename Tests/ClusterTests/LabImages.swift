@@ -1,4 +1,4 @@
-// Images for a lab's nodes: many copies of a few real pages, what a lone node makes of them, and the checker's verdict.
+// Images for a lab's nodes: many copies of a few pages, what a lone node makes of them, and the checker's verdict.
 
 import Foundation
 import Testing
@@ -56,16 +56,17 @@ struct LabImages {
 
     /// Pages of the corpus that take so much CPU at most, in the manifest's order.
     static func corpus(maximumSeconds: Double) throws -> [Page] {
-        let corpus = try #require(Places.corpus)
+        let corpus = Places.corpus
         var rows = Self.rows(try String(contentsOfFile: corpus + "/manifest.csv", encoding: .utf8))
         let header = rows.removeFirst()
-        let (path, language, seconds) = try (
-            #require(header.firstIndex(of: "path")), #require(header.firstIndex(of: "language")),
-            #require(header.firstIndex(of: "cpu_seconds"))
+        let (path, language) = try (
+            #require(header.firstIndex(of: "path")), #require(header.firstIndex(of: "language"))
         )
+        // Generated pages are all quick and state no time.
+        let seconds = header.firstIndex(of: "cpu_seconds")
         return try rows.compactMap { row in
             try #require(row.count == header.count, "\(row)")
-            guard let cost = Double(row[seconds]), cost <= maximumSeconds else { return nil }
+            if let seconds, Double(row[seconds]) ?? .infinity > maximumSeconds { return nil }
             return Page(path: "\(corpus)/\(row[path])", language: row[language])
         }
     }

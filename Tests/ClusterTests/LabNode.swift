@@ -156,11 +156,13 @@ enum Places {
     /// The checker that decides over exports.
     static let checker = repository + "/scripts/check-export.py"
 
-    /// The directory of real pages, where it is present; OCR_CORPUS names another one.
-    static let corpus: String? = {
+    static let fixtures = repository + "/Tests/Fixtures"
+
+    /// The generated pages; in long runs real ones, where they are present. OCR_CORPUS names their directory.
+    static let corpus: String = {
         let named = ProcessInfo.processInfo.environment["OCR_CORPUS"] ?? repository + "/../shared/corpus"
         let path = URL(fileURLWithPath: named).standardizedFileURL.path
-        return FileManager.default.fileExists(atPath: path + "/manifest.csv") ? path : nil
+        return isLong && FileManager.default.fileExists(atPath: path + "/manifest.csv") ? path : fixtures + "/corpus"
     }()
 
     static var isLong: Bool { ProcessInfo.processInfo.environment["OCR_LONG"] != nil }

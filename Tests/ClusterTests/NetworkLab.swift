@@ -6,6 +6,7 @@
 
 import Foundation
 import Glibc
+import NodeObservation
 
 struct LabError: Error, CustomStringConvertible {
     let description: String
@@ -172,10 +173,7 @@ final class NetworkLab {
         """
 
     static let environment: [String: String] = {
-        var environment = ProcessInfo.processInfo.environment
-        for name in environment.keys where name.hasPrefix("NODE_") { environment[name] = nil }
-        // Wherever the tests run: no node asks a metadata service.
-        environment["NODE_CLOUD_PROVIDER"] = "none"
+        var environment = TestEnvironment.inherited
         environment["PATH"] = (environment["PATH"] ?? "/usr/bin:/bin") + ":/usr/sbin:/sbin"
         return environment
     }()

@@ -7,15 +7,17 @@ import Testing
 
 @Suite("A full disk")
 struct FullDiskTests {
+    private static let canMount: Bool = {
+        let directory = TemporaryDirectory()
+        return mount("tmpfs", directory.path, "tmpfs", 0, "size=1m") == 0 && umount(directory.path) == 0
+    }()
+
     @Test(
         "is named as such, and takes nothing back that was committed",
-        .enabled(if: geteuid() == 0, "a small file system can be mounted by root only"))
+        .enabled(if: canMount, "needs root and the permission to mount a file system"))
     func fullDisk() throws {
         let directory = TemporaryDirectory()
-        guard mount("tmpfs", directory.path, "tmpfs", 0, "size=3m") == 0 else {
-            print("skipped: a small file system cannot be mounted here")
-            return
-        }
+        try #require(mount("tmpfs", directory.path, "tmpfs", 0, "size=3m") == 0)
         defer { umount2(directory.path, Int32(MNT_DETACH)) }
         let ledger = try SQLiteLedger(directory: directory.path)
         try run(ledger) { mount("tmpfs", directory.path, "tmpfs", UInt(MS_REMOUNT), "size=64m") == 0 }

@@ -121,7 +121,7 @@ struct BrowserTests {
         let (node, browser, site) = try Self.start()
         let name = "<img src=x onerror=\"window.isHurt=true\">'&amp;"
         let file = node.directory + "/" + name + "\u{202E}\n.png"
-        try FileManager.default.copyItem(atPath: Self.samples + "/eng_keystone.png", toPath: file)
+        try FileManager.default.copyItem(atPath: Self.samples + "/eng_letter.png", toPath: file)
         #expect(node.command("submit", file, "--batch", name).exitCode == 0)
         #expect(node.command("wait").exitCode == 0)
         let job = try #require(node.command("jobs", "--json").lines.first?["job"] as? String)
@@ -149,7 +149,7 @@ struct BrowserTests {
 
     @Test func `a hit opens its page with the word marked where it stands, however the scan lay`() async throws {
         let (node, browser, site) = try Self.start()
-        let file = Self.samples + "/eng_keystone.png"
+        let file = Self.samples + "/eng_letter.png"
         #expect(node.command("submit", file, "--batch", "b", "--outputs", "text,words").exitCode == 0)
         #expect(node.command("wait").exitCode == 0)
         let job = try #require(node.command("jobs", "--json").lines.first?["job"] as? String)
@@ -232,7 +232,7 @@ struct BrowserTests {
 
     /// A PNG of a page that lies on its side and 4° askew.
     private static func lyingSample(from browser: Browser) throws -> Data {
-        let onItsSide = Places.repository + "/Tests/Fixtures/images/eng_phototest_rotR.png"
+        let onItsSide = Places.repository + "/Tests/Fixtures/images/eng_sideways.png"
         let file = try Data(contentsOf: URL(fileURLWithPath: onItsSide)).base64EncodedString()
         let picture =
             try browser.value(
@@ -278,7 +278,7 @@ struct BrowserTests {
 
     @Test func `the review leads from page to page by a key, and a better text comes by itself`() throws {
         let (node, browser, site) = try Self.start()
-        let files = ["deu_buelowstrasse.png", "eng_keystone.png"].map { Self.samples + "/" + $0 }
+        let files = [Places.repository + "/Tests/Fixtures/images/deu_sign.png", Self.samples + "/eng_letter.png"]
         #expect(node.command(["submit"] + files + ["--batch", "b", "--language", "eng"]).exitCode == 0)
         #expect(node.command("wait").exitCode == 0)
         try browser.open(site + "/review?below=100")

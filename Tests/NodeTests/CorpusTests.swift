@@ -25,9 +25,11 @@ private func manifest(_ path: String) throws -> [[String: String]] {
 struct CorpusTests {
     /// Pages of the corpus with their languages: all with OCR_LONG, else those that take little time.
     private static func pages() throws -> [(path: String, language: String)] {
-        let corpus = try #require(Places.corpus("corpus", "OCR_CORPUS"))
-        return try manifest(corpus).filter { Places.isLong || (Double($0["cpu_seconds"] ?? "") ?? 99) <= 0.4 }
-            .map { ("\(corpus)/\($0["path"] ?? "")", $0["language"] ?? "") }
+        try Places.corpora("corpus", beside: "corpus", "OCR_CORPUS").flatMap { corpus in
+            // Generated pages are all quick and state no time.
+            try manifest(corpus).filter { Places.isLong || (Double($0["cpu_seconds"] ?? "0") ?? 99) <= 0.4 }
+                .map { (path: "\(corpus)/\($0["path"] ?? "")", language: $0["language"] ?? "") }
+        }
     }
 
     /// What a plain loop over the C API makes of them, by path; the same for all numbers of slots.
@@ -54,8 +56,7 @@ struct CorpusTests {
             })
     }
 
-    @Test(
-        .enabled("the corpus is not here") { Places.corpus("corpus", "OCR_CORPUS") != nil }, arguments: [1, 4])
+    @Test(arguments: [1, 4])
     func `the node's text is that of the plain loop, whatever the order and the number of slots`(slots: Int) throws {
         let pages = try Self.pages()
         #expect(pages.count > 20)
@@ -72,14 +73,13 @@ struct CorpusTests {
         for page in pages { #expect(texts[page.path] == plain[page.path], "\(page.path)") }
     }
 
-    @Test(.enabled("the bad corpus is not here") { Places.corpus("corpus-bad", "OCR_CORPUS_BAD") != nil })
-    func `every hostile file ends as its manifest says, and the node goes on`() throws {
-        let corpus = try #require(Places.corpus("corpus-bad", "OCR_CORPUS_BAD"))
+    @Test(arguments: Places.corpora("hostile", beside: "corpus-bad", "OCR_CORPUS_BAD"))
+    func `every hostile file ends as its manifest says, and the node goes on`(corpus: String) throws {
         let expected = try manifest(corpus)
         let node = try RunningNode(configuration: "[limits]\npage_timeout = \"20s\"\n[work]\nmax_attempts = 1\n")
         let submitted = node.command("submit", corpus + "/files", "--batch", "bad", "--json")
         #expect(submitted.exitCode == 0)
-        let good = Places.repository + "/Samples/deu_buelowstrasse.png"
+        let good = Places.repository + "/Tests/Fixtures/images/deu_sign.png"
         #expect(node.command("submit", good, "--batch", "good", "--language", "deu").exitCode == 0)
         #expect(node.command("wait", "--batch", "good").exitCode == 0)
         #expect(node.command("wait", "--batch", "bad").exitCode == 1)

@@ -31,7 +31,7 @@ import WorkerPool
     }
 
     @Test func `a job that is read both ways has one result, and no difference`() throws {
-        let image = Places.repository + "/Samples/eng_keystone.png"
+        let image = Places.repository + "/Samples/eng_letter.png"
         let tessdata = try #require(Places.models)
         var spent: [Double] = []
         for interval: UInt64 in [0, 1] {
@@ -73,7 +73,7 @@ import WorkerPool
     @Test func `a page that was read differently is kept, and keeps the fast engine off after a restart`() throws {
         let node = try RunningNode()
         #expect(try Self.mode(of: node).hasPrefix("fast"))
-        let image = Places.repository + "/Samples/deu_buelowstrasse.png"
+        let image = Places.repository + "/Tests/Fixtures/images/deu_sign.png"
         let descriptor = open(image, O_RDONLY | O_CLOEXEC)
         defer { close(descriptor) }
         let assignment = Assignment(

@@ -53,6 +53,7 @@ private final class SyntheticCluster {
         let process = Process()
         process.executableURL = URL(fileURLWithPath: binary)
         process.arguments = words
+        process.environment = TestEnvironment.inherited
         let path = directory + "/" + log
         _ = FileManager.default.createFile(atPath: path, contents: nil)
         process.standardOutput = FileHandle(forWritingAtPath: path)

@@ -5,8 +5,8 @@ import Testing
 
 @Suite(.waitsForPrograms)
 struct LyingPagesTests {
-    private static let onItsSide = Places.repository + "/Tests/Fixtures/images/eng_phototest_rotR.png"
-    private static let french = Places.repository + "/Samples/fra_typed_journal_1914.jpg"
+    private static let onItsSide = Places.repository + "/Tests/Fixtures/images/eng_sideways.png"
+    private static let french = Places.repository + "/Samples/fra_typescript.jpg"
 
     private static func submit(_ node: RunningNode, _ batch: String, _ words: String...) {
         let submitted = node.command(["submit", "--batch", batch] + words)

@@ -4,6 +4,7 @@
 
 import Foundation
 import Glibc
+import NodeObservation
 import Testing
 
 final class MotoServer {
@@ -20,7 +21,7 @@ final class MotoServer {
 
     private static func find(_ program: String) -> String? {
         let paths = (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":").map(String.init)
-        return (paths + [Places.repository + "/.build/moto/bin"]).map { "\($0)/\(program)" }
+        return ([Places.repository + "/.build/moto/bin"] + paths).map { "\($0)/\(program)" }
             .first { access($0, X_OK) == 0 }
     }
 
@@ -37,7 +38,7 @@ final class MotoServer {
         process = Process()
         process.executableURL = URL(fileURLWithPath: try #require(Self.find("moto_server")))
         process.arguments = ["-H", "127.0.0.1", "-p", "\(port)"]
-        var variables = ProcessInfo.processInfo.environment
+        var variables = TestEnvironment.inherited
         // The user, its key and its policy are made before anything is checked.
         if checksSignatures { variables["INITIAL_NO_AUTH_ACTION_COUNT"] = "3" }
         process.environment = variables
@@ -90,7 +91,7 @@ final class MotoServer {
         let command = Process()
         command.executableURL = URL(fileURLWithPath: try #require(Self.find(program)))
         command.arguments = words
-        command.environment = ProcessInfo.processInfo.environment.merging(environment) { $1 }
+        command.environment = TestEnvironment.inherited.merging(environment) { $1 }
         let name = directory + "/" + String(UInt64.random(in: 0 ..< .max), radix: 36)
         _ = FileManager.default.createFile(atPath: name, contents: nil)
         command.standardOutput = FileHandle(forWritingAtPath: name)

@@ -32,7 +32,7 @@ struct NodeTests {
         #expect(blank?["outcome"] as? String == "done")
         #expect(blank?["text"] as? String == "")
         #expect(blank?["blank"] as? Bool == true)
-        #expect(node.command("search", "Ernst").output.contains("eng_keystone.png"))
+        #expect(node.command("search", "breakwater").output.contains("eng_letter.png"))
         #expect(node.command("search", "nowhereatall").output.isEmpty)
     }
 
@@ -40,7 +40,8 @@ struct NodeTests {
         let node = try RunningNode()
         let folder = node.directory + "/scans"
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
-        let image = try #require(FileManager.default.contents(atPath: samples + "/deu_buelowstrasse.png"))
+        let image = try #require(
+            FileManager.default.contents(atPath: Places.repository + "/Tests/Fixtures/images/deu_sign.png"))
         let long = String(repeating: "l", count: 240) + ".png"
         let names: [[UInt8]] =
             [
@@ -190,7 +191,8 @@ struct NodeTests {
 
     @Test func `drain is refused on the last node, --restart stops it cleanly`() throws {
         let node = try RunningNode()
-        _ = node.command("submit", samples + "/deu_buelowstrasse.png", "--batch", "d", "--language", "deu")
+        _ = node.command(
+            "submit", Places.repository + "/Tests/Fixtures/images/deu_sign.png", "--batch", "d", "--language", "deu")
         #expect(node.command("wait").exitCode == 0)
         let refused = node.command("drain")
         #expect(refused.exitCode == 3)

@@ -86,7 +86,7 @@ struct ObjectStoreTests {
         #expect(node.command("pause").exitCode == 0)
         #expect(submit(node, "--batch", "b", "s3://scans").output.hasPrefix("batch b: 3 submitted"))
         try moto.aws("s3", "rm", "--quiet", "s3://scans/gone +ü.gif")
-        try moto.put(Self.images + "/deu_buelowstrasse.png", "scans/new +ü.gif")
+        try moto.put(Self.images + "/deu_sign.png", "scans/new +ü.gif")
         #expect(node.command("resume").exitCode == 0)
         node.command("wait", "--batch", "b")
         let jobs = node.command("jobs", "--batch", "b", "--json").lines

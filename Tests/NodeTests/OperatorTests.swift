@@ -3,6 +3,7 @@
 
 import Foundation
 import Glibc
+import NodeObservation
 import Testing
 
 @Suite(.waitsForPrograms)
@@ -63,7 +64,7 @@ struct OperatorTests {
         original.kill(SIGKILL)
         let clone = try cluster.add("clone", seeds: []) { try copy(original.dataDirectory, $0) }
         #expect(id(clone) == identity)
-        #expect(clone.command("submit", Self.samples + "/eng_keystone.png", "--batch", "alone").exitCode == 0)
+        #expect(clone.command("submit", Self.samples + "/eng_letter.png", "--batch", "alone").exitCode == 0)
         #expect(clone.command("wait", "--timeout", "300s").exitCode == 0)
         #expect(clone.end(SIGTERM) == 0)
         original.words = ["start"]
@@ -203,7 +204,7 @@ struct OperatorTests {
         let scans = cluster.directory + "/scans"
         try FileManager.default.createDirectory(atPath: scans, withIntermediateDirectories: true)
         try FileManager.default.copyItem(
-            atPath: Self.samples + "/eng_keystone.png", toPath: scans + "/one.png")
+            atPath: Self.samples + "/eng_letter.png", toPath: scans + "/one.png")
         #expect(a.command("submit", scans, "--batch", "second").exitCode == 0)
         // Cut off: nobody who stays says anything.
         for other in [b, c] { other.signal(SIGSTOP) }
@@ -228,7 +229,7 @@ struct OperatorTests {
             try file.close()
         }
         // Damage is found when something new is read.
-        #expect(a.command("submit", Self.samples + "/fra_typed_journal_1914.jpg", "--batch", "second").exitCode == 0)
+        #expect(a.command("submit", Self.samples + "/fra_typescript.jpg", "--batch", "second").exitCode == 0)
         try b.wait("it has begun anew") { b.log.contains("the ledger was moved to") }
         try b.wait("it answers, as the same process") {
             !b.status().isEmpty && b.processID == process
@@ -244,6 +245,7 @@ struct OperatorTests {
         let directory = NSTemporaryDirectory() + "files-" + String(UInt64.random(in: 0 ..< .max), radix: 36)
         defer { try? FileManager.default.removeItem(atPath: directory) }
         process.executableURL = URL(fileURLWithPath: "/bin/sh")
+        process.environment = TestEnvironment.inherited
         process.arguments = ["-c", "ulimit -n 64; exec \"$0\" start --data-dir \"$1\"", Places.binary, directory]
         let errors = Pipe()
         process.standardError = errors

@@ -17,8 +17,8 @@ struct OutputsTests {
     @Test func `every output comes out of the sandbox, of grey, colour and two-valued scans`() throws {
         let node = try RunningNode()
         let scans = [
-            "eng_keystone.png", "eng_two_pages.tif", "mul_eurotext.tif", "zxx_blank.tif", "eng_test.webp",
-            "fra_typed_journal_1914.jpg",
+            "eng_letter.png", "eng_two_pages.tif", "deu_directory.tif", "zxx_blank.tif", "eng_notice.webp",
+            "fra_typescript.jpg",
         ].map { samples + "/" + $0 }
         let submitted = node.command(
             ["submit", "--batch", "o", "--outputs", "pdf,words,tsv,alto,hocr,hocr", "--language", "eng"] + scans)
@@ -44,7 +44,7 @@ struct OutputsTests {
 
     @Test func `a result that has none has no sizes`() throws {
         let node = try RunningNode()
-        let scan = samples + "/eng_keystone.png"
+        let scan = samples + "/eng_letter.png"
         #expect(node.command("submit", "--batch", "t", scan).exitCode == 0)
         #expect(node.command("wait", "--batch", "t").exitCode == 0)
         #expect(sizes(node.command("show", scan, "--json")).isEmpty)

@@ -120,12 +120,12 @@ import Testing
         let best = directory + "/tessdata_best"
         try FileManager.default.createDirectory(atPath: best, withIntermediateDirectories: true)
         let fast = try #require(
-            try plan(Places.repository + "/Samples/eng_test.webp", "--json").json["profiles"] as? [[String: Any]])
+            try plan(Places.repository + "/Samples/eng_notice.webp", "--json").json["profiles"] as? [[String: Any]])
         let models = try #require(fast[0]["models"] as? String)
         try FileManager.default.createSymbolicLink(
             atPath: best + "/eng.traineddata", withDestinationPath: models + "/eng.traineddata")
         let settings = "[ocr]\ntessdata_best = \"\(best)\"\n"
-        let image = Places.repository + "/Samples/eng_test.webp"
+        let image = Places.repository + "/Samples/eng_notice.webp"
         let text = try plan(image, configuration: settings)
         #expect(text.exitCode == 0)
         #expect(text.output.contains("\nfast ") && text.output.contains("\nbest "), "\(text.output)")
@@ -140,7 +140,7 @@ import Testing
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         let empty = try plan(folder)
         #expect(empty.exitCode == 1 && empty.errors.contains("no images were found"), "\(empty.errors)")
-        let language = try plan(Places.repository + "/Samples/eng_test.webp", "--language", "zzz")
+        let language = try plan(Places.repository + "/Samples/eng_notice.webp", "--language", "zzz")
         #expect(language.exitCode == 1 && language.output.contains("fast: no model for zzz"), "\(language.output)")
         #expect(try plan().exitCode == 64)
         #expect(try plan("x", "--sample", "0").exitCode == 64)

@@ -10,10 +10,10 @@ struct PoorPagesTests {
     @Test func `poor pages are told by wait, status and export, and listed by jobs`() throws {
         let node = try RunningNode()
         // English that is read as Hebrew.
-        let poor = Self.samples + "/eng_test.webp"
+        let poor = Self.samples + "/eng_notice.webp"
         #expect(node.command("submit", poor, "--batch", "two words", "--language", "heb").exitCode == 0)
         #expect(
-            node.command("submit", Self.samples + "/eng_keystone.png", "--batch", "good", "-l", "eng").exitCode == 0)
+            node.command("submit", Self.samples + "/eng_letter.png", "--batch", "good", "-l", "eng").exitCode == 0)
         let note = "1 page below confidence 60 (try --rotate-pages or another --language): node jobs"
         let wait = node.command("wait")
         #expect(wait.exitCode == 0 && wait.errors.hasSuffix(note + " --below 60\n"), "\(wait.errors)")
@@ -33,7 +33,7 @@ struct PoorPagesTests {
 
         let listed = node.command("jobs", "--below", "60")
         #expect(listed.exitCode == 0 && listed.output.split(separator: "\n").count == 1)
-        #expect(listed.output.contains("eng_test.webp  (confidence 5"), "\(listed.output)")
+        #expect(listed.output.contains("eng_notice.webp  (confidence 4"), "\(listed.output)")
         #expect(node.command("jobs", "--below", "60", "--batch", "good").output.isEmpty)
         let all = node.command("jobs", "--below", "100", "--json").lines
         #expect(all.count == 2 && all.allSatisfy { ($0["confidence"] as? Double ?? 100) < 100 })

@@ -8,9 +8,7 @@ struct PrometheusTests {
     private static let alerts = Places.repository + "/packaging/prometheus/alerts.yml"
 
     @Test func `a Prometheus reads three nodes and what each of them has done`() throws {
-        guard let program = Promtool.path(of: "prometheus") else {
-            return print("prometheus is not here: reading three nodes is left out")
-        }
+        let program = try Promtool.path(of: "prometheus")
         let cluster = try RunningCluster()
         var targets: [String] = []
         for name in ["a", "b", "c"] {

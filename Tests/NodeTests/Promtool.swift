@@ -4,32 +4,31 @@ import Foundation
 import Testing
 
 enum Promtool {
-    /// A program of Prometheus; nil where `scripts/install-packages.sh test` could not get it.
-    static func path(of name: String) -> String? {
-        ["/usr/bin/" + name, Places.repository + "/.build/prometheus/usr/bin/" + name]
+    /// A program of Prometheus. Fails the test where it is missing.
+    static func path(of name: String) throws -> String {
+        let paths = (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":").map(String.init)
+        let found = ([Places.repository + "/.build/prometheus/usr/bin"] + paths).map { "\($0)/\(name)" }
             .first(where: FileManager.default.isExecutableFile)
+        return try #require(found, "\(name) is not installed: run scripts/install-packages.sh test")
     }
 
     /// Records an issue with what it says when it finds anything wrong.
     static func check(_ words: [String], input: [UInt8] = [], in directory: String) throws {
-        guard let said = try run(words, input: input, in: directory) else {
-            return print("promtool is not here: \(words.joined(separator: " ")) is left out")
-        }
+        let said = try run(words, input: input, in: directory)
         #expect(said.exitCode == 0, "promtool \(words.joined(separator: " ")): \(said.text)")
     }
 
     /// The one value that a query gives at a Prometheus; nil where it gives none.
     static func value(of query: String, at address: String, in directory: String) throws -> Double? {
         // "{} => 3 @[1735000000.1]"
-        let said = try run(["query", "instant", address, query], in: directory)?.text ?? ""
+        let said = try run(["query", "instant", address, query], in: directory).text
         return said.split(separator: " => ").last?.split(separator: " ").first.flatMap { Double($0) }
     }
 
-    /// Nil where it is not installed.
     private static func run(
         _ words: [String], input: [UInt8] = [], in directory: String
-    ) throws -> (exitCode: Int32, text: String)? {
-        guard let program = path(of: "promtool") else { return nil }
+    ) throws -> (exitCode: Int32, text: String) {
+        let program = try path(of: "promtool")
         let file = directory + "/promtool-" + String(UInt64.random(in: 0 ..< .max), radix: 36)
         try Data(input).write(to: URL(fileURLWithPath: file))
         _ = FileManager.default.createFile(atPath: file + ".out", contents: nil)

@@ -30,7 +30,7 @@ private struct ModelSets {
 @Suite(.waitsForPrograms)
 struct RedoTests {
     private static let samples = Places.repository + "/Samples"
-    private static let image = samples + "/eng_test.webp"
+    private static let image = samples + "/eng_notice.webp"
     private let directory = NSTemporaryDirectory() + "redo-" + String(UInt64.random(in: 0 ..< .max), radix: 36)
 
     private func confidence(_ node: RunningNode, _ batch: String = "letters") throws -> Double {
@@ -94,7 +94,7 @@ struct RedoTests {
     @Test func `another language betters what had the wrong one, and its name goes with the text`() throws {
         defer { try? FileManager.default.removeItem(atPath: directory) }
         let node = try RunningNode()
-        let german = Self.samples + "/deu_buelowstrasse.png"
+        let german = Places.repository + "/Tests/Fixtures/images/deu_sign.png"
         #expect(node.command("submit", german, "--batch", "letters", "--language", "heb").exitCode == 0)
         #expect(node.command("wait").exitCode == 0)
         let before = try confidence(node)
@@ -141,7 +141,7 @@ struct RedoTests {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         for number in 0..<6 {
             // Different bytes: none gets the result of another.
-            var bytes = try Data(contentsOf: URL(fileURLWithPath: Self.samples + "/eng_keystone.png"))
+            var bytes = try Data(contentsOf: URL(fileURLWithPath: Self.samples + "/eng_letter.png"))
             bytes.append(UInt8(number))
             try bytes.write(to: URL(fileURLWithPath: folder + "/\(number).png"))
         }

@@ -55,7 +55,7 @@ import Wire
         func text(_ name: String) -> String { (try? String(contentsOfFile: path + "/" + name, encoding: .utf8)) ?? "" }
     }
 
-    static let sample = "eng_keystone.png"
+    static let sample = "eng_letter.png"
 
     @Test func `a folder becomes text, and again only what is new`() throws {
         let home = try Home(["a.png": Self.sample, "letters/b.png": Self.sample])

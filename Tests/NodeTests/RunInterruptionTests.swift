@@ -3,6 +3,7 @@
 import Foundation
 import Glibc
 import MetadataFixture
+import NodeObservation
 import Synchronization
 import Testing
 
@@ -17,7 +18,7 @@ import Testing
             try #require(FileManager.default.createFile(atPath: log, contents: nil))
             process.executableURL = URL(fileURLWithPath: "/bin/sh")
             process.arguments = ["-c", shell, Places.binary, "run"] + words
-            process.environment = ProcessInfo.processInfo.environment.merging(home.environment) { $1 }
+            process.environment = TestEnvironment.inherited.merging(home.environment) { $1 }
             process.standardInput = FileHandle.nullDevice
             process.standardOutput = FileHandle.nullDevice
             process.standardError = FileHandle(forWritingAtPath: log)

@@ -18,16 +18,18 @@ struct CommandResult {
 
     /// Runs the binary and waits for its end.
     ///
-    /// - Parameter files: a directory for what it reads and writes: files, not pipes, because a pipe that nobody reads would
-    ///   stop a command that prints much.
+    /// - Parameters:
+    ///   - base: the variables to which `environment` is added.
+    ///   - files: a directory for what it reads and writes: files, not pipes, because a pipe that nobody reads would stop a
+    ///     command that prints much.
     static func run(
         _ words: [String], program: String = Places.binary, input: String = "", environment: [String: String] = [:],
-        files: String
+        base: [String: String] = TestEnvironment.inherited, files: String
     ) -> CommandResult {
         let process = Process()
         process.executableURL = URL(fileURLWithPath: program)
         process.arguments = words
-        process.environment = ProcessInfo.processInfo.environment.merging(environment) { $1 }
+        process.environment = base.merging(environment) { $1 }
         let name = files + "/" + String(UInt64.random(in: 0 ..< .max), radix: 36)
         for suffix in [".in", ".out", ".err"] {
             _ = FileManager.default.createFile(
@@ -90,6 +92,11 @@ enum Places {
         "/usr/share/tesseract-ocr/5/tessdata", "/usr/share/tesseract-ocr/4.00/tessdata", "/usr/share/tessdata",
     ].first { FileManager.default.fileExists(atPath: $0 + "/eng.traineddata") }
 
+    /// The generated corpus of that name in Tests/Fixtures, and one of real files if it is present.
+    static func corpora(_ fixture: String, beside name: String, _ variable: String) -> [String] {
+        [repository + "/Tests/Fixtures/" + fixture] + [corpus(name, variable)].compactMap(\.self)
+    }
+
     static func corpus(_ name: String, _ variable: String) -> String? {
         let named = ProcessInfo.processInfo.environment[variable] ?? repository + "/../shared/" + name
         let path = URL(fileURLWithPath: named).standardizedFileURL.path
@@ -139,6 +146,14 @@ final class RunningNode {
 
     var processID: Int32 { process?.processIdentifier ?? -1 }
 
+    /// Wherever the tests run: what is not told to listen to a fake cloud listens to none.
+    private var baseEnvironment: [String: String] {
+        let configured = (try? String(contentsOfFile: directory + "/test.conf", encoding: .utf8)) ?? ""
+        var variables = TestEnvironment.inherited
+        if configured.contains("[cloud]") { variables[TestEnvironment.cloudProvider] = nil }
+        return variables
+    }
+
     func start(waits: Bool = true) throws {
         let started = Process()
         started.executableURL = URL(fileURLWithPath: Places.binary)
@@ -146,11 +161,7 @@ final class RunningNode {
             "--data-dir", dataDirectory, "--config", directory + "/test.conf", "--workers", "\(workers)",
         ]
         started.arguments = words + usual + flags
-        // Wherever the tests run: what is not told to listen to a fake cloud listens to none.
-        let configured = (try? String(contentsOfFile: directory + "/test.conf", encoding: .utf8)) ?? ""
-        var variables = environment
-        if !configured.contains("[cloud]") { variables["NODE_CLOUD_PROVIDER"] = "none" }
-        started.environment = ProcessInfo.processInfo.environment.merging(variables) { $1 }
+        started.environment = baseEnvironment.merging(environment) { $1 }
         let log = directory + "/node.log"
         if !FileManager.default.fileExists(atPath: log) {
             _ = FileManager.default.createFile(atPath: log, contents: nil)
@@ -207,7 +218,8 @@ final class RunningNode {
     @discardableResult
     func command(_ words: [String], input: String = "") -> CommandResult {
         CommandResult.run(
-            words + ["--data-dir", dataDirectory], input: input, environment: environment, files: directory)
+            words + ["--data-dir", dataDirectory], input: input, environment: environment, base: baseEnvironment,
+            files: directory)
     }
 
     /// See `waitUntil`.

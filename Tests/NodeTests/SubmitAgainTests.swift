@@ -12,7 +12,7 @@ struct SubmitAgainTests {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         for name in names {
             try FileManager.default.copyItem(
-                atPath: Places.repository + "/Samples/deu_buelowstrasse.png", toPath: folder + "/" + name)
+                atPath: Places.repository + "/Tests/Fixtures/images/deu_sign.png", toPath: folder + "/" + name)
         }
         return folder
     }
@@ -84,7 +84,7 @@ struct SubmitAgainTests {
         #expect(Set(batches.compactMap { $0["name"] as? String }) == [name, "книги"])
         #expect(node.rows(name).count == 1)
         let shown = node.command("show", scans + "/1.png", "--text")
-        #expect(shown.output == "Bülowstraße\n\u{0C}Bülowstraße\n")
+        #expect(shown.output == "Mühlenstraße\n\u{0C}Mühlenstraße\n")
         #expect(shown.errors.contains("batch \(name):\n") && shown.errors.contains("batch книги:\n"))
         for bad in [
             "a/b", " a", "a ", "a  b", "a\nb", "a\u{202E}b", "-a", ".a", "a\u{A0}b",

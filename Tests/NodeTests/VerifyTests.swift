@@ -2,6 +2,7 @@
 
 import Foundation
 import Glibc
+import NodeObservation
 import Testing
 
 @Suite(.waitsForPrograms)
@@ -93,7 +94,7 @@ struct VerifyTests {
         #expect(nothing.exitCode == 2 && nothing.errors.contains("no job is done"), "\(nothing.errors)")
         let folder = node.directory + "/scans"
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
-        let image = Self.samples + "/eng_test.webp"
+        let image = Self.samples + "/eng_notice.webp"
         for name in ["a", "copy"] { try FileManager.default.copyItem(atPath: image, toPath: "\(folder)/\(name).webp") }
         #expect(node.command("submit", folder, "--batch", "s", "--language", "eng").exitCode == 0)
         #expect(node.command("wait", "--batch", "s", "--timeout", "300s").exitCode == 0)
@@ -133,6 +134,7 @@ struct VerifyTests {
         let before = workers()
         let command = Process()
         command.executableURL = URL(fileURLWithPath: Places.binary)
+        command.environment = TestEnvironment.inherited
         command.arguments = ["verify", "--sample", "100%", "--data-dir", node.dataDirectory]
         command.standardOutput = FileHandle.nullDevice
         command.standardError = FileHandle.nullDevice

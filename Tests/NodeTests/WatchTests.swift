@@ -2,6 +2,7 @@
 
 import Foundation
 import Glibc
+import NodeObservation
 import Testing
 
 @Suite(.waitsForPrograms)
@@ -35,7 +36,7 @@ struct WatchCommandTests {
         private static let images: [String] = {
             let samples = Places.repository + "/Samples"
             let names = FileManager.default.enumerator(atPath: samples)?.compactMap { $0 as? String } ?? []
-            return names.filter { $0.hasSuffix("_keystone.png") }.sorted().map { samples + "/" + $0 }
+            return names.filter { $0.hasSuffix("_letter.png") }.sorted().map { samples + "/" + $0 }
         }()
     }
 
@@ -121,6 +122,7 @@ struct WatchCommandTests {
         try inbox.fill(2)
         let process = Process()
         process.executableURL = URL(fileURLWithPath: Places.binary)
+        process.environment = TestEnvironment.inherited
         process.arguments = ["submit", "--watch", "-", "--batch", "lines", "--json", "--data-dir", node.dataDirectory]
         let (input, output) = (Pipe(), Pipe())
         process.standardInput = input

@@ -9,7 +9,7 @@ import Testing
 
 @Suite(.waitsForPrograms)
 struct WebPageTests {
-    private static let sample = Places.repository + "/Samples/eng_keystone.png"
+    private static let sample = Places.repository + "/Samples/eng_letter.png"
 
     private static func ask(
         _ port: UInt16, _ address: String, host: String = "localhost", headers: HTTPFields = [:], body: String? = nil
@@ -164,7 +164,7 @@ struct WebPageTests {
     @Test func `the worst page is found by its confidence, and read better in its language`() async throws {
         let port = try LoopbackPort.free()
         let node = try RunningNode(flags: ["--http", "\(port)"])
-        let file = Places.repository + "/Samples/deu_buelowstrasse.png"
+        let file = Places.repository + "/Tests/Fixtures/images/deu_sign.png"
         #expect(node.command("submit", file, Self.sample, "--batch", "b", "--language", "eng").exitCode == 0)
         #expect(node.command("wait").exitCode == 0)
         let review = try await Self.json(port, "/api/review?below=100&batch=b")

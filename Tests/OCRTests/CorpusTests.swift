@@ -3,26 +3,26 @@ import Foundation
 import OCR
 import Testing
 
-/// Real pages. All of them with OCR_LONG=1, else those that take little time.
-@Suite("The corpus", .serialized, .enabled(if: Samples.corpus != nil, "no corpus beside the repository"))
+/// Pages with ground truth. All of them with OCR_LONG=1, else those that take little time.
+@Suite("The corpus", .serialized)
 struct CorpusTests {
     private struct Page {
         let path: String
         let language: String
-        /// Text and the error rate of the tesseract program, where there is ground truth.
+        /// Text and the highest error rate that is accepted, where there is ground truth.
         let truth: (text: String, errorRate: Double)?
     }
 
-    private static func pages() throws -> [Page] {
-        let corpus = try #require(Samples.corpus)
+    private static func pages(of corpus: URL) throws -> [Page] {
         let installed = ModelDirectory.installed(in: try #require(Samples.tessdata))
         return try Samples.manifest(corpus).compactMap { row in
             let language = try #require(row["language"])
             let path = try #require(row["path"])
             guard Set(language.split(separator: "+").map(String.init)).isSubset(of: installed) else { return nil }
-            guard Samples.isLong || Double(row["cpu_seconds"] ?? "") ?? 99 <= 0.4 else { return nil }
+            guard Samples.isLong || Samples.cpuSeconds(row) <= 0.4 else { return nil }
             var truth: (String, Double)?
-            if let name = row["truth"], !name.isEmpty, let rate = Double(row["cer_tesseract_5_3"] ?? "") {
+            let rate = Double(row["maximum_cer"] ?? row["cer_tesseract_5_3"] ?? "")
+            if let name = row["truth"], !name.isEmpty, let rate {
                 truth = (try String(contentsOf: corpus.appendingPathComponent(name), encoding: .utf8), rate)
             }
             return Page(path: corpus.appendingPathComponent(path).path, language: language, truth: truth)
@@ -44,10 +44,12 @@ struct CorpusTests {
             String(String.UnicodeScalarView(CharacterErrorRate.normalised(" a\n\n b\u{0C}e\u{301} "))) == "a b \u{E9}")
     }
 
-    @Test("gives the text of a plain loop over the C API, byte for byte, in any order, no worse than the manifest says")
-    func texts() throws {
+    @Test(
+        "gives the text of a plain loop over the C API, byte for byte, in any order, no worse than the manifest says",
+        arguments: Samples.corpora)
+    func texts(corpus: URL) throws {
         let tessdata = try #require(Samples.tessdata)
-        let pages = try Self.pages()
+        let pages = try Self.pages(of: corpus)
         try #require(pages.count >= 10)
         let plain = try BareLoop.texts(of: pages.map { ($0.language, $0.path) }, tessdata: tessdata)
         let recogniser = Recogniser(tessdata: tessdata)
@@ -78,11 +80,10 @@ struct CorpusTests {
     }
 }
 
-@Suite("Hostile files", .serialized, .enabled(if: Samples.hostile != nil, "no bad files beside the repository"))
+@Suite("Hostile files", .serialized)
 struct HostileFileTests {
-    @Test("each end as they should")
-    func all() throws {
-        let directory = try #require(Samples.hostile)
+    @Test("each end as they should", arguments: Samples.hostileCorpora)
+    func all(directory: URL) throws {
         let recogniser = Recogniser(tessdata: try #require(Samples.tessdata))
         let good = try Samples.fixture("eng_simple.gif")
         let expected = try recognise(recogniser, good).get()
@@ -114,7 +115,7 @@ struct HostileFileTests {
 
     @Test("never give the text of another file, nor pass for an empty page")
     func codes() throws {
-        let directory = try #require(Samples.hostile)
+        let directory = Samples.hostile
         let recogniser = Recogniser(tessdata: try #require(Samples.tessdata))
         func result(_ name: String) throws -> Result<Recognition, Failure> {
             recognise(recogniser, try Data(contentsOf: directory.appendingPathComponent("files/" + name)))
@@ -124,22 +125,22 @@ struct HostileFileTests {
         #expect(code(try result("float32.tif")) == .unsupportedFormat)
         #expect(code(try result("truncated-strip.tif")) == .undecodable)
         #expect(code(try result("huge-declared-65500.jpg")) == .tooManyPixels)
-        #expect(code(try result("bomb-30000x30000-grey8.png")) == .tooManyPixels)
-        #expect(code(try result("tiff-3000-pages.tif")) == .tooManyPages)
+        #expect(code(try result("bomb-30000x30000.png")) == .tooManyPixels)
+        #expect(code(try result("tiff-2001-pages.tif")) == .tooManyPages)
         #expect(try result("tiff-cyclic-self.tif").get().pages.count == 1)
         let pyramid = try result("valid-tiled-jpeg-pyramid.tif").get()
         #expect(pyramid.pages.count == 1)
         #expect(pyramid.pages.first?.isBlank == false)
     }
 
-    @Test("that take too long stop at the deadline", .enabled(if: Samples.isLong, "takes a minute"))
+    @Test("that take too long stop at the deadline")
     func slow() throws {
-        let directory = try #require(Samples.hostile)
+        let directory = Samples.hostile
         let recogniser = Recogniser(tessdata: try #require(Samples.tessdata))
         let image = try Data(
-            contentsOf: directory.appendingPathComponent("files/slow-20-pages-on-one-sheet-g4.tif"))
+            contentsOf: directory.appendingPathComponent("files/slow-144-megapixels.tif"))
         #expect(code(recognise(recogniser, image)) == .tooManyPixels)
-        let limits = RecognitionLimits(maximumPixels: 300_000_000, pageDeadline: .seconds(5))
+        let limits = RecognitionLimits(maximumPixels: 300_000_000, pageDeadline: .milliseconds(1))
         #expect(code(recognise(recogniser, image, limits: limits)) == .timeout)
     }
 }

@@ -55,7 +55,7 @@ struct DamageTests {
 
     @Test(
         "is undamaged without a complaint",
-        arguments: ["eng_harbour.jpg", "eng_harbour.jp2", "eng_biographical_g4.tif"])
+        arguments: ["eng_harbour.jpg", "eng_harbour.jp2", "eng_report_g4.tif"])
     func sound(name: String) throws {
         let sheet = try Sheet.decode(try Samples.fixture(name)).get()
         #expect(sheet.damage == nil && sheet.corner > 0xF0F0F0)
@@ -63,8 +63,8 @@ struct DamageTests {
 
     @Test("as a fax with one flipped bit fails with libtiff's words")
     func fax() throws {
-        var bytes = [UInt8](try Samples.fixture("eng_biographical_g4.tif"))
-        bytes[3_631] ^= 1
+        var bytes = [UInt8](try Samples.fixture("eng_report_g4.tif"))
+        bytes[3_630] ^= 1
         expectLoss(bytes, saying: "Bad code word")
     }
 
@@ -86,7 +86,7 @@ struct DamageTests {
         "that was copied in part fails",
         arguments: [
             "eng_harbour.jpg", "eng_harbour.jp2", "eng_specks.png",
-            "eng_harbour_transparent.webp", "eng_biographical_g4.tif", "eng_harbour_run_lengths.bmp",
+            "eng_harbour_transparent.webp", "eng_report_g4.tif", "eng_harbour_run_lengths.bmp",
         ])
     func half(name: String) throws {
         let bytes = try Samples.fixture(name)
@@ -121,7 +121,7 @@ struct DamageTests {
         "never traps",
         arguments: [
             "eng_harbour.jpg", "eng_harbour.jp2", "eng_specks.png", "eng_harbour_transparent.webp",
-            "eng_harbour_transparent.gif", "eng_biographical_g4.tif", "eng_harbour_run_lengths.bmp",
+            "eng_harbour_transparent.gif", "eng_report_g4.tif", "eng_harbour_run_lengths.bmp",
             "eng_harbour_thumbnail_first.dng", "eng_harbour_old_jpeg.tif",
         ])
     func mutations(name: String) throws {

@@ -41,24 +41,25 @@ import Testing
         return try JSONDecoder().decode(Comparison.self, from: output)
     }
 
-    /// Pages of the corpus whose models are installed, or the sample scans where there is no corpus.
-    private static func pages() throws -> [(path: String, language: String, cpuSeconds: Double)] {
-        let folder = Samples.corpus ?? Samples.root.appendingPathComponent("Samples")
+    /// Pages of a corpus whose models are installed.
+    private static func pages(of folder: URL) throws -> [(path: String, language: String, cpuSeconds: Double)] {
         let installed = ModelDirectory.installed(in: try #require(Samples.tessdata))
         return try Samples.manifest(folder).compactMap { row in
-            guard let path = row["path"] ?? row["source"], let language = row["language"],
+            guard let path = row["path"], let language = row["language"],
                 Set(language.split(separator: "+").map(String.init)).isSubset(of: installed)
             else { return nil }
-            return (folder.appendingPathComponent(path).path, language, Double(row["cpu_seconds"] ?? "") ?? 1)
+            return (folder.appendingPathComponent(path).path, language, Samples.cpuSeconds(row))
         }
     }
 
-    @Test("gives the same text, TSV, hOCR, ALTO, words and confidences as the library, in every language of the corpus")
-    func languages() throws {
+    @Test(
+        "gives the same text, TSV, hOCR, ALTO, words and confidences as the library, in every language of the corpus",
+        arguments: Samples.corpora)
+    func languages(corpus: URL) throws {
         // The quickest page of each language, and then the next ones.
         var wanted: [(path: String, language: String)] = []
         var rest: [(path: String, language: String)] = []
-        for page in try Self.pages().sorted(by: { ($0.cpuSeconds, $0.path) < ($1.cpuSeconds, $1.path) }) {
+        for page in try Self.pages(of: corpus).sorted(by: { ($0.cpuSeconds, $0.path) < ($1.cpuSeconds, $1.path) }) {
             let isNew = !wanted.contains { $0.language == page.language }
             if isNew { wanted.append((page.path, page.language)) } else { rest.append((page.path, page.language)) }
         }
@@ -69,16 +70,16 @@ import Testing
         #expect(found.different == 0)
     }
 
-    @Test("gives the same bytes for the whole corpus", .enabled(if: Samples.isLong && Samples.corpus != nil))
-    func corpus() throws {
-        let found = try Self.compare(try Self.pages().map { ($0.path, $0.language) })
+    @Test("gives the same bytes for the whole corpus", arguments: Samples.isLong ? Samples.corpora : [Samples.corpus])
+    func whole(corpus: URL) throws {
+        let found = try Self.compare(try Self.pages(of: corpus).map { ($0.path, $0.language) })
         #expect(found.engine == "fast")
         #expect(found.different == 0)
     }
 
     @Test("has functions that do what the library's do, on random input and on a page's results")
     func functions() throws {
-        let image = Samples.root.appendingPathComponent("Samples/eng_keystone.png").path
+        let image = Samples.root.appendingPathComponent("Samples/eng_letter.png").path
         let rounds = Samples.isLong ? "3000" : "200"
         let (status, output) = try Self.run("engine-probes", [rounds, "1", "eng", image])
         let lines = String(decoding: output, as: UTF8.self).split(separator: "\n")
@@ -95,7 +96,7 @@ import Testing
             ("member", "fast, networks by the library"), ("result", "results differ from the library's"),
         ])
     func faults(fault: String, reason: String) throws {
-        let image = Samples.root.appendingPathComponent("Samples/eng_keystone.png").path
+        let image = Samples.root.appendingPathComponent("Samples/eng_letter.png").path
         let tessdata = try #require(Samples.tessdata)
         func lines(_ fault: String) throws -> (first: String, rest: String) {
             let (status, output) = try Self.run("engine-faults", [fault, tessdata, "eng", image])

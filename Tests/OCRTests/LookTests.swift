@@ -123,10 +123,9 @@ struct LookTests {
         try expectAgreement(better.recognition, "turned")
     }
 
-    @Test("loses lines of dirt in all outputs", .enabled(if: Samples.corpus != nil))
+    @Test("loses lines of dirt in all outputs")
     func dirt() throws {
-        let image = try Data(
-            contentsOf: #require(Samples.corpus).appendingPathComponent("images/eng_form_handwritten.png"))
+        let image = try Samples.fixture("eng_scribbles.png")
         let profile = Profile(outputs: Self.all)
         let engine = try recogniser.engine(for: "eng", in: recogniser.tessdata)
         func read(certain: Float) throws -> (dropped: Int, words: Int, outputs: [OutputBody]) {
@@ -161,14 +160,14 @@ struct LookTests {
     @Test(
         "has the letters that the Fraktur model takes for signs",
         .enabled(
-            if: Samples.corpus != nil
-                && Samples.tessdata.map { ModelDirectory.installed(in: $0).contains("frk") } == true))
+            if: Samples.tessdata.map { ModelDirectory.installed(in: $0).contains("frk") } == true,
+            "tesseract-ocr-frk is not installed"))
     func fraktur() throws {
-        let image = try Data(contentsOf: #require(Samples.corpus).appendingPathComponent("images/frk_laube_0105.jpg"))
-        #expect(try recognition(image, language: "frk") { _ in }.page.text.contains("nac< der Heimath"))
+        let image = try Samples.fixture("frk_ligatures.png")
+        #expect(try recognition(image, language: "frk") { _ in }.page.text.contains("der Kir<e"))
         let better = try recognition(image, language: "frk") { $0.quality = .better }
-        #expect(better.page.text.contains("nach der Heimath"))
-        #expect(try words(better.recognition).contains { $0.text == "nach" })
+        #expect(better.page.text.contains("der Kirche"))
+        #expect(try words(better.recognition).contains { $0.text == "Kirche" })
         try expectAgreement(better.recognition, "mended")
     }
 }

@@ -23,12 +23,12 @@ struct LyingPageTests {
     @Test("is read as if it had come upright, with all outputs, and says by how much it was turned")
     func turned() throws {
         // This one lies on its side: three quarter turns make it upright.
-        let image = try Samples.fixture("eng_phototest_rotR.png")
+        let image = try Samples.fixture("eng_sideways.png")
         let plain = Profile(outputs: Self.turning.outputs)
         let expected = try recognise(
             recogniser, try LyingPage.file(of: image, quarterTurns: 3), profile: plain
         ).get()
-        #expect(expected.pages.first?.text.contains("quick brown dog") == true)
+        #expect(expected.pages.first?.text.contains("reading room") == true)
         for turns in 0..<4 {
             let file = try LyingPage.file(of: image, quarterTurns: turns)
             let recognition = try recognise(recogniser, file, profile: Self.turning).get()
@@ -49,13 +49,13 @@ struct LyingPageTests {
 
     @Test("is left alone where nobody asks, and where it has too little text to tell")
     func alone() throws {
-        let image = try Samples.fixture("eng_phototest_rotR.png")
+        let image = try Samples.fixture("eng_sideways.png")
         let turned = try page(image, profile: .standard)
         #expect(turned.rotationDegrees == 0)
         #expect(turned.findings == nil)
         // Its own tag says how it lies; one word tells nothing more.
         let tagged = try page(try Samples.fixture("eng_simple_rot90.jpg"), profile: Profile(rotatesPages: true))
-        #expect(tagged.text == "Tesseract.js\n")
+        #expect(tagged.text == "Lighthouse\n")
         #expect(tagged.rotationDegrees == 90)
         let blank = try page(try Samples.fixture("zxx_blank.tif"), language: "auto", profile: Profile(deskews: true))
         #expect(blank.isBlank)
@@ -65,7 +65,7 @@ struct LyingPageTests {
 
     @Test("askew is levelled", arguments: [-5, 2, 6] as [Float])
     func askew(degrees: Float) throws {
-        let upright = try LyingPage.file(of: try Samples.fixture("eng_phototest_rotR.png"), quarterTurns: 3)
+        let upright = try LyingPage.file(of: try Samples.fixture("eng_sideways.png"), quarterTurns: 3)
         let profile = Profile(rotatesPages: true, deskews: true)
         let level = try page(upright, profile: profile)
         #expect(level.findings?.skewDegrees == 0)
@@ -107,7 +107,7 @@ struct LyingPageTests {
         #expect(all.first == "eng")
         #expect(!all.contains("osd"))
         #expect(Set(all).isSubset(of: ModelDirectory.installed(in: recogniser.tessdata)))
-        let image = try Data(contentsOf: Samples.root.appendingPathComponent("Samples/fra_typed_journal_1914.jpg"))
+        let image = try Data(contentsOf: Samples.root.appendingPathComponent("Samples/fra_typescript.jpg"))
         let (free, bound) = (
             try page(image, language: "auto", profile: .standard),
             try page(image, language: "auto+deu+eng", profile: .standard)

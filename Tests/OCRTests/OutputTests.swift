@@ -13,15 +13,16 @@ struct OutputTests {
 
     private static let all = Profile(outputs: Profile.Output.allCases)
 
-    /// Real scans: grey, colour, two-valued, several pages, right to left, without spaces between words, without text.
+    /// Scans: grey, colour, two-valued, several pages, right to left, without spaces between words, without text.
     static let scans: [(path: String, language: String)] = {
         let samples = Samples.root.appendingPathComponent("Samples").path
         var scans = [
-            ("\(samples)/eng_keystone.png", "eng"), ("\(samples)/eng_two_pages.tif", "eng"),
-            ("\(samples)/deu_buelowstrasse.png", "deu"), ("\(samples)/zxx_blank.tif", "eng"),
-            ("\(samples)/eng_test.webp", "eng"),
+            ("\(samples)/eng_letter.png", "eng"), ("\(samples)/eng_two_pages.tif", "eng"),
+            ("\(samples)/deu_directory.tif", "deu"), ("\(samples)/zxx_blank.tif", "eng"),
+            ("\(samples)/eng_notice.webp", "eng"),
         ]
-        if let corpus = Samples.corpus?.appendingPathComponent("images").path {
+        scans += ["ara", "heb", "jpn"].map { ("\(Samples.corpus.path)/images/\($0)_library.png", $0) }
+        if let corpus = Samples.realCorpus?.appendingPathComponent("images").path {
             scans += [
                 ("\(corpus)/deu_bebel_multipage_g4.tif", "deu"), ("\(corpus)/eng_tyger.jpg", "eng"),
                 ("\(corpus)/ara_arabic_1bit.png", "ara"), ("\(corpus)/heb_typo_scan.jpg", "heb"),
@@ -130,7 +131,7 @@ struct OutputTests {
 
     @Test("of words have boxes inside of the page, confidences, lines and blocks that rise")
     func words() throws {
-        let data = try Data(contentsOf: Samples.root.appendingPathComponent("Samples/eng_keystone.png"))
+        let data = try Data(contentsOf: Samples.root.appendingPathComponent("Samples/eng_letter.png"))
         let (recognition, bodies) = try bodies(data, language: "eng")
         let page = try #require(recognition.pages.first)
         let words = try #require(try OutputReader(bodies).wordPages().first)

@@ -7,7 +7,7 @@ import Testing
 enum Tool {
     static func path(_ name: String) -> String? {
         let paths = (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":").map(String.init)
-        return (paths + [Samples.root.path + "/.build/hocr-tools/bin"]).map { "\($0)/\(name)" }
+        return ([Samples.root.path + "/.build/hocr-tools/bin"] + paths).map { "\($0)/\(name)" }
             .first { FileManager.default.isExecutableFile(atPath: $0) }
     }
 
@@ -67,13 +67,42 @@ struct OutputToolTests {
         "are ALTO 4.2", .enabled(if: Tool.isInstalled("xmllint"), "xmllint is not installed"),
         arguments: OutputTests.scans.indices)
     func alto(index: Int) throws {
-        let schema = Samples.root.appendingPathComponent("Tests/Fixtures/alto").path
         try file(.alto, index) { path, _ in
-            let (code, output) = try Tool.run(
-                "xmllint", ["--nonet", "--noout", "--schema", schema + "/alto-4-2.xsd", path],
-                environment: ["XML_CATALOG_FILES": schema + "/catalog.xml"])
-            #expect(code == 0, "\(output.prefix(2_000))")
+            for schema in Self.altoSchemas {
+                let (code, output) = try Self.validate(path, against: schema)
+                #expect(code == 0, "\(schema.lastPathComponent): \(output.prefix(2_000))")
+            }
         }
+    }
+
+    @Test(
+        "are not ALTO once they are spoiled", .enabled(if: Tool.isInstalled("xmllint"), "xmllint is not installed"),
+        arguments: [
+            (" WC=\"0.", " WC=\"2."), (" CONTENT=", " TEXT="), ("TextLine", "Line"), ("string_1\"", "string_0\""),
+        ])
+    func spoiledALTO(good: String, bad: String) throws {
+        try file(.alto, 0) { path, _ in
+            let text = try String(contentsOfFile: path, encoding: .utf8)
+            try text.replacing(good, with: bad).write(toFile: path, atomically: true, encoding: .utf8)
+            for schema in Self.altoSchemas {
+                // 3 is xmllint's status for a well-formed document that is not valid.
+                #expect(try Self.validate(path, against: schema).code == 3, "\(schema.lastPathComponent)")
+            }
+        }
+    }
+
+    /// Our own description of what we write, and the official schema if it is at hand: its license keeps it out of the repository.
+    private static let altoSchemas: [URL] = {
+        let named = ProcessInfo.processInfo.environment["OCR_ALTO_SCHEMA"].map { URL(fileURLWithPath: $0) }
+        let beside = Samples.root.appendingPathComponent("../shared/schemas/alto-4-2.xsd").standardizedFileURL
+        let official = named ?? (FileManager.default.fileExists(atPath: beside.path) ? beside : nil)
+        return [Samples.root.appendingPathComponent("Tests/Fixtures/alto/profile.xsd")] + [official].compactMap(\.self)
+    }()
+
+    private static func validate(_ path: String, against schema: URL) throws -> (code: Int32, output: String) {
+        try Tool.run(
+            "xmllint", ["--nonet", "--noout", "--schema", schema.path, path],
+            environment: ["XML_CATALOG_FILES": schema.deletingLastPathComponent().path + "/catalog.xml"])
     }
 
     @Test(

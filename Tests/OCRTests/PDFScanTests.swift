@@ -17,7 +17,7 @@ struct PDFScanTests {
 
     /// The only strip of the fixture, which is a fax of group 4.
     private static func strip() throws -> [UInt8] {
-        let file = [UInt8](try Samples.fixture("eng_biographical_g4.tif"))
+        let file = [UInt8](try Samples.fixture("eng_report_g4.tif"))
         return try file.withUnsafeBytes { bytes in
             let view = ByteView(bytes)
             let directory = try #require(view.uint32(4, bigEndian: false))
@@ -102,7 +102,7 @@ struct PDFScanTests {
             if case .failure(let failure) = Sheet.decode(file) { failure } else { nil }
         }
         var strip = try Self.strip()
-        strip[3_600] ^= 1
+        strip[3_622] ^= 1
         let fax = failure(PDFBuilder.scan(strip, Self.fax, mediaBox: "0 0 383.4 324"))
         #expect(fax?.code == .undecodable && fax?.detail.contains("Fax4Decode") == true, "\(fax?.text ?? "was read")")
         let image = try Self.scan()
@@ -173,7 +173,7 @@ struct PDFScanTests {
     @Test(
         "that we wrote ourselves looks as it did, has the size of a sheet, and is read again",
         arguments: [
-            "eng_biographical_g4.tif", "eng_harbour.jpg",
+            "eng_report_g4.tif", "eng_harbour.jpg",
         ])
     func ours(name: String) throws {
         let recogniser = Recogniser(tessdata: try #require(Samples.tessdata, "no Tesseract models installed"))

@@ -46,7 +46,7 @@ struct PagePictureTests {
         #expect(try Self.size(Self.picture(tiff)) == [40, 20])
     }
 
-    @Test("is the file itself where browsers show it", arguments: ["eng_simple_rot90.jpg", "deu_buelowstrasse.png"])
+    @Test("is the file itself where browsers show it", arguments: ["eng_simple_rot90.jpg", "deu_sign.png"])
     func plain(name: String) throws {
         let file = Array(try Samples.fixture(name))
         #expect(try Self.picture(file) == file)

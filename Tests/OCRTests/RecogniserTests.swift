@@ -16,7 +16,7 @@ struct RecogniserTests {
         let recognition = try recognise(recogniser, image).get()
         let page = try #require(recognition.pages.first)
         #expect(recognition.pages.count == 1)
-        #expect(page.text == "Tesseract.js\n")
+        #expect(page.text == "Lighthouse\n")
         #expect(page.wordCount == 1)
         #expect(try #require(page.confidence) > 50)
         #expect((page.width, page.height) == (320, 180))
@@ -34,7 +34,7 @@ struct RecogniserTests {
     func exif() throws {
         let page = try #require(
             try recognise(recogniser, try Samples.fixture("eng_simple_rot90.jpg")).get().pages.first)
-        #expect(page.text == "Tesseract.js\n")
+        #expect(page.text == "Lighthouse\n")
         #expect(page.rotationDegrees == 90)
         #expect((page.width, page.height) == (320, 180))
     }
@@ -67,7 +67,7 @@ struct RecogniserTests {
 
     @Test("keeps a mode to its job")
     func modeOfOneJob() throws {
-        let image = try Samples.fixture("eng_phototest_rotR.png")
+        let image = try Samples.fixture("eng_sideways.png")
         let before = try recognise(recogniser, image).get()
         let line = try recognise(recogniser, image, profile: Profile(pageSegmentationMode: 7)).get()
         #expect(try recognise(recogniser, image).get() == before)
@@ -101,15 +101,15 @@ struct RecogniserTests {
 
     @Test("uses the models in the order of the specification")
     func severalModels() throws {
-        let image = try Samples.fixture("deu_buelowstrasse.png")
+        let image = try Samples.fixture("deu_sign.png")
         let recognition = try recognise(recogniser, image, language: "deu+eng").get()
-        #expect(recognition.pages.first?.text == "Bülowstraße\n")
+        #expect(recognition.pages.first?.text == "Mühlenstraße\n")
         #expect(recognition.models.wholeMatch(of: /deu:[0-9a-f]{16},eng:[0-9a-f]{16}/) != nil)
     }
 
     @Test("stops at the soft deadline, and recognises the next page as ever")
     func deadline() throws {
-        let image = try Samples.fixture("eng_phototest_rotR.png")
+        let image = try Samples.fixture("eng_sideways.png")
         let before = try recognise(recogniser, image).get()
         #expect(
             code(recognise(recogniser, image, limits: RecognitionLimits(pageDeadline: .milliseconds(1)))) == .timeout)
@@ -155,7 +155,7 @@ struct RecogniserTests {
 
     @Test("says what the decoder said about a damaged image")
     func decoderMessage() throws {
-        let image = try Samples.fixture("deu_buelowstrasse.png")
+        let image = try Samples.fixture("deu_sign.png")
         guard case .failure(let failure) = recognise(recogniser, image.prefix(image.count / 2)) else {
             Issue.record("half an image was recognised")
             return

@@ -1,4 +1,4 @@
-// The images that tests read: fixtures of the repository, and the corpora beside it where they are.
+// The images that tests read: the generated ones in the repository, and optional corpora of real scans beside it.
 
 import ClusterModel
 import Foundation
@@ -10,10 +10,15 @@ enum Samples {
     static let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
         .deletingLastPathComponent()
 
-    /// Real pages with ground truth; nil where there are none.
-    static let corpus = directory(variable: "OCR_CORPUS", beside: "corpus")
-    /// Hostile and damaged files; nil where there are none.
-    static let hostile = directory(variable: "OCR_CORPUS_BAD", beside: "corpus-bad")
+    /// Generated pages with ground truth.
+    static let corpus = root.appendingPathComponent("Tests/Fixtures/corpus")
+    /// Generated hostile and damaged files.
+    static let hostile = root.appendingPathComponent("Tests/Fixtures/hostile")
+    /// Real scans with ground truth; nil where there are none.
+    static let realCorpus = directory(variable: "OCR_CORPUS", beside: "corpus")
+    static let corpora = [corpus] + [realCorpus].compactMap(\.self)
+    static let hostileCorpora =
+        [hostile] + [directory(variable: "OCR_CORPUS_BAD", beside: "corpus-bad")].compactMap(\.self)
     /// Whether the whole corpus is wanted, which takes minutes.
     static let isLong = ProcessInfo.processInfo.environment["OCR_LONG"] == "1"
     static let tessdata = ModelDirectory.locate(configured: nil)
@@ -32,6 +37,9 @@ enum Samples {
         let isPlain = FileManager.default.fileExists(atPath: plain.path)
         return try Data(contentsOf: isPlain ? plain : fixtures.appendingPathComponent("formats/\(name)"))
     }
+
+    /// The CPU time of a page by its manifest row. Generated pages are all quick and state none.
+    static func cpuSeconds(_ row: [String: String]) -> Double { row["cpu_seconds"].map { Double($0) ?? 99 } ?? 0 }
 
     /// Rows of a manifest by column name (RFC 4180).
     static func manifest(_ directory: URL) throws -> [[String: String]] {

@@ -4,11 +4,9 @@ import Testing
 
 @testable import OCR
 
-/// Character error rates of real pages that lie on their side or head. Small pages, each turned once; with OCR_LONG=1 larger
+/// Character error rates of pages that lie on their side or head. Small pages, each turned once; with OCR_LONG=1 larger
 /// ones too, turned each way.
-@Suite(
-    "A turned page of the corpus", .serialized,
-    .enabled(if: Samples.corpus != nil, "no corpus beside the repository"))
+@Suite("A turned page of the corpus", .serialized)
 struct TurnedCorpusTests {
     private struct Page {
         let name: String
@@ -35,8 +33,7 @@ struct TurnedCorpusTests {
     /// Less text does not tell the way up.
     private static let leastCharacters = 250
 
-    private static func pages() throws -> [Page] {
-        let corpus = try #require(Samples.corpus)
+    private static func pages(of corpus: URL) throws -> [Page] {
         let installed = ModelDirectory.installed(in: try #require(Samples.tessdata))
         let seconds = Samples.isLong ? 1.1 : 0.3
         return try Samples.manifest(corpus).compactMap { row in
@@ -44,7 +41,7 @@ struct TurnedCorpusTests {
             guard let truth = row["truth"], !truth.isEmpty, installed.contains(language) else { return nil }
             let text = try String(contentsOf: corpus.appendingPathComponent(truth), encoding: .utf8)
             let isNoted = row["note"]?.contains(#/turned \d+ degrees|upside down|EXIF orientation/#) == true
-            guard isNoted || text.count >= leastCharacters && Double(row["cpu_seconds"] ?? "") ?? 99 <= seconds else {
+            guard isNoted || text.count >= leastCharacters && Samples.cpuSeconds(row) <= seconds else {
                 return nil
             }
             return Page(
@@ -73,9 +70,11 @@ struct TurnedCorpusTests {
         }
     }
 
-    @Test("has no more errors than the upright one when it is turned back, in its language and with auto")
-    func errorRates() throws {
-        let pages = try Self.pages()
+    @Test(
+        "has no more errors than the upright one when it is turned back, in its language and with auto",
+        arguments: Samples.corpora)
+    func errorRates(corpus: URL) throws {
+        let pages = try Self.pages(of: corpus)
         try #require(pages.contains(where: \.isNoted) && pages.contains { !$0.isNoted })
         var (upright, plain, turnedBack, automatic) = (Tally(), Tally(), Tally(), Tally())
         for (index, page) in pages.enumerated() {

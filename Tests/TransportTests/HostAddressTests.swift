@@ -61,9 +61,11 @@ import Testing
         #expect(alone.endpoint.port == 7433 && !alone.endpoint.isUnspecified && alone.endpoint.isIPv4)
     }
 
-    @Test func `other interfaces are named as alternatives`() throws {
-        let own = HostAddress.advertised(listen: Endpoint(ipv4: 0, port: 1), toward: []).endpoint.with(port: 0)
-        guard !own.isLoopback else { return }
+    private static let ownAddress = HostAddress.advertised(listen: Endpoint(ipv4: 0, port: 1), toward: []).endpoint
+
+    @Test(.enabled(if: !ownAddress.isLoopback, "this machine has only a loopback interface"))
+    func `other interfaces are named as alternatives`() throws {
+        let own = Self.ownAddress.with(port: 0)
         let others = ["10.9.9.9", "2001:db8::9"].compactMap(HostAddress.numeric)
         let interfaces =
             [HostAddress.Interface(name: "eth0", endpoint: own)]

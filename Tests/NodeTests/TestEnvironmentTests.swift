@@ -1,0 +1,11 @@
+import NodeObservation
+import Testing
+
+@Suite struct TestEnvironmentTests {
+    @Test func `nodes under test inherit neither AWS nor node settings`() {
+        let own = [
+            "PATH": "/bin", "AWS_PROFILE": "production", "NODE_DATA_DIR": "/var/lib/ocr", "NODE_CLOUD_PROVIDER": "ec2",
+        ]
+        #expect(TestEnvironment.isolated(own) == ["PATH": "/bin", "NODE_CLOUD_PROVIDER": "none"])
+    }
+}
