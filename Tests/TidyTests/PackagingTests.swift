@@ -67,7 +67,10 @@ import Testing
         }
     }
 
-    @Test func `systemd finds nothing wrong with the unit`() throws {
+    private static let hasSystemd = (try? run("systemd-analyze", ["--version"])) != nil
+
+    @Test(.enabled(if: hasSystemd, "systemd-analyze is not installed"))
+    func `systemd finds nothing wrong with the unit`() throws {
         let directory = NSTemporaryDirectory() + "unit-" + String(UInt64.random(in: 0 ..< .max), radix: 36)
         try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(atPath: directory) }
@@ -78,11 +81,17 @@ import Testing
             .replacing("User=ocr", with: "User=daemon").replacing("Group=ocr", with: "Group=daemon")
         let path = directory + "/ocr-node.service"
         try text.write(toFile: path, atomically: true, encoding: .utf8)
-        guard let (status, said) = try Self.run("systemd-analyze", ["verify", path]) else { return }
+        let (status, said) = try #require(try Self.run("systemd-analyze", ["verify", path]))
         #expect(status == 0 && !said.contains("ocr-node.service:"), "\(said)")
     }
 
-    @Test func `the user data is YAML of the keys that cloud-init knows, and its script is one`() throws {
+    /// Debian's python3-yaml belongs to the system's Python, which need not be the first in PATH.
+    private static let yamlPython = ["/usr/bin/python3", "python3"].first {
+        (try? run("env", [$0, "-c", "import yaml"]))?.0 == 0
+    }
+
+    @Test(.enabled(if: yamlPython != nil, "python3-yaml is not installed"))
+    func `the user data is YAML of the keys that cloud-init knows, and its script is one`() throws {
         let text = try SourceTree.text(Self.userDataPath)
         #expect(text.hasPrefix("#cloud-config\n"))
         let check = """
@@ -99,8 +108,8 @@ import Testing
             for path, content in script.items():
                 print(path + "\\0" + content, end="\\0")
             """
-        guard let (status, said) = try Self.run("python3", ["-c", check], input: text) else { return }
-        if said.contains("No module named 'yaml'") { return }
+        let python = try #require(Self.yamlPython)
+        let (status, said) = try #require(try Self.run("env", [python, "-c", check], input: text))
         try #require(status == 0, "\(said)")
         let parts = said.split(separator: "\0", omittingEmptySubsequences: false).map(String.init)
         let files = Dictionary(
