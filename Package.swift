@@ -128,6 +128,8 @@ let package = Package(
             ],
             swiftSettings: strict),
         .target(name: "CBuildCommit"),
+        .target(name: "CSystemSupport"),
+        .target(name: "SystemSupport", dependencies: ["CSystemSupport", "ClusterModel"], swiftSettings: optimised),
         .target(name: "CHeap"),
         .target(name: "CMemoryFile"),
         .target(
@@ -152,7 +154,8 @@ let package = Package(
         .target(
             name: "Readers",
             dependencies: [
-                "CWorkerSandbox", "CloudMetadata", "ClusterModel", "ObjectStorage", "WorkerPool", httpClient,
+                "CWorkerSandbox", "CloudMetadata", "ClusterModel", "ObjectStorage", "SystemSupport", "WorkerPool",
+                httpClient,
                 .product(name: "Crypto", package: "swift-crypto"),
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
@@ -165,7 +168,9 @@ let package = Package(
             swiftSettings: strict),
         .target(
             name: "ImageSources",
-            dependencies: ["CMemoryFile", "ClusterModel", .product(name: "Crypto", package: "swift-crypto")],
+            dependencies: [
+                "CMemoryFile", "ClusterModel", "SystemSupport", .product(name: "Crypto", package: "swift-crypto"),
+            ],
             swiftSettings: optimised),
         .target(
             name: "Dashboard",
@@ -187,8 +192,7 @@ let package = Package(
                 "CBuildCommit",
                 "CFolderFacts", "CHeap", "CloudMetadata", "ClusterModel", "Coordination", "Dashboard", "ImageSources",
                 "Ledger", "Membership", "NodeCore", "OCR", "ObjectStorage", "Readers", "Results", "Submission",
-                "Transport",
-                "Wire", "WorkerPool",
+                "SystemSupport", "Transport", "Wire", "WorkerPool",
                 .product(name: "GRPCCore", package: "grpc-swift-2"),
                 .product(name: "GRPCNIOTransportHTTP2", package: "grpc-swift-nio-transport"),
                 .product(name: "Logging", package: "swift-log"),
@@ -204,7 +208,8 @@ let package = Package(
         .target(name: "CQpdf", linkerSettings: [.linkedLibrary("qpdf")]),
         .target(name: "CZstandard", linkerSettings: [.linkedLibrary("zstd")]),
         .target(
-            name: "Submission", dependencies: ["CFolderFacts", "CInflate", "ClusterModel"], swiftSettings: optimised),
+            name: "Submission", dependencies: ["CFolderFacts", "CInflate", "ClusterModel", "SystemSupport"],
+            swiftSettings: optimised),
         .target(
             name: "Results",
             dependencies: [
@@ -380,7 +385,9 @@ let package = Package(
             dependencies: [
                 "CloudMetadata", "ClusterModel", "ClusterConfiguration", "Coordination", "Dashboard", "ImageSources",
                 "MetadataFixture", "NodeCore", "NodeObservation", "NodeRuntime", "ObjectStorage", "PageFiles",
-                "Readers", "Results", "Transport", "Wire", "WorkerPool", "bare-loop", "bench-cluster", "node",
+                "Readers", "Results", "SystemSupport", "Transport", "Wire", "WorkerPool", "bare-loop", "bench-cluster",
+                "node",
+                .product(name: "Logging", package: "swift-log"),
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "HummingbirdTesting", package: "hummingbird"),

@@ -14,6 +14,7 @@
 import CWorkerSandbox
 internal import ClusterModel
 import Foundation
+internal import SystemSupport
 import WorkerPool
 
 /// `@unchecked Sendable`: everything mutable is touched only between `lock` and `unlock` of `condition`.
@@ -45,7 +46,7 @@ final class ReaderCrew: @unchecked Sendable {
     private let limit: Int
     private let pageTimeout: Duration
     private let emptyPage: String
-    private let condition = NSCondition()
+    private let condition = MonotonicCondition()
     private var waiting: [(id: UInt64, order: Order)] = []
     private var reading: [UInt64: Order] = [:]
     private var cancelled: Set<UInt64> = []
@@ -146,7 +147,7 @@ final class ReaderCrew: @unchecked Sendable {
     private func next() -> (UInt64, Order)? {
         condition.lock()
         defer { condition.unlock() }
-        let end = Date(timeIntervalSinceNow: start.idleTime.inSeconds)
+        let end = ContinuousClock.now + start.idleTime
         idle += 1
         defer { idle -= 1 }
         while waiting.isEmpty {

@@ -10,6 +10,7 @@ import Testing
     /// Own targets that a target may import. A new target is added here with the layer it stands on.
     private static let layers: [String: Set<String>] = [
         "ClusterModel": [],
+        "SystemSupport": ["CSystemSupport", "ClusterModel"],
         "Wire": ["CZstandard", "ClusterModel"],
         "Membership": ["ClusterModel"],
         "Coordination": ["ClusterModel"],
@@ -23,16 +24,16 @@ import Testing
         "WorkerPool": ["ClusterModel", "CWorkerSandbox"],
         "CloudMetadata": ["ClusterModel"],
         "ObjectStorage": ["ClusterModel", "CloudMetadata"],
-        "Readers": ["CWorkerSandbox", "CloudMetadata", "ClusterModel", "ObjectStorage", "WorkerPool"],
-        "ImageSources": ["ClusterModel", "CMemoryFile"],
-        "Submission": ["CFolderFacts", "CInflate", "ClusterModel"],
+        "Readers": ["CWorkerSandbox", "CloudMetadata", "ClusterModel", "ObjectStorage", "SystemSupport", "WorkerPool"],
+        "ImageSources": ["ClusterModel", "CMemoryFile", "SystemSupport"],
+        "Submission": ["CFolderFacts", "CInflate", "ClusterModel", "SystemSupport"],
         "Results": ["CFolderSync", "CQpdf", "CZstandard", "ClusterModel", "Ledger", "SearchWords", "Wire"],
         "ClusterConfiguration": ["ClusterModel"],
         "Dashboard": [],
         "NodeRuntime": [
             "ClusterModel", "Wire", "Membership", "Coordination", "NodeCore", "Ledger", "OCR",
             "WorkerPool", "ImageSources", "ObjectStorage", "Readers", "Submission", "Results", "ClusterConfiguration",
-            "Transport", "CloudMetadata", "CHeap", "CFolderFacts", "Dashboard", "CBuildCommit",
+            "Transport", "CloudMetadata", "CHeap", "CFolderFacts", "Dashboard", "SystemSupport", "CBuildCommit",
         ],
         "node": [
             "ClusterModel", "Wire", "Membership", "Transport", "Coordination", "Ledger", "OCR", "WorkerPool",

@@ -12,10 +12,13 @@ import Testing
         ("FIXME", "mend it, or open an issue"),
         ("Task.sleep", "wait for the event itself"),
         ("usleep", "wait for the event itself"),
+        ("Date(timeIntervalSinceNow", "the wall clock can be set back; use ContinuousClock and MonotonicCondition"),
+        (".wait(timeout: .now()", "a semaphore waits by the wall clock; use MonotonicCondition"),
     ]
 
     /// Where a forbidden word is right, and why. An entry without its word is an error: the list only shrinks by itself.
     private static let allowed: [(path: String, word: String, reason: String)] = [
+        ("Sources/Readers/AnswerShelf.swift", "Date(timeIntervalSinceNow", "compared with the times of files"),
         ("Sources/node/StartCommand.swift", "Task.sleep", "polls for the socket of a process that was just started"),
         ("Sources/node/Commands/StatusCommand.swift", "Task.sleep", "rate of the refreshed screen"),
         ("Sources/NodeRuntime/Peers/ReachedAddress.swift", "Task.sleep", "rate of calls while a node is not reached"),

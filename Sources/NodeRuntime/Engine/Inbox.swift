@@ -5,7 +5,7 @@
 
 internal import ClusterModel
 internal import Coordination
-import Foundation
+internal import SystemSupport
 
 /// Inputs in order of arrival; the order between those of this node and messages of others is not kept.
 ///
@@ -16,7 +16,7 @@ final class Inbox: @unchecked Sendable {
         let byteCount: Int
     }
 
-    private let condition = NSCondition()
+    private let condition = MonotonicCondition()
     private var inputs: [CoordinatorInput] = []
     private var messages: [Message] = []
     private var messageByteCount = 0
@@ -63,7 +63,7 @@ final class Inbox: @unchecked Sendable {
 
     /// Waits for inputs until `deadline` (nil: for ever) and takes at most `limit`. An empty answer means that the
     /// deadline passed; nil that the inbox is closed and empty.
-    func take(limit: Int, until deadline: Date?) -> [CoordinatorInput]? {
+    func take(limit: Int, until deadline: ContinuousClock.Instant?) -> [CoordinatorInput]? {
         condition.lock()
         defer { condition.unlock() }
         while inputs.isEmpty, messages.isEmpty {

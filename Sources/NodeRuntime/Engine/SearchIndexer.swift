@@ -1,9 +1,9 @@
 // Keeps an index of results up to date beside the work, so that whoever asks finds it complete.
 
 internal import ClusterModel
-import Dispatch
 import Foundation
 import Synchronization
+internal import SystemSupport
 
 /// A thread that takes new results into the index, in small steps.
 ///
@@ -13,9 +13,9 @@ final class SearchIndexer: Sendable {
     /// Results of one step: some 20 ms.
     private static let stepCount = 100
     /// Between two looks at an index that was complete.
-    private static let interval = DispatchTimeInterval.seconds(1)
+    private static let interval = Duration.seconds(1)
     /// After an error, such as a full disk.
-    private static let patience = DispatchTimeInterval.seconds(60)
+    private static let patience = Duration.seconds(60)
 
     private struct State {
         var isStopping = false
@@ -25,7 +25,7 @@ final class SearchIndexer: Sendable {
 
     private let name: String
     private let state = Mutex(State())
-    private let wakeUp = DispatchSemaphore(value: 0)
+    private let wakeUp = MonotonicCondition()
     private let update: @Sendable (Int) throws(LedgerError) -> Int
     private let mayWork: @Sendable () -> Bool
     private let warn: @Sendable (String) -> Void
@@ -63,7 +63,9 @@ final class SearchIndexer: Sendable {
     /// Returns when the last step has ended.
     func stop() async {
         state.withLock { $0.isStopping = true }
+        wakeUp.lock()
         wakeUp.signal()
+        wakeUp.unlock()
         await withCheckedContinuation { continuation in
             let hasEnded = state.withLock { state in
                 if !state.hasEnded { state.waiter = continuation }
@@ -80,12 +82,20 @@ final class SearchIndexer: Sendable {
                 // A step that is not full was the last one for now.
                 let count = mayWork() ? try update(Self.stepCount) : 0
                 hasFailed = false
-                if count < Self.stepCount { _ = wakeUp.wait(timeout: .now() + Self.interval) }
+                if count < Self.stepCount { pause(for: Self.interval) }
             } catch {
                 if !hasFailed { warn("new results are not in the \(name) index: \(error.message)") }
                 hasFailed = true
-                _ = wakeUp.wait(timeout: .now() + Self.patience)
+                pause(for: Self.patience)
             }
         }
+    }
+
+    /// Waits for that time, or until `stop`.
+    private func pause(for duration: Duration) {
+        let end = ContinuousClock.now + duration
+        wakeUp.lock()
+        defer { wakeUp.unlock() }
+        while !state.withLock({ $0.isStopping }), wakeUp.wait(until: end) {}
     }
 }

@@ -34,10 +34,8 @@ extension StepLoop {
         var retryAt = recovery.fail(at: now)
         while true {
             let due = min(reader.nextDeadline ?? retryAt, retryAt)
-            let wait = max(0, (due - now).inSeconds)
-            guard let inputs = inbox.take(limit: Limits.stepInputCount, until: Date(timeIntervalSinceNow: wait)) else {
-                return false
-            }
+            let deadline = ContinuousClock.now + (due - now)
+            guard let inputs = inbox.take(limit: Limits.stepInputCount, until: deadline) else { return false }
             try readOnlyStep(inputs, &reader, parts)
             guard now >= retryAt else { continue }
             retryAt = recovery.retry(at: now)

@@ -229,8 +229,7 @@ package final class StepLoop: Sendable {
         // The first step has no inputs: it starts what an earlier process left pending.
         try step([], &coordinator, parts.ledger, parts.executor)
         while true {
-            let wait = coordinator.nextDeadline.map { max(0, ($0 - now).inSeconds) }
-            let deadline = wait.map { Date(timeIntervalSinceNow: $0) }
+            let deadline = coordinator.nextDeadline.map { ContinuousClock.now + ($0 - now) }
             guard let inputs = inbox.take(limit: Limits.stepInputCount, until: deadline) else { return }
             try step(inputs, &coordinator, parts.ledger, parts.executor)
         }

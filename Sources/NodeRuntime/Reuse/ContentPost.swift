@@ -11,6 +11,7 @@ import Dispatch
 import Foundation
 import ImageSources
 import Synchronization
+internal import SystemSupport
 
 /// A job that has the result of a content.
 struct ContentNote: Hashable, Sendable {
@@ -154,7 +155,7 @@ private final class Question: @unchecked Sendable {
     }
 
     let content: ContentKey
-    private let condition = NSCondition()
+    private let condition = MonotonicCondition()
     private var answer: Answer?
 
     init(_ content: ContentKey) { self.content = content }
@@ -174,7 +175,7 @@ private final class Question: @unchecked Sendable {
     }
 
     func wait(_ patience: Duration) -> Answer {
-        let end = Date(timeIntervalSinceNow: patience.inSeconds)
+        let end = ContinuousClock.now + patience
         condition.lock()
         defer { condition.unlock() }
         while true {

@@ -16,6 +16,7 @@
 internal import ClusterModel
 import Foundation
 import ImageSources
+internal import SystemSupport
 internal import Wire
 
 /// What reuse asks of the ledger and of other nodes.
@@ -74,7 +75,7 @@ final class ResultReuse: @unchecked Sendable {
 
     private let surroundings: ReuseSurroundings
     private let patience: Duration
-    private let condition = NSCondition()
+    private let condition = MonotonicCondition()
     private var entries: [JobEpoch: Entry] = [:]
     /// Contents that a worker is at.
     private var underWay: Set<ContentKey> = []
@@ -142,7 +143,7 @@ final class ResultReuse: @unchecked Sendable {
         let name = JobEpoch(assignment)
         condition.lock()
         defer { condition.unlock() }
-        var end: Date?
+        var end: ContinuousClock.Instant?
         while let entry = entries[name], let content = entry.content {
             if isStopped || entry.isCancelled { return .givenBack }
             let known = recent.result(content).flatMap { $0.job == assignment.key ? nil : $0.copy(for: content) }
@@ -158,7 +159,7 @@ final class ResultReuse: @unchecked Sendable {
                 return .recognise
             }
             if end == nil { statistics.followed += 1 }
-            let limit = end ?? Date(timeIntervalSinceNow: patience.inSeconds)
+            let limit = end ?? ContinuousClock.now + patience
             end = limit
             followingCount += 1
             defer { followingCount -= 1 }
