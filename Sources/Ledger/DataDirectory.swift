@@ -15,6 +15,12 @@ package final class DataDirectory: Sendable {
     static func nextSearchPath(in directory: String) -> String { directory + "/search-next.sqlite" }
     static let exportPrefix = "export-"
 
+    /// The files that a node must not open as sources: its databases and its lock. An index comes before the one it replaces.
+    package static func protectedPaths(in directory: String) -> [String] {
+        let databases = [nextSearchPath, searchPath, confidencePath, ledgerPath].map { $0(directory) }
+        return databases.flatMap { [$0, $0 + "-shm", $0 + "-wal"] } + [directory + "/lock"]
+    }
+
     /// Makes the directory (mode 0700) when it is missing and takes its lock.
     ///
     /// Throws `locked`, naming the process that holds it, and `ioError`.
@@ -79,6 +85,8 @@ package final class DataDirectory: Sendable {
 
     /// Makes a file of mode 0600 when it is missing. SQLite gives its `-wal` and `-shm` files the same mode.
     static func makePrivateFile(_ path: String) throws(LedgerError) {
+        // Closing a descriptor of an existing database would release the locks of this process's other connections to it.
+        guard access(path, R_OK | W_OK) != 0 else { return }
         let descriptor = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else { throw systemError("make \(path)") }
         close(descriptor)

@@ -12,6 +12,7 @@ internal import GRPCCore
 internal import GRPCNIOTransportHTTP2
 internal import Ledger
 package import Logging
+internal import SystemSupport
 internal import Transport
 internal import WorkerPool
 
@@ -51,6 +52,10 @@ package struct Node: Sendable {
         // glibc gives threads heaps of their own, each of which keeps what it had at its fullest. A node's threads seldom
         // allocate at the same time: with one heap it has 30 MB less after 100,000 jobs, at the same rate.
         use_one_heap()
+        ProtectedFiles.protect(DataDirectory.protectedPaths(in: options.dataDirectory), in: options.dataDirectory)
+        if let warning = NetworkFileSystem.warning(about: options.dataDirectory) {
+            logger.warning("\(warning): \(NetworkFileSystem.advice)")
+        }
         if makeExecutor == nil {
             if let complaint = FileLimit.complaint(slots: options.workers.slots) {
                 throw NodeFailure(complaint.message, hint: complaint.hint, exitCode: 78)
@@ -75,7 +80,8 @@ package struct Node: Sendable {
                 "the path of the data directory is too long for a Unix socket: \(options.dataDirectory)",
                 hint: "use a path of at most \(Self.socketPathByteCount - 11) bytes", exitCode: 78)
         }
-        let parts = try await NodeParts.start(options, socketPath: socketPath, logger, makeExecutor)
+        let zoned = await CloudZone.apply(to: options, logger)
+        let parts = try await NodeParts.start(zoned, socketPath: socketPath, logger, makeExecutor)
         let (facts, ending, departure) = (parts.engine.facts, parts.ending, parts.ending.departure)
         // The ledger's lock is held: a socket that is there belongs to a node that has died.
         unlink(socketPath)

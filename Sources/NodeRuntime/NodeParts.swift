@@ -108,6 +108,7 @@ struct NodeParts: Sendable {
         reference.set(cluster)
         var machine = MachineFacts.current(directory: options.dataDirectory)
         machine.endpoint = cluster.endpoint.description
+        machine.zone = options.zone
         try ClusterFiles.write(machine: machine, directory: options.dataDirectory)
         return NodeParts(
             ending: ending, engine: engine, drainControl: drainControl, notices: notices, indexes: indexes,

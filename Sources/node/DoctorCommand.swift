@@ -150,6 +150,9 @@ struct DoctorCommand: AsyncParsableCommand {
                 "disk", .fail, "\(existing) is not writable by this user",
                 cure: "chown it, or choose another --data-dir")
         }
+        if let warning = NetworkFileSystem.warning(about: existing) {
+            return Finding("disk", .warn, warning, cure: NetworkFileSystem.advice)
+        }
         guard let space = DiskSpace(below: existing) else {
             return Finding("disk", .warn, "cannot determine the free space in \(existing)")
         }

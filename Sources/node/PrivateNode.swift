@@ -80,7 +80,6 @@ struct PrivateNode: Sendable {
         let standard = NodeConfiguration()
         configuration.cluster = standard.cluster
         configuration.listen = standard.listen
-        configuration.cloud = standard.cloud
         configuration.http.listen = standard.http.listen
         configuration.log.file = ""
         configuration.work.exitWhenIdle = standard.work.exitWhenIdle

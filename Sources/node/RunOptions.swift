@@ -31,7 +31,7 @@ package struct RunOptions: ParsableArguments {
     @Option(help: "Node name (default: the host name).")
     package var name: String?
 
-    @Option(help: "Failure domain of this node, such as a rack or availability zone.")
+    @Option(help: "The node's failure domain, such as a rack (default: $NODE_ZONE, or the cloud's zone).")
     package var zone: String?
 
     @Option(help: ArgumentHelp("Hourly cost of this machine in dollars, shown by `node status`.", valueName: "dollars"))
@@ -117,7 +117,9 @@ package struct RunOptions: ParsableArguments {
         options.reusesResults = configuration.work.reuse == .on
         options.indexesResults = configuration.search.index
         options.membership = configuration.membership
-        let place = try place(configuration, seeds: seeds, directory: directory) { access($0, F_OK) == 0 }
+        let place = try place(
+            configuration, seeds: seeds, directory: directory, environment: ProcessInfo.processInfo.environment
+        ) { access($0, F_OK) == 0 }
         options.seeds = place.seeds
         options.listen = place.listen
         options.advertise = place.advertise
@@ -176,6 +178,19 @@ package struct RunOptions: ParsableArguments {
         Logger.Level(rawValue: configuration.log.level.rawValue) ?? .info
     }
 
+    /// `--zone`, else `NODE_ZONE`, else that of the file. Empty leaves it to the cloud. Throws `CommandFailure`.
+    func ownZone(_ configuration: NodeConfiguration, environment: [String: String]) throws -> String {
+        if let zone { return zone }
+        guard let named = environment["NODE_ZONE"], !named.isEmpty else { return configuration.zone }
+        let kind = ConfigurationKey.Text.label(mayBeEmpty: false)
+        guard kind.accepts(named) else {
+            throw CommandFailure(
+                "NODE_ZONE '\(named)' is not a valid zone", hint: "expected \(kind.expected)",
+                exitCode: ConfigurationError.exitCode)
+        }
+        return named
+    }
+
     private func ownName(_ configuration: NodeConfiguration) -> String {
         if let name { return name }
         if !configuration.name.isEmpty { return configuration.name }
@@ -188,7 +203,7 @@ package struct RunOptions: ParsableArguments {
     private static let wallFactor = 10
 
     static func workers(
-        _ configuration: NodeConfiguration, slotCount: Int, tessdata: String
+        _ configuration: NodeConfiguration, slotCount: Int, tessdata: String, share: MachineShare = .current()
     ) -> WorkerPoolConfiguration {
         var workers = WorkerPoolConfiguration(slots: slotCount, tessdata: tessdata)
         let best = configuration.ocr.bestTessdata
@@ -196,7 +211,9 @@ package struct RunOptions: ParsableArguments {
         workers.sandbox = configuration.worker.sandbox == .on ? .enforced : .off
         if configuration.ocr.engine == .library { workers.fastEngineOff = "the configuration says so" }
         workers.niceness = configuration.worker.nice
-        workers.memoryLimitBytes = UInt64(configuration.worker.memoryByteCount)
+        let fitting = share.workerAddressSpace(
+            slotCount: slotCount, prefetchByteCount: configuration.worker.prefetchByteCount)
+        workers.memoryLimitBytes = UInt64(min(configuration.worker.memoryByteCount, fitting ?? .max))
         workers.hardDeadline = configuration.limits.pageTimeout
         workers.wallDeadline = configuration.limits.pageTimeout * wallFactor
         // The recogniser is asked to stop a little before it is killed.
@@ -240,7 +257,7 @@ extension RunOptions {
     /// reach others, without a key that anybody shares.
     package func place(
         _ configuration: NodeConfiguration, seeds named: [String], directory: String,
-        exists: (_ path: String) -> Bool
+        environment: [String: String] = [:], exists: (_ path: String) -> Bool
     ) throws -> ClusterPlace {
         func chosen(_ flag: String?, _ configured: String) -> String? {
             flag ?? (configured.isEmpty ? nil : configured)
@@ -248,7 +265,8 @@ extension RunOptions {
         let place = ClusterPlace(
             seeds: named.isEmpty ? configuration.cluster.seeds : named,
             listen: chosen(listen, configuration.listen.address),
-            advertise: chosen(advertise, configuration.listen.advertise), zone: zone ?? configuration.zone,
+            advertise: chosen(advertise, configuration.listen.advertise),
+            zone: try ownZone(configuration, environment: environment),
             keyFile: chosen(key, configuration.cluster.keyFile))
         if let file = place.keyFile {
             guard exists(file) else {

@@ -155,6 +155,9 @@ package struct StartCommand: AsyncParsableCommand {
     /// id. Throws what the node has said if it ends before; ends it when the task is cancelled.
     static func spawn(_ arguments: [String], dataDirectory: String, logPath: String) async throws -> pid_t {
         try makeDirectory(dataDirectory)
+        if let warning = NetworkFileSystem.warning(about: dataDirectory) {
+            Output.message("warning: \(warning): \(NetworkFileSystem.advice)")
+        }
         let log = try openLog(logPath)
         defer { close(log) }
         let logEnd = lseek(log, 0, SEEK_END)

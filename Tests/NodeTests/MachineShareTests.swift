@@ -1,23 +1,28 @@
 // What a container, a batch system or `taskset` leaves of a machine, from the texts of such machines.
 
+import ClusterConfiguration
 import Foundation
 import NodeRuntime
+import SystemSupport
 import Testing
+import WorkerPool
 
 @testable import node
 
 @Suite struct MachineShareTests {
     private final class Machine {
         let root = NSTemporaryDirectory() + "machine-" + String(UInt64.random(in: 0 ..< .max), radix: 36)
+        let allowed: Int?
 
         /// - Parameters:
         ///   - allowed: of the process; the machine has 16 cores and 64 GiB.
         ///   - files: by path.
-        init(allowed: String = "0-15", _ files: [String: String]) throws {
+        init(allowed: Int? = 16, _ files: [String: String]) throws {
+            self.allowed = allowed
             let standard = [
                 "sys/devices/system/cpu/online": "0-15\n",
                 "proc/meminfo": "MemTotal:       67108864 kB\nMemFree:  1 kB\n",
-                "proc/self/status": "Name:\tnode\nCpus_allowed:\tffff\nCpus_allowed_list:\t\(allowed)\n",
+                "proc/self/status": "Name:\tnode\nCpus_allowed:\tffff\nCpus_allowed_list:\t0-127\n",
             ]
             for (path, text) in standard.merging(files, uniquingKeysWith: { $1 }) {
                 let file = URL(fileURLWithPath: root + "/" + path)
@@ -29,7 +34,7 @@ import Testing
 
         deinit { try? FileManager.default.removeItem(atPath: root) }
 
-        var share: MachineShare { .current(root: root) }
+        var share: MachineShare { .current(root: root, affinity: allowed) }
     }
 
     private static let second = "30 23 0:26 / /sys/fs/cgroup rw,nosuid - cgroup2 cgroup2 rw,nsdelegate\n"
@@ -41,9 +46,33 @@ import Testing
     }
 
     @Test func `affinity and cpusets count`() throws {
-        let machine = try Machine(allowed: "2,4-5", [:])
+        let machine = try Machine(allowed: 3, [:])
         #expect(machine.share.coreCount == 3)
         #expect(machine.share.limits == ["affinity or cpuset: 3 of 16 cores"])
+    }
+
+    @Test func `cores that are not online get no workers`() throws {
+        #expect(try Machine(allowed: 128, [:]).share.coreCount == 16)
+        let environment = ["OMP_NUM_THREADS": "", "OMP_THREAD_LIMIT": ""]
+        let scratch = try Machine([:])
+        let nproc = CommandResult.run([], program: "/usr/bin/nproc", environment: environment, files: scratch.root)
+        #expect("\(ProcessorAffinity.coreCount ?? 0)\n" == nproc.output)
+    }
+
+    @Test func `a worker's memory follows the limit of the control group`() throws {
+        func limit(_ files: [String: String], slots: Int) throws -> UInt64 {
+            let groups = ["proc/self/cgroup": "0::/\n", "proc/self/mountinfo": Self.second]
+            let share = try Machine(groups.merging(files) { $1 }).share
+            return RunOptions.workers(NodeConfiguration(), slotCount: slots, tessdata: "", share: share)
+                .memoryLimitBytes >> 20
+        }
+        let container = ["sys/fs/cgroup/memory.max": "\(4 << 30)\n"]
+        let pod = container.merging(["sys/fs/cgroup/memory.oom.group": "1\n"]) { $1 }
+        #expect(try limit([:], slots: 4) == 4_096)
+        #expect(try limit(["sys/fs/cgroup/memory.max": "\(32 << 30)\n"], slots: 4) == 4_096)
+        #expect(try limit(container, slots: 4) == 3_904, "the kernel would kill only that worker")
+        #expect(try limit(pod, slots: 4) == 1_120, "all four at their limit leave room for the node")
+        #expect(try limit(pod, slots: 64) == 573, "an ordinary page always fits")
     }
 
     @Test func `of nested groups the tightest limit counts, whoever set it`() throws {
@@ -101,7 +130,7 @@ import Testing
 
     @Test func `the doctor divides what the process may use`() throws {
         let share = try Machine(
-            allowed: "0-3",
+            allowed: 4,
             [
                 "proc/self/cgroup": "0::/\n", "proc/self/mountinfo": Self.second,
                 "sys/fs/cgroup/cpu.max": "150000 100000\n", "sys/fs/cgroup/memory.max": "1000000000\n",
@@ -116,7 +145,7 @@ import Testing
 
     @Test func `texts that make no sense limit nothing`() throws {
         let share = try Machine(
-            allowed: "7-3",
+            allowed: nil,
             [
                 "proc/self/cgroup": "x\n0::/a\n:::::\n", "proc/self/mountinfo": " - \n1 2 3\n" + Self.second,
                 "proc/meminfo": "MemTotal: -\n", "sys/fs/cgroup/cpu.max": "0 0\n", "sys/fs/cgroup/a/cpu.max": "nan 1\n",
@@ -124,7 +153,7 @@ import Testing
             ]
         ).share
         #expect(share.coreCount == 16 && share.memoryByteCount == nil && share.limits == [])
-        #expect(MachineShare.current(root: "/nonexistent").workerCount == 1)
+        #expect(MachineShare.current(root: "/nonexistent", affinity: nil).workerCount == 1)
         #expect(MachineShare.current().coreCount >= 1)
     }
 }

@@ -20,6 +20,8 @@ struct MachineFacts: Hashable, Sendable {
     var directory = ""
     /// Where the node was reached.
     var endpoint = ""
+    /// The zone that the node had.
+    var zone = ""
 
     /// Why a directory that was used under `earlier` may be in use elsewhere; nil when it is where it was.
     func doubt(since earlier: MachineFacts) -> String? {
@@ -72,6 +74,7 @@ struct MachineFacts: Hashable, Sendable {
         start \(start)
         directory \(directory)
         endpoint \(endpoint)
+        zone \(zone)
 
         """
     }
@@ -87,6 +90,7 @@ struct MachineFacts: Hashable, Sendable {
             case "start": start = parts[1]
             case "directory": directory = parts[1]
             case "endpoint": endpoint = parts[1]
+            case "zone": zone = parts[1]
             default: continue
             }
         }

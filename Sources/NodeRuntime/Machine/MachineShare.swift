@@ -5,6 +5,7 @@
 
 internal import ClusterModel
 import Glibc
+internal import SystemSupport
 
 /// The cores and the memory that are there for this process.
 package struct MachineShare: Hashable, Sendable {
@@ -15,6 +16,11 @@ package struct MachineShare: Hashable, Sendable {
     /// What leaves less than the machine has: "a quota of 1.5 cores", for people; empty where nothing does.
     package let limits: [String]
 
+    /// The memory limit of the control groups; nil if there is none below the machine's memory.
+    let groupByteCount: Int?
+    /// Whether the kernel kills all processes of the group, the node included, when it runs out of memory. Kubernetes sets this.
+    let isKilledAsGroup: Bool
+
     /// Memory that a worker should have; pages of usual size need 150 to 400 MB.
     package static let workerByteCount = 400_000_000
 
@@ -24,16 +30,35 @@ package struct MachineShare: Hashable, Sendable {
         return max(1, min(coreCount, fitting, Limits.workerCount))
     }
 
+    /// What the node process needs besides prefetched images.
+    private static let nodeByteCount: Int = 128 << 20
+    /// Address space of a worker that takes no memory of its own: shared libraries, and stacks that are never touched.
+    private static let mappedByteCount: Int = 192 << 20
+
+    /// The address space that one worker may use under the control group's memory limit; nil if there is no such limit.
+    ///
+    /// Where exhausting the group's memory would kill the node, the workers get equal shares. Elsewhere the kernel kills only
+    /// a worker, so one large page may use what the others leave. It is never too little for an ordinary page.
+    package func workerAddressSpace(slotCount: Int, prefetchByteCount: Int) -> Int? {
+        guard let groupByteCount else { return nil }
+        let available = groupByteCount - Self.nodeByteCount - prefetchByteCount
+        let share = isKilledAsGroup ? available / max(1, slotCount) : available
+        return max(share, Self.workerByteCount) + Self.mappedByteCount
+    }
+
+    /// Asks the kernel.
+    package static func current() -> MachineShare { current(root: "", affinity: ProcessorAffinity.coreCount) }
+
     /// Reads the system's texts.
     ///
-    /// - Parameter root: the folder below which /proc and /sys are; another one than "" for tests.
-    package static func current(root: String = "") -> MachineShare {
+    /// - Parameters:
+    ///   - root: the folder below which /proc and /sys are; another one than "" for tests.
+    ///   - affinity: the number of cores that affinity and cpusets allow, if known.
+    package static func current(root: String, affinity: Int?) -> MachineShare {
         let groups = ControlGroups(root: root)
         var limits: [String] = []
         let online = count(ofList: KernelText.read(root + "/sys/devices/system/cpu/online") ?? "")
-        // The kernel keeps the affinity within the cpusets of all groups above.
-        let allowed = KernelText.value("Cpus_allowed_list", in: KernelText.read(root + "/proc/self/status"))
-        var cores = max(1, count(ofList: allowed ?? "") ?? online ?? 1)
+        var cores = max(1, [affinity, online].compactMap(\.self).min() ?? 1)
         if let online, cores < online { limits.append("affinity or cpuset: \(cores) of \(online) cores") }
         if let quota = groups.coreQuota, quota < Double(cores) {
             // Part of a core more is used by one worker more.
@@ -42,12 +67,11 @@ package struct MachineShare: Hashable, Sendable {
         }
         let machine = KernelText.value("MemTotal", in: KernelText.read(root + "/proc/meminfo"))
             .flatMap { Int($0.prefix { $0.isNumber }) }.map { $0 << 10 }
-        var memory = machine
-        if let limit = groups.memoryByteCount, limit < machine ?? .max {
-            memory = limit
-            limits.append("memory limit: \(limit >> 20) MiB")
-        }
-        return MachineShare(coreCount: cores, memoryByteCount: memory, limits: limits)
+        let limit = groups.memoryByteCount.flatMap { $0 < machine ?? .max ? $0 : nil }
+        if let limit { limits.append("memory limit: \(limit >> 20) MiB") }
+        return MachineShare(
+            coreCount: cores, memoryByteCount: limit ?? machine, limits: limits, groupByteCount: limit,
+            isKilledAsGroup: groups.isKilledAsGroup)
     }
 
     private static func text(_ cores: Double) -> String {
@@ -77,6 +101,8 @@ struct ControlGroups {
     private(set) var coreQuota: Double?
     /// Nil where there is no limit.
     private(set) var memoryByteCount: Int?
+    /// Whether one of them has `memory.oom.group` set.
+    private(set) var isKilledAsGroup: Bool = false
 
     /// A group has no more above it than this.
     private static let depthLimit = 64
@@ -123,6 +149,7 @@ struct ControlGroups {
         if words.count == 2 { note(quota: Double(words[0]), period: Double(words[1])) }
         // Above the first of them the group is slowed down, above the other one its processes are killed.
         for name in ["memory.high", "memory.max"] { note(memory: KernelText.number(folder + "/" + name)) }
+        if KernelText.number(folder + "/memory.oom.group") == 1 { isKilledAsGroup = true }
     }
 
     private mutating func readFirst(_ folder: String) {
