@@ -2,6 +2,7 @@
 
 package import ClusterModel
 import Glibc
+internal import SystemSupport
 
 /// What tells one state of a file from another.
 package struct FileFacts: Hashable, Sendable {
@@ -64,14 +65,17 @@ package final class OpenFile: Sendable {
 package enum FileSource {
     /// Opens a job's file for reading.
     ///
-    /// Transient: missing, unreadable. Permanent: not a regular file, empty, larger than `maximumBytes`.
+    /// Transient: missing, unreadable. Permanent: the node's database, not a regular file, empty, larger than `maximumBytes`.
     package static func openFile(_ source: SourceReference, maximumBytes: Int) -> Result<OpenFile, Failure> {
         guard source.isPath, !source.bytes.contains(0) else {
             return .failure(Failure(.sourceUnreadable, "not a path of this machine: \(source.text)"))
         }
         // Not blocking: a pipe that somebody put in the place of a file must not hold a slot.
-        let descriptor = CPath.with(source.bytes) { Glibc.open($0, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY) }
+        let descriptor = ProtectedFiles.open(source.bytes, flags: O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)
         guard descriptor >= 0 else {
+            if errno == ProtectedFiles.refusal {
+                return .failure(Failure(.unsupportedFormat, "\(source.text) \(ProtectedFiles.refusalText)"))
+            }
             let reason = "\(source.text): \(String(cString: strerror(errno)))"
             return .failure(
                 Failure(errno == ENOENT || errno == ENOTDIR ? .sourceMissing : .sourceUnreadable, reason))

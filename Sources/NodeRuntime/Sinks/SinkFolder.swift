@@ -3,6 +3,7 @@
 internal import ClusterModel
 import Glibc
 internal import Results
+internal import SystemSupport
 
 /// Files appear by a rename after their bytes are on disk; the folder is synced behind it.
 struct SinkFolder: SinkStorage {
@@ -14,7 +15,8 @@ struct SinkFolder: SinkStorage {
     var text: String { path }
 
     private static func error(_ what: String, _ code: CInt = errno) -> SinkError {
-        SinkError("\(what): \(String(cString: strerror(code)).lowercased())")
+        if code == ProtectedFiles.refusal { return SinkError("\(what): the file \(ProtectedFiles.refusalText)") }
+        return SinkError("\(what): \(String(cString: strerror(code)).lowercased())")
     }
 
     /// Runs blocking work.
@@ -59,7 +61,7 @@ struct SinkFolder: SinkStorage {
     func contents(_ name: String, limit: Int) async throws(SinkError) -> [UInt8]? {
         let path = path + "/" + name
         return try await run { () throws(SinkError) in
-            let descriptor = open(path, O_RDONLY | O_CLOEXEC)
+            let descriptor = ProtectedFiles.open(Array(path.utf8), flags: O_RDONLY | O_CLOEXEC)
             guard descriptor >= 0 else {
                 if errno == ENOENT || errno == ENOTDIR { return nil }
                 throw Self.error("\(path) cannot be read")
@@ -91,7 +93,7 @@ struct SinkFolder: SinkStorage {
     func read(_ name: String, _ body: ([UInt8]) throws -> Void) async throws {
         let path = path + "/" + name
         let descriptor = try await run { () throws(SinkError) in
-            let descriptor = open(path, O_RDONLY | O_CLOEXEC)
+            let descriptor = ProtectedFiles.open(Array(path.utf8), flags: O_RDONLY | O_CLOEXEC)
             guard descriptor >= 0 else { throw Self.error("\(path) cannot be read") }
             return descriptor
         }
@@ -119,7 +121,8 @@ struct SinkFolder: SinkStorage {
 
     private static func write(_ folder: String, _ name: String, _ bytes: [UInt8]) throws(SinkError) {
         let temporary = "\(folder)/.\(name).partial"
-        let descriptor = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o666)
+        let descriptor = ProtectedFiles.open(
+            Array(temporary.utf8), flags: O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode: 0o666)
         guard descriptor >= 0 else { throw error("\(folder) cannot be written") }
         adoptMode(of: folder, descriptor, 0o666)
         var position = 0
