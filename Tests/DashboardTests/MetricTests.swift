@@ -10,6 +10,7 @@ import Testing
         figures.slots = 2
         figures.pages = 7
         figures.cost = 0.5
+        figures.clusterCost = 22
         return figures
     }
 
@@ -37,6 +38,7 @@ import Testing
         #expect(text.contains("ocr_jobs_ended_total{outcome=\"done\"} 3\n"))
         #expect(text.contains("ocr_pages_total 7\n") && text.contains("\nocr_slots 2\n"))
         #expect(text.contains("ocr_cost_dollars_total 0.5\n"))
+        #expect(text.contains("\nocr_cluster_cost_dollars_total 22\n"))
         #expect(!text.contains("ocr_slots_busy"))
     }
 

@@ -9,6 +9,16 @@ import Wire
 @Suite struct ClusterFiguresTests {
     private let start = ContinuousClock.now
 
+    @Test func `the cluster's cost includes machines that have left`() {
+        var own = Ocr_V1_NodeStatus()
+        own.costSoFar = 12
+        var status = Ocr_V1_StatusResponse()
+        status.nodes = [own]
+        status.work.costSoFar = 22
+        let figures = NodeFigures(status, failures: FailureSummary(), MachineGauges(directory: "/") { 0 })
+        #expect(figures.cost == 12 && figures.clusterCost == 22)
+    }
+
     @Test(arguments: [(1, 0.0), (4, 2), (300, 150)])
     func `the more nodes are scraped, the less often they ask each other`(count: Int, seconds: Double) {
         let figures = ClusterFigures()

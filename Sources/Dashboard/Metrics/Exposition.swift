@@ -112,6 +112,9 @@ extension Exposition {
             node.isComplete ? 1.0 : 0)
         add("ocr_cluster_missing_jobs", .gauge, "Accepted jobs that are on no node.", node.missingJobs)
         add("ocr_cluster_failures", .gauge, "Failed jobs in the whole cluster.", by: "reason", node.failures)
+        add(
+            "ocr_cluster_cost_dollars_total", .counter, "Cost of all machines so far, including those that have left.",
+            node.clusterCost)
         add("ocr_members", .gauge, "Members of the cluster, as this node sees them.", by: "state", node.members)
         add(
             "ocr_shards_under_replicated", .gauge, "Under-replicated shards, as this node sees them.",

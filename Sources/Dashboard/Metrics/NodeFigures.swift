@@ -45,6 +45,8 @@ package struct NodeFigures: Sendable {
     /// Dollars.
     package var cost: Double?
     package var costPerHour: Double?
+    /// Dollars that all machines have cost, including those that have left.
+    package var clusterCost: Double?
     package var uptimeSeconds: Double?
     /// Time that slots waited for images.
     package var waitingSeconds: Double?

@@ -88,6 +88,7 @@ extension NodeFigures {
         diskBytes = node.hasDiskBytes ? node.diskBytes : nil
         cost = node.hasCostSoFar ? node.costSoFar : nil
         costPerHour = node.hasCostPerHour ? node.costPerHour : nil
+        clusterCost = work.hasCostSoFar ? work.costSoFar : nil
         uptimeSeconds = node.uptimeSeconds
         waitingSeconds = node.hasWaitingSeconds ? node.waitingSeconds : nil
         isLedgerWritable = node.ledger.isEmpty
