@@ -8,10 +8,9 @@ extension Slot {
     func run() {
         var child: WorkerChild?
         var failedStarts = 0
-        // How a worker ended that tried the fast functions and did not get ready.
-        var deathWithFastEngine: String?
+        var history = StartHistory()
         while true {
-            guard let worker = child ?? startWorker(&failedStarts, &deathWithFastEngine) else {
+            guard let worker = child ?? startWorker(&failedStarts, &history) else {
                 if stopDeadline != nil { break }
                 continue
             }
@@ -74,16 +73,13 @@ extension Slot {
     // MARK: Starting and ending workers
 
     /// A worker that is ready, or nil after one failed attempt and its pause, or when the slot stops.
-    private func startWorker(_ failedStarts: inout Int, _ deathWithFastEngine: inout String?) -> WorkerChild? {
+    private func startWorker(_ failedStarts: inout Int, _ history: inout StartHistory) -> WorkerChild? {
         guard stopDeadline == nil else { return nil }
         let next = shared.withLock { shared in
             shared.statistics.state = .starting
             return shared.queue.first
         }
-        // Whoever dies before it is ready may have died of them: the next one goes without, and tells by getting ready.
-        let fastEngineOff =
-            engineSwitch.offReason
-            ?? deathWithFastEngine.map { "a worker exited while testing the fast engine: \($0)" }
+        let fastEngineOff = engineSwitch.offReason ?? history.reasonToSkipFastEngine
         let hello = WorkerHello(
             slot: index.rawValue, parentPID: getpid(), tessdata: configuration.tessdata,
             bestTessdata: configuration.bestTessdata, niceness: configuration.niceness,
@@ -106,13 +102,12 @@ extension Slot {
                 }
                 callbacks.onEvent(
                     .started(slot: index, pid: worker.pid, sandbox: ready.sandbox, engine: ready.engine))
-                if deathWithFastEngine != nil, let fastEngineOff { turnOffFastEngine(because: fastEngineOff) }
-                deathWithFastEngine = nil
+                if let reason = history.crash { turnOffFastEngine(because: reason) }
+                history = StartHistory()
                 return worker
             case .failure(let failure):
                 detail = failure.detail
-                // If it goes wrong without them as well, they are not to blame.
-                deathWithFastEngine = fastEngineOff == nil ? detail : nil
+                history.note(failure, triedFastEngine: fastEngineOff == nil)
             }
         }
         guard stopDeadline == nil else { return nil }

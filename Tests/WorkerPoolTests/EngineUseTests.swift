@@ -46,6 +46,19 @@ import WorkerPool
         #expect(Self.engines(harness.mailbox.now).allSatisfy { !$0.isFast })
     }
 
+    @Test func `slow starts do not turn the fast engine off, and the next worker tries it again`() throws {
+        let harness = try PoolHarness(arguments: ["worker-slow-with-fast-engine"]) {
+            $0.startDeadline = .seconds(1)
+            $0.recycleAfterJobs = 1
+        }
+        #expect(try harness.run("ok", 1).isRecognised)
+        try harness.mailbox.await("a start that hangs after the first worker was recycled") { content -> Void? in
+            let later = content.events.drop { if case .recycled = $0 { false } else { true } }
+            return later.contains { if case .startFailed = $0 { true } else { false } } ? () : nil
+        }
+        #expect(Self.offReason(harness.mailbox.now) == nil)
+    }
+
     @Test func `what the configuration turns off is never tried`() throws {
         let harness = try PoolHarness(arguments: ["worker-without-fast-engine"]) {
             $0.fastEngineOff = "the configuration says so"

@@ -11,6 +11,9 @@ case "worker": WorkerProcess.run { FixtureRecogniser(hello: $0) }
 // Dies of the fast functions, as one may whose library is not what it seems.
 case "worker-without-fast-engine":
     WorkerProcess.run(prepare: { if $0.fastEngineOff == nil { abort() } }) { FixtureRecogniser(hello: $0) }
+// Never becomes ready with the fast engine, as on a machine that is overloaded.
+case "worker-slow-with-fast-engine":
+    WorkerProcess.run(prepare: { while $0.fastEngineOff == nil { pause() } }) { FixtureRecogniser(hello: $0) }
 case "parent": runParent(tessdata: arguments[2])
 case "cannot-start":
     let line = Array("error while loading shared libraries: libfixture.so.5\n".utf8)

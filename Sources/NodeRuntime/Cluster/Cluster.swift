@@ -286,9 +286,10 @@ final class Cluster: Sendable {
         guard !endpoints.isEmpty else {
             throw AdminError.badUsage("none of the seeds can be resolved: \(seeds.joined(separator: ", "))")
         }
+        let deadline = ContinuousClock.now + timeout
         let joined = try await joinState.join(within: timeout) { [loop] in loop.post(.join(endpoints)) }
         await calls.finishWriting()
-        if let trouble = await reached.look().flatMap({ $0.text(endpoint) }) {
+        if let trouble = await reached.verify(until: deadline).flatMap({ $0.text(endpoint) }) {
             throw AdminError(
                 code: "address", message: "joined through \(joined.through), but \(trouble)",
                 hint: "start the node with an address that other nodes can reach: --advertise HOST:PORT", exitCode: 2)

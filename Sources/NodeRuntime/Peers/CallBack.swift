@@ -10,6 +10,12 @@ struct AddressTrouble: Hashable, Sendable {
     var tcp: String?
     var udp: String?
 
+    /// What a member reports for a call that timed out. Nodes of all releases send this text: do not change it.
+    static let timeoutText: String = "nobody answers there"
+
+    /// Whether something failed, and nothing failed in another way than by a timeout.
+    var isTimeout: Bool { Set([tcp, udp].compactMap(\.self)) == [Self.timeoutText] }
+
     /// Nil when both ways lead back.
     func text(_ endpoint: Endpoint) -> String? {
         switch (tcp, udp) {
@@ -21,21 +27,42 @@ struct AddressTrouble: Hashable, Sendable {
 }
 
 enum CallBack {
-    private static let patience = Duration.seconds(10)
+    /// The result of asking a member for a call-back.
+    enum Outcome: Hashable, Sendable {
+        case reported(AddressTrouble)
+        /// One of the two nodes was too slow for a timeout to mean anything.
+        case inconclusive
+        /// The member is gone, or too old to know call-backs.
+        case unavailable
 
-    /// Asks a member to call this node back. Nil where it does not answer, or is too old to know of this.
+        /// Judges a member's report by how long it took to arrive.
+        init(_ trouble: AddressTrouble, after duration: Duration) {
+            self = trouble.isTimeout && duration > CallBack.promptReport ? .inconclusive : .reported(trouble)
+        }
+    }
+
+    private static let patience = Duration.seconds(10)
+    /// Two nodes that are not overloaded exchange the report of a timeout within this time.
+    static let promptReport: Duration = ClusterProbe.timeout + .seconds(1)
+
+    /// Asks a member to call this node back.
     static func ask(
         _ member: Endpoint, clients: PeerClients, cluster: ClusterIdentity, identity: MemberIdentity, at own: Endpoint
-    ) async -> AddressTrouble? {
+    ) async -> Outcome {
         // Nobody answers this ping but the one who is asked: it names no target.
         let ping = GossipPacket(sender: identity, kind: .gossip)
         var request = GossipCodec.probeRequest(packet: ping, cluster: cluster)
         request.callBack = GossipCodec.encode(own)
+        let start = ContinuousClock.now
         let answer = await clients.ask(PeerMethod.Probe.self, request, at: member, member: nil, timeout: patience)
-        guard let response = try? answer.get(), response.hasTcpTrouble, response.hasUdpTrouble else { return nil }
-        return AddressTrouble(
+        if case .failure(let failure) = answer, failure.kind == .timedOut { return .inconclusive }
+        guard let response = try? answer.get(), response.hasTcpTrouble, response.hasUdpTrouble else {
+            return .unavailable
+        }
+        let trouble = AddressTrouble(
             tcp: response.tcpTrouble.isEmpty ? nil : response.tcpTrouble,
             udp: response.udpTrouble.isEmpty ? nil : response.udpTrouble)
+        return Outcome(trouble, after: ContinuousClock.now - start)
     }
 
     /// Calls a member that has asked for it.
@@ -58,7 +85,7 @@ enum CallBack {
     private static func trouble(_ outcome: ProbeOutcome) -> String {
         switch outcome {
         case .answered: ""
-        case .silent: "no response from that address"
+        case .silent: AddressTrouble.timeoutText
         case .refused(let why): why
         }
     }

@@ -24,6 +24,8 @@ package struct ClusterProbe: Sendable {
 
     private static let tries = 3
     private static let patience = Duration.seconds(1)
+    /// How long a probe waits before its outcome is `silent`.
+    static let timeout: Duration = patience * tries
 
     /// Reads the keys that a node of this data directory would use, and changes nothing. Returns nil when there are none.
     ///
@@ -115,7 +117,7 @@ package struct ClusterProbe: Sendable {
         let sent = ContinuousClock.now
         let result = await clients.ask(
             PeerMethod.Probe.self, GossipCodec.probeRequest(packet: ping, cluster: cluster), at: endpoint, member: nil,
-            timeout: Self.patience * Self.tries)
+            timeout: Self.timeout)
         let took = ContinuousClock.now - sent
         await clients.close()
         switch result {

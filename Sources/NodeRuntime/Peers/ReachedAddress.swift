@@ -6,10 +6,10 @@ import Synchronization
 /// Has this node called back after it has joined, and again while it is not reached.
 final class ReachedAddress: Sendable {
     private struct State {
-        var ask: (@Sendable (Endpoint) async -> AddressTrouble?)?
+        var ask: (@Sendable (Endpoint) async -> CallBack.Outcome)?
         var onTrouble: (@Sendable (AddressTrouble) -> Void)?
         var member: Endpoint?
-        var trouble: AddressTrouble?
+        var evidence = AddressEvidence()
         var isLooking = false
     }
 
@@ -18,10 +18,10 @@ final class ReachedAddress: Sendable {
 
     private let state = Mutex(State())
 
-    var trouble: AddressTrouble? { state.withLock { $0.trouble } }
+    var trouble: AddressTrouble? { state.withLock { $0.evidence.trouble } }
 
     func set(
-        _ ask: @escaping @Sendable (Endpoint) async -> AddressTrouble?,
+        _ ask: @escaping @Sendable (Endpoint) async -> CallBack.Outcome,
         onTrouble: @escaping @Sendable (AddressTrouble) -> Void
     ) {
         state.withLock { ($0.ask, $0.onTrouble) = (ask, onTrouble) }
@@ -36,23 +36,36 @@ final class ReachedAddress: Sendable {
         }
         guard begins else { return }
         Task {
-            while let trouble = await look(), trouble != AddressTrouble() {
+            while await look()?.isOpen == true {
                 do { try await Task.sleep(for: Self.pause) } catch { break }
             }
             state.withLock { $0.isLooking = false }
         }
     }
 
-    /// Asks the member that has let this node in to call it. Nil when it cannot tell.
-    func look() async -> AddressTrouble? {
-        let (ask, member) = state.withLock { ($0.ask, $0.member) }
-        guard let ask, let member, let trouble = await ask(member) else { return nil }
-        let onNews = state.withLock { state in
-            defer { state.trouble = trouble }
-            return state.trouble == trouble || trouble == AddressTrouble() ? nil : state.onTrouble
+    /// Asks for call-backs until they prove the address right or wrong, or no further one fits before the deadline. Returns
+    /// the problem that is proven.
+    func verify(until deadline: ContinuousClock.Instant) async -> AddressTrouble? {
+        for _ in 0..<AddressEvidence.timeoutCount {
+            guard let evidence = await look(), evidence.isOpen, evidence.trouble == nil,
+                ContinuousClock.now + CallBack.promptReport < deadline
+            else { break }
         }
-        onNews?(trouble)
         return trouble
+    }
+
+    /// Asks the member that has let this node in to call it. Nil when there is none yet.
+    private func look() async -> AddressEvidence? {
+        let (ask, member) = state.withLock { ($0.ask, $0.member) }
+        guard let ask, let member else { return nil }
+        let outcome = await ask(member)
+        let (before, evidence, onTrouble) = state.withLock { state in
+            let before = state.evidence.trouble
+            state.evidence.note(outcome)
+            return (before, state.evidence, state.onTrouble)
+        }
+        if let trouble = evidence.trouble, trouble != before { onTrouble?(trouble) }
+        return evidence
     }
 }
 
