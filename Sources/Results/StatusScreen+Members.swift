@@ -3,7 +3,7 @@
 internal import Wire
 
 /// Members of a cluster as rows.
-struct MemberTable {
+package struct MemberTable {
     private let response: Ocr_V1_StatusResponse
 
     /// Rows above which the rest is summed up.
@@ -13,16 +13,35 @@ struct MemberTable {
     /// Digits of an id that tell apart members of one name.
     private static let idLength = 8
 
+    /// Seconds after which other nodes have taken over a dead node's shards: `CoordinatorTiming.replaceAfter`.
+    package static let replacementSeconds: Double = 300
+    /// Rows that dead nodes get when there are many.
+    private static let deadRowCount: Int = 3
+
     init(_ response: Ocr_V1_StatusResponse) { self.response = response }
 
     /// - Parameter room: lines that there are for the table; nil: no limit but `rowCount`.
     func lines(width: Int, room: Int?, usesColor: Bool) -> [String] {
-        let total = response.nodes.count
+        let replaced = response.nodes.count(where: Self.isReplaced)
+        guard replaced > Self.deadRowCount else {
+            return lines(of: response.nodes, width: width, room: room, usesColor: usesColor)
+        }
+        let others = response.nodes.filter { !Self.isReplaced($0) }
+        return lines(of: others, width: width, room: room.map { $0 - 1 }, usesColor: usesColor)
+            + ["and \(HumanText.count(UInt64(replaced))) dead nodes that were replaced: node status --json"]
+    }
+
+    private static func isReplaced(_ node: Ocr_V1_NodeStatus) -> Bool {
+        node.state == "dead" && node.ageSeconds >= replacementSeconds
+    }
+
+    private func lines(of nodes: [Ocr_V1_NodeStatus], width: Int, room: Int?, usesColor: Bool) -> [String] {
+        let total = nodes.count
         var limit = Self.rowCount
         // Headings, and the line that sums up the rest.
         if let room { limit = min(limit, max(Self.leastRowCount, room - 1 - (total > room - 1 ? 1 : 0))) }
         let isCut = total > limit
-        let ordered = isCut ? byUrgency : byName
+        let ordered = isCut ? Self.withDeadRows(byUrgency(nodes), limit: limit) : byName(nodes)
         let shown = Array(ordered.prefix(limit))
         let table = table(of: shown, width: width)
         guard let heading = table.first else { return [] }
@@ -35,15 +54,27 @@ struct MemberTable {
     // MARK: Order
 
     /// Present members by name, then those that died, then those that left.
-    private var byName: [Ocr_V1_NodeStatus] {
-        response.nodes.sorted { left, right in
+    private func byName(_ nodes: [Ocr_V1_NodeStatus]) -> [Ocr_V1_NodeStatus] {
+        nodes.sorted { left, right in
             (Self.departure(left), left.name, left.id) < (Self.departure(right), right.name, right.id)
         }
     }
 
-    /// Members with a problem first, then the busiest; those that left come last.
-    private var byUrgency: [Ocr_V1_NodeStatus] {
-        response.nodes.sorted { left, right in
+    /// Moves a few dead nodes into the last of `limit` rows, so that live nodes do not crowd them all out.
+    private static func withDeadRows(_ ordered: [Ocr_V1_NodeStatus], limit: Int) -> [Ocr_V1_NodeStatus] {
+        let live = ordered.prefix { departure($0) == 0 }
+        let dead = ordered.dropFirst(live.count).prefix(min(deadRowCount, limit / 3)).prefix { $0.state == "dead" }
+        let liveRows = limit - dead.count
+        var rows = Array(live.prefix(liveRows))
+        rows += dead
+        rows += live.dropFirst(liveRows)
+        rows += ordered.dropFirst(live.count + dead.count)
+        return rows
+    }
+
+    /// Live members with a problem first, then the busiest; then the dead, and those that left.
+    private func byUrgency(_ nodes: [Ocr_V1_NodeStatus]) -> [Ocr_V1_NodeStatus] {
+        nodes.sorted { left, right in
             let (first, second) = (Self.urgency(left), Self.urgency(right))
             if first != second { return first < second }
             if left.pending != right.pending { return left.pending > right.pending }
@@ -63,9 +94,9 @@ struct MemberTable {
     private static func urgency(_ node: Ocr_V1_NodeStatus) -> Int {
         switch node.state {
         case "suspect": 0
-        case "dead": 1
         case "draining": 3
-        case "left": 6
+        case "dead": 6
+        case "left": 7
         default:
             if !node.ledger.isEmpty || (node.hasDatagramsBlocked && node.datagramsBlocked) {
                 2

@@ -33,6 +33,8 @@ package final class PeerClients: Sendable {
         /// All that are not closed, retired ones too.
         var live: [ObjectIdentifier: PeerConnection] = [:]
         var useCount: UInt64 = 0
+        /// Connections that are kept beyond the limit, and until when.
+        var reserve: (count: Int, until: ContinuousClock.Instant)?
         var isClosed = false
     }
 
@@ -65,6 +67,21 @@ package final class PeerClients: Sendable {
 
     /// Connections that are open or being made.
     package var openConnectionCount: Int { state.withLock { $0.live.count } }
+
+    /// Announces a call to each of `count` members that is likely to be repeated, as `status` and `wait` make them. For one idle
+    /// timeout their connections are kept in addition to the usual ones, so that the next round needs no handshakes. Nodes that
+    /// poll nobody do not pay the memory for a connection to every member.
+    package func reserveConnections(_ count: Int) {
+        let until = ContinuousClock.now + idleTimeout
+        state.withLock { state in
+            let reserved = max(count, Self.reservedCount(state))
+            state.reserve = (min(reserved, TransportLimits.pollingConnectionCount), until)
+        }
+    }
+
+    private static func reservedCount(_ state: State) -> Int {
+        state.reserve.map { ContinuousClock.now < $0.until ? $0.count : 0 } ?? 0
+    }
 
     // MARK: Attempts
 
@@ -157,7 +174,9 @@ package final class PeerClients: Sendable {
             guard new.begin() else { return (nil, nil) }
             state.kept[target] = Kept(connection: new, lastUse: state.useCount)
             state.live[ObjectIdentifier(new)] = new
-            if state.kept.count > connectionLimit { surplus = Self.dropLeastUseful(&state, except: target) }
+            if state.kept.count > connectionLimit + Self.reservedCount(state) {
+                surplus = Self.dropLeastUseful(&state, except: target)
+            }
             return (new, state.identity)
         }
         surplus?.retire()

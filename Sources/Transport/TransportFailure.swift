@@ -27,6 +27,8 @@ package enum TransportLimits {
     package static let handshakeTimeout = Duration.seconds(10)
     /// Connections that a client keeps; beyond them the least recently used one is given up.
     package static let clientConnectionCount = 64
+    /// Further connections that a client keeps while it polls all members of a cluster.
+    package static let pollingConnectionCount: Int = 1_024
     /// A client's connection without calls is closed after this time.
     package static let clientIdleTimeout = Duration.seconds(60)
     /// A server closes connections without calls after this time, should a client never do it.

@@ -112,18 +112,31 @@ import Wire
 
                 NODE     ADDRESS         STATE     BUSY  PENDING    DONE  FAILED  JOBS/S  AGE  BOOT  NOTES
                 scan-57  10.0.0.57:7400  SUSPECT    3/8        0  57,000       0    28.5  1 s    57
-                scan-58  10.0.0.58:7400  DEAD       4/8        0  58,000       0    29.0  1 s    58
                 scan-60  10.0.0.60:7400  alive      6/8        0  60,000       0    30.0  1 s    60  udp blocked
                 scan-59  10.0.0.59:7400  draining   5/8        0  59,000       0    29.5  1 s    59
                 scan-55  10.0.0.55:7400  alive      1/8      550  55,000       0    27.5  1 s    55
                 scan-54  10.0.0.54:7400  alive      0/8      540  54,000       0    27.0  1 s    54
+                scan-53  10.0.0.53:7400  alive      8/8      530  53,000       0    26.5  1 s    53
                 """)
         #expect(
             lines.dropFirst(44).joined(separator: "\n") == """
-                scan-20  10.0.0.20:7400  alive      2/8      200  20,000       0    10.0  1 s    20
+                scan-58  10.0.0.58:7400  DEAD       4/8        0  58,000       0    29.0  1 s    58
                 and 20 more: 19 alive, 1 left; 73/152 busy, 1,900 pending
 
                 """)
+    }
+
+    @Test(arguments: [(1.0, 36), (3_600, 0)])
+    func `live nodes come before the dead, and those that were replaced are summed up`(age: Double, deadRows: Int) {
+        let dead = (5...54).map { number in
+            var node = Self.node(number, "dead")
+            node.ageSeconds = age
+            return node
+        }
+        let screen = StatusReport(Self.response(dead + (1...4).map { Self.node($0) })).screen(width: 120)
+        let rows = screen.split(separator: "\n").filter { $0.hasPrefix("scan-") }
+        #expect(rows.map { $0.contains("alive") } == [true, true, true, true] + repeatElement(false, count: deadRows))
+        #expect(screen.contains(deadRows == 0 ? "and 50 dead nodes that were replaced" : "and 14 more: 14 dead"))
     }
 
     @Test func `the screen fits the terminal`() {

@@ -221,6 +221,22 @@ import Wire
         }
     }
 
+    @Test(arguments: [(0, 1), (2, 2)])
+    func `polling keeps a connection to every member beyond the limit`(reserved: Int, kept: Int) async throws {
+        try await withServer(keyring: Keyring(old)) { _, endpoint, _ in
+            try await withClients(keyring: Keyring(old), connectionLimit: 1, idleTimeout: .seconds(3_600)) { clients in
+                clients.reserveConnections(reserved)
+                for member in [node(1), nil, node(1), nil] {
+                    let answer = await clients.ask(
+                        PeerMethod.Probe.self, Ocr_V1_ProbeRequest(), at: endpoint, member: member,
+                        timeout: Loopback.patience)
+                    #expect(answer.failureKind == nil, "\(answer.failureText)")
+                }
+                #expect(clients.keptConnectionCount == kept)
+            }
+        }
+    }
+
     @Test func `connections are bounded, and idle ones are closed`() async throws {
         try await withServer(keyring: Keyring(old)) { server, endpoint, _ in
             try await withClients(

@@ -190,6 +190,7 @@ extension ClusterQuestions {
     ) async throws -> [NodeID: Ocr_V1_ReportResponse] {
         let none = ShardSet(layout: facts.layout)
         let clients = cluster.value?.clients
+        clients?.reserveConnections(members.count)
         return try await withThrowingTaskGroup(of: (NodeID, Ocr_V1_ReportResponse?).self) { group in
             if let clients {
                 for member in members {
