@@ -12,6 +12,8 @@ struct BatchBook {
     var origins = 0
     /// Up to where the keys of a removed batch have been dropped from `origins`.
     var droppedOrigins: JobKey?
+    /// The last record of a removed batch whose result and outbox entries have been deleted; not stored.
+    var detachedSequence: Int64 = 0
     var firstSequence: Int64 = 0
     var lastSequence: Int64 = -1
     var isChanged = true

@@ -20,6 +20,7 @@ extension SQLiteLedger {
             if merged != books.batches[index].batch {
                 let hasOtherSink = merged.sink != books.batches[index].batch.sink
                 if merged.isRemoved { try dropInventory(of: index) } else { books.batches[index].droppedOrigins = nil }
+                if !merged.isRemoved { books.batches[index].detachedSequence = 0 }
                 books.batches[index].batch = merged
                 books.batches[index].isChanged = true
                 if hasOtherSink { try resetUnsunk(batch: index) }
@@ -47,8 +48,10 @@ extension SQLiteLedger {
         try reading { () throws(LedgerError) in Int(books.divergentCount) }
     }
 
+    /// For a large batch, a step may instead prepare up to `limit` records or drop them all (`dropInBulk`), and counts those.
     package func dropRemoved(limit: Int) throws(LedgerError) -> Int {
         try writing { () throws(LedgerError) in
+            if let handled = try dropInBulk(limit: limit) { return handled }
             var dropped = 0
             for index in books.batches.indices where books.batches[index].batch.isRemoved {
                 // The counters say when to stop looking: a look in vain would read the whole table.
@@ -64,25 +67,35 @@ extension SQLiteLedger {
     }
 
     private func dropRecords(of index: Int, limit: Int) throws(LedgerError) -> Int {
-        var doomed: [RecordRow] = []
-        let query = statements.removedRecords
-        query.bind(1, books.batches[index].firstSequence)
-        query.bind(2, books.batches[index].lastSequence)
-        query.bind(3, index + 1)
-        query.bind(4, limit)
-        while try query.step() { doomed.append(try RecordRow(columnsOf: query, names: books)) }
+        let doomed = try rows(of: index, from: books.batches[index].firstSequence, limit: limit)
         guard let last = doomed.last else { throw .corrupt("the counters of batch \(index + 1) name missing records") }
         for row in doomed {
-            let entries = try owed(row.sequence, batch: index)
-            if !entries.isEmpty {
-                statements.deleteOwedRecord.bind(1, row.sequence)
-                try statements.deleteOwedRecord.run()
-                for entry in entries { books.owe(batch: index, to: Int(entry.target) - 1, by: -1) }
-            }
+            try dropOwed(row, batch: index)
             try delete(row, batch: index)
         }
         books.batches[index].firstSequence = last.sequence + 1
         return doomed.count
+    }
+
+    /// The next records of a batch, in order of arrival.
+    func rows(of index: Int, from sequence: Int64, limit: Int) throws(LedgerError) -> [RecordRow] {
+        var found: [RecordRow] = []
+        let query = statements.removedRecords
+        query.bind(1, sequence)
+        query.bind(2, books.batches[index].lastSequence)
+        query.bind(3, index + 1)
+        query.bind(4, limit)
+        while try query.step() { found.append(try RecordRow(columnsOf: query, names: books)) }
+        return found
+    }
+
+    /// Deletes the outbox entries of a record.
+    func dropOwed(_ row: RecordRow, batch: Int) throws(LedgerError) {
+        let entries = try owed(row.sequence, batch: batch)
+        guard !entries.isEmpty else { return }
+        statements.deleteOwedRecord.bind(1, row.sequence)
+        try statements.deleteOwedRecord.run()
+        for entry in entries { books.owe(batch: batch, to: Int(entry.target) - 1, by: -1) }
     }
 
     private func dropOrigins(of index: Int, limit: Int) throws(LedgerError) -> Int {

@@ -161,6 +161,19 @@ extension SQLiteLedger {
         places[row.record.key] = nil
     }
 
+    /// Deletes the result of a record of a removed batch. The record becomes pending: if the batch is created again elsewhere,
+    /// any replica's copy wins over it, and without one the job runs again.
+    func dropResult(of row: RecordRow, batch: Int) throws(LedgerError) {
+        guard let result = row.resultID else { return }
+        var pending = row
+        pending.resultID = nil
+        pending.record.resultDigest = nil
+        pending.record.outcome = .pending
+        try deleteResult(result)
+        try setUnsunk(row, batch: batch, false)
+        try update(from: row, to: pending, batch: batch)
+    }
+
     private func count(batch: Int, from old: Record?, to new: Record?) {
         guard let key = (new ?? old)?.key else { return }
         books.count(batch: batch, shard: layout.shard(of: key), from: old?.outcome, to: new?.outcome)
@@ -168,7 +181,7 @@ extension SQLiteLedger {
         inventories.replace(old, with: new, batch: batch, layout: layout)
     }
 
-    private func numbers(of row: RecordRow, batch: Int) throws(LedgerError) -> RowNumbers {
+    func numbers(of row: RecordRow, batch: Int) throws(LedgerError) -> RowNumbers {
         let specification = row.record.specification
         return RowNumbers(
             batch: Int64(batch + 1), language: try languageRow(specification.language),

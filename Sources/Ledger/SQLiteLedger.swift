@@ -31,6 +31,10 @@ package struct LedgerOptions: Sendable {
     package var checkpointPageCount = 10_000
     /// Page cache of the writer.
     package var cacheByteCount = 32 << 20
+    /// Removed batches with at least this many records are dropped in bulk.
+    package var bulkRemovalMinimumCount: Int = 10_000
+    /// The most records of other batches that a bulk removal writes again, in one transaction of about a second.
+    package var bulkRemovalKeptCount: Int = 100_000
     /// When the file is read through before it is used.
     package var integrityCheck = IntegrityCheck.afterUncleanStop
     package var schema = Schema.current

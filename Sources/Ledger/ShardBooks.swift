@@ -11,6 +11,8 @@ struct ShardBooks {
     /// Those of a shard lie together, in order of its buckets.
     private var digests: [RecordDigest]
     private var journal: [Step] = []
+    /// The books at the start of a transaction that has cleared them.
+    private var beforeClearing: (counts: [OutcomeCounts], digests: [RecordDigest])?
 
     /// What a record adds to its bucket and its shard.
     private struct Share {
@@ -56,14 +58,27 @@ struct ShardBooks {
         apply(step.old, step.new)
     }
 
-    /// Counts a record that is there, outside of any transaction.
+    /// Counts a record that is there, outside of any transaction or after `clear`.
     mutating func add(_ record: Record) { apply(nil, Share(record)) }
 
-    mutating func commit() { journal.removeAll(keepingCapacity: true) }
+    /// Forgets all records; `rollback` restores them.
+    mutating func clear() {
+        rollback()
+        let before = (counts: counts, digests: digests)
+        self = ShardBooks(layout: layout)
+        beforeClearing = before
+    }
+
+    mutating func commit() {
+        journal.removeAll(keepingCapacity: true)
+        beforeClearing = nil
+    }
 
     mutating func rollback() {
         for step in journal.reversed() { apply(step.new, step.old) }
         journal.removeAll(keepingCapacity: true)
+        if let beforeClearing { (counts, digests) = (beforeClearing.counts, beforeClearing.digests) }
+        beforeClearing = nil
     }
 
     private mutating func apply(_ old: Share?, _ new: Share?) {
