@@ -159,6 +159,7 @@ extension Coordinator {
         if entries.count > 1 { step.ledger.expect(entries.map(\.key), of: batch.id) }
         for entry in entries where entry.specification.batch == batch.id {
             var record = Record(key: entry.key, specification: entry.specification, epoch: entry.fileEpoch)
+            if let sunk = entry.sunk { try adopt(sunk, by: &choice, in: &step) }
             let existing = try step.ledger.record(entry.key)
             if existing == nil, entry.isBeyondEnd { continue }
             shards.insert(layout.shard(of: entry.key))

@@ -20,7 +20,7 @@ extension Coordinator {
             if drain == nil { timers[.handOver] = step.now + timing.strayPatience }
             return
         }
-        try offerStrays(in: &step)
+        if !awaitsSinks(at: step.now) { try offerStrays(in: &step) }
         if drain == nil, !configuration.isReadOnly { try dropConfirmed(in: &step) }
     }
 

@@ -45,6 +45,36 @@ extension Coordinator {
         }
     }
 
+    /// Restores a record that the sink has and this node lacks, or has in an earlier state: the cluster is new, or has lost
+    /// it. Called before its submission is admitted, so the job is never queued.
+    mutating func adopt(_ sunk: RecordCopy, by choice: inout CohortChoice, in step: inout Step<some Ledger>) throws(LedgerError) {
+        var record = sunk.record
+        if let own = try step.ledger.record(record.key) {
+            guard (own.epoch, own.outcome) < (record.epoch, record.outcome) else { return }
+            // Within an epoch the merge would give the result of one version of a source to another.
+            if own.epoch == record.epoch, let now = own.specification.fingerprint,
+                let then = record.specification.fingerprint, now.isOther(than: then)
+            {
+                return
+            }
+            takeOut(record.key, of: [.queue, .lease, .backup, .mark])
+            record.cohorts = own.cohorts
+        } else {
+            let cell = InventoryCell(key: record.key, pages: record.specification.pages, layout: layout)
+            record.cohorts = cohorts(in: cell, by: &choice)
+        }
+        try store(record, result: sunk.result, in: &step)
+        try step.ledger.noteSunk(record.key, remainder: nil)
+    }
+
+    /// Whether a drain that has just begun lets the shell write to the sinks before it hands records over: what is sunk by
+    /// then travels without its text.
+    func awaitsSinks(at now: Instant) -> Bool {
+        guard let drain, unsunk.count > 0, !configuration.isReadOnly else { return false }
+        let patience = min(timing.sinkFlush, drain.order.deadline / 4)
+        return now < drain.deadline - drain.order.deadline + patience
+    }
+
     /// Another node's answer, or its news.
     mutating func handleSunk(_ stamps: [RecordStamp], in step: inout Step<some Ledger>) throws(LedgerError) {
         let news = try takeSunk(stamps, ledger: step.ledger)

@@ -133,6 +133,8 @@ package struct CoordinatorTiming: Hashable, Sendable {
     package var strayPatience = Duration.seconds(10)
     /// How often the primaries are asked whether they have written what a replica takes for unsunk.
     package var sinkQuestion = Duration.seconds(10)
+    /// How long a drain waits for the sinks to take this node's results before it hands them over with their texts.
+    package var sinkFlush = Duration.seconds(5)
     /// How long a draining node whose jobs have ended waits for more copies than the one that makes all of it safe.
     package var drainExtra = Duration.seconds(5)
     /// How long a look at where the copies are waits for answers.

@@ -62,8 +62,8 @@ struct NodeParts: Sendable {
             startedAt: facts.startedAt)
         let waiting = WaitingMeter()
         let sinks = SinkWriter(
-            facts: facts, loop: loop, reader: reader, stores: options.stores, logger: logger,
-            nodeName: { $0 == facts.id ? facts.name : reference.name(of: $0) })
+            facts: facts, loop: loop, reader: reader, stores: options.stores, departure: ending.departure,
+            logger: logger, nodeName: { $0 == facts.id ? facts.name : reference.name(of: $0) })
         let watches = WatchSupervisor(node: facts.id, loop: loop, stores: options.stores, logger: logger)
         let verifyWorkers = VerifyWorkers(beside: options.workers, node: facts.id, resolver: engine.sources.resolver)
 
@@ -82,7 +82,9 @@ struct NodeParts: Sendable {
             notice: { notices.text }, departure: ending.departure, cluster: reference, watches: watches, sinks: sinks,
             costs: costs, verifyWorkers: verifyWorkers)
         let service = AdminService(
-            questions: ClusterQuestions(own: answers), drainControl: drainControl, stores: options.stores)
+            questions: ClusterQuestions(own: answers), drainControl: drainControl, stores: options.stores,
+            sinkIndexes: SinkIndexes(dataDirectory: options.dataDirectory, logger: logger),
+            mayRead: { engine.secondReaders.mayRead($0, by: $1) })
 
         // Ports and certificates; from here on others reach this node. A port that is taken ends the start.
         var site: WebSite?
@@ -139,10 +141,12 @@ struct NodeParts: Sendable {
                         load.stop()
                         parts.costs.keep(isLast: true, logger)
                     }),
-                BackgroundWork(stop: { await parts.engine.stop(parts.ending.departure, logger) }),
+                // Once more after the ledger is closed, for what other nodes have sent meanwhile.
+                BackgroundWork(start: { parts.sinks.start() }, stop: { await parts.sinks.flush() }),
+                BackgroundWork(
+                    stop: { await parts.engine.stop(parts.ending.departure, logger) { await parts.sinks.flush() } }),
                 BackgroundWork(
                     stop: { try await BlockingQueue("stop-verify").run { parts.verifyWorkers.stop() } }),
-                BackgroundWork(start: { parts.sinks.start() }, stop: { parts.sinks.stop() }),
                 BackgroundWork(start: { parts.watches.start(parts.service) }, stop: { parts.watches.stop() }),
                 BackgroundWork(start: { parts.notices.start(seed: seed) }, stop: { parts.notices.stop() }),
                 BackgroundWork(
@@ -152,11 +156,12 @@ struct NodeParts: Sendable {
 
     /// The first signal drains the node, as `node drain` does; another one ends it at once.
     func watchSignals(_ options: NodeOptions, _ logger: Logger) -> SignalWatch {
-        let (departure, drainControl, executor) = (ending.departure, drainControl, engine.executor)
+        let (departure, drainControl, executor, sinks) = (ending.departure, drainControl, engine.executor, sinks)
         return SignalWatch { name, isFirst in
             guard isFirst else {
                 logger.notice("\(name) again: stopping at once")
                 departure.request(within: .zero)
+                sinks.hasten()
                 return executor.hasten()
             }
             let wish = DrainWish(deadline: options.stopDeadline, endsAtDeadline: true, reason: name)

@@ -71,13 +71,7 @@ extension CoordinationCodec {
     static func encode(_ copies: CopyBatch) -> Ocr_V1_CopiesMessage {
         var message = Ocr_V1_CopiesMessage()
         message.batches = copies.batches.map { encode($0) }
-        message.copies = copies.copies.map { copy in
-            var message = Ocr_V1_CopyMessage()
-            message.sequence = copy.sequence
-            message.record = encode(copy.record)
-            if let result = copy.result { message.result = Data(result.body) }
-            return message
-        }
+        message.copies = copies.copies.map { Self.message(of: $0) }
         return message
     }
 
@@ -213,7 +207,7 @@ extension CoordinationCodec {
         return CopyBatch(batches: try decode(message.batches), copies: copies)
     }
 
-    private static func decode(_ message: Ocr_V1_CopyMessage) throws(PacketError) -> RecordCopy {
+    static func decode(_ message: Ocr_V1_CopyMessage) throws(PacketError) -> RecordCopy {
         guard message.sequence >= 0 else { throw .malformed("sequence of a copy") }
         let record = try decode(message.record)
         guard message.hasResult == (record.resultDigest != nil) else { throw .malformed("done without its result") }

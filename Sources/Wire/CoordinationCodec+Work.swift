@@ -16,6 +16,7 @@ extension CoordinationCodec {
             message.specification = encode(entry.specification)
             message.fileEpoch = entry.fileEpoch
             message.isBeyondEnd = entry.isBeyondEnd
+            if let sunk = entry.sunk { message.sunk = Self.message(of: sunk) }
             if let rejection = entry.rejection {
                 message.rejection.code = UInt32(rejection.code.rawValue)
                 message.rejection.detail = rejection.detail
@@ -136,7 +137,8 @@ extension CoordinationCodec {
                 Submission(
                     key: key, specification: specification, fileEpoch: try counter(entry.fileEpoch, "epoch"),
                     isBeyondEnd: entry.isBeyondEnd,
-                    rejection: entry.hasRejection ? try decode(entry.rejection).failure : nil))
+                    rejection: entry.hasRejection ? try decode(entry.rejection).failure : nil,
+                    sunk: entry.hasSunk ? try sunk(entry.sunk, of: key) : nil))
         }
         return AdmitRequest(number: message.number, batch: batch, entries: entries, floor: message.floor)
     }

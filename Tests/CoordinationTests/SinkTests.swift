@@ -139,4 +139,81 @@ struct SinkTests {
             #expect(try unsunk(primary).contains(MiniCluster.key(number)) && isWhole(number, at: primary))
         }
     }
+
+    @Test("A drain hands nothing over until its shell has written to the sink, and then no text")
+    func flushesFirst() throws {
+        let cluster = try MiniCluster(3, replicas: 1)
+        try cluster.open(at: cluster.members[0], sink: "/sink")
+        try cluster.submit(Self.numbers, at: cluster.members[0])
+        try cluster.finishAll()
+        let leaving = cluster.members[2]
+        let own = Self.numbers.filter { cluster.primary(of: $0) === leaving }
+        try #require(!own.isEmpty)
+        cluster.standings[leaving.id] = .draining
+        try cluster.step(leaving, [.drain(DrainOrder(mode: .leave, deadline: .seconds(60)))])
+        try cluster.tellMembers()
+        try cluster.advance(.seconds(2))
+        let stamps = try own.compactMap { try cluster.record($0, at: leaving)?.stamp }
+        try cluster.step(leaving, [.sunk(cluster.request(), stamps)])
+        try cluster.advance(.seconds(10))
+        #expect(leaving.core.snapshot.drain?.phase == .safe)
+        for number in own {
+            #expect(try cluster.primary(of: number).ledger.result(MiniCluster.key(number))?.body == [])
+        }
+    }
+
+    /// A submission of a job that the sink has as done, of a source that had this size then.
+    private func sunkSubmission(_ number: Int, byteCount: Int64 = 1) -> Submission {
+        let entry = MiniCluster.submission(number)
+        let remainder = StoredResult(digest: MiniCluster.result(entry.key).digest, body: [])
+        var record = Record(key: entry.key, specification: entry.specification, attempts: 1)
+        record.specification.fingerprint = SourceFingerprint(byteCount: byteCount, modifiedNanoseconds: 0)
+        record.end(with: remainder, damage: nil)
+        return Submission(
+            key: entry.key, specification: entry.specification,
+            sunk: RecordCopy(sequence: 0, record: record, result: remainder))
+    }
+
+    @Test("What the sink has is done at every replica when its submission is answered, and never runs")
+    func adopts() throws {
+        let cluster = try MiniCluster(3)
+        let first = cluster.members[0]
+        try cluster.open(at: first, sink: "/sink")
+        try cluster.step(first, [.submit(cluster.request(), Self.numbers.map { sunkSubmission($0) })])
+        try cluster.settle()
+        guard case .submitted(let admission)? = first.replies.last else { throw Failure(.engineError, "no answer") }
+        #expect(admission.known == Self.numbers.count && admission.copies == 3)
+        for member in cluster.members {
+            #expect(member.core.counters.claims == 0 && member.running.isEmpty)
+            for number in Self.numbers { #expect(try cluster.record(number, at: member)?.outcome == .done) }
+        }
+        try cluster.advance(.seconds(40))
+        for member in cluster.members { #expect(try unsunk(member).isEmpty) }
+    }
+
+    @Test("A source that has changed since the sink got its result runs in a later epoch, once")
+    func adoptsNoOldVersion() throws {
+        let cluster = try MiniCluster(3)
+        let first = cluster.members[0]
+        try cluster.open(at: first, sink: "/sink")
+        for _ in 0..<2 {
+            try cluster.step(first, [.submit(cluster.request(), [sunkSubmission(1, byteCount: 2)])])
+            try cluster.settle()
+            let record = try cluster.record(1, at: first)
+            #expect(record?.outcome == .pending && record?.epoch == NextEpoch.changedFile(after: 0))
+        }
+    }
+
+    @Test("A pending job takes the result that the sink has of its source, and none of another version")
+    func adoptsOverPending() throws {
+        let cluster = try MiniCluster(3)
+        let first = cluster.members[0]
+        try cluster.open(at: first, sink: "/sink")
+        try cluster.step(first, [.setClusterPaused(cluster.request(), true)])
+        try cluster.settle()
+        try cluster.submit([1, 2], at: first)
+        try cluster.step(first, [.submit(cluster.request(), [sunkSubmission(1), sunkSubmission(2, byteCount: 2)])])
+        try cluster.settle()
+        #expect(try [1, 2].map { try cluster.record($0, at: first)?.outcome } == [.done, .pending])
+    }
 }

@@ -4,6 +4,7 @@ import ClusterModel
 import Foundation
 import Results
 import Testing
+import Wire
 
 @Suite struct SegmentTests {
     private static func digest(_ number: UInt64) -> Bits128 { Bits128(high: number, low: 7) }
@@ -127,6 +128,52 @@ import Testing
         #expect(try Self.merged([news, later]).allSatisfy { $0.result?.pages[0].notes == PageNotes.none })
         // A remainder of which no reader had a page has no line.
         #expect(lines(epoch: 5, [], isWhole: false).allSatisfy { $0.line.isEmpty })
+    }
+
+    @Test func `lines of one source and range are one job, whatever key a cluster gave it`() throws {
+        let old = ExportSamples.records(1)[0]
+        var new = old
+        new.job = String(repeating: "f", count: 32)
+        let lines = [(old, 0), (new, 1)].map {
+            SegmentRecord(record: $0.0, epoch: UInt32($0.1), digest: Self.digest(1))
+        }
+        #expect(try Self.merged([try Self.segment(lines)]).map(\.job) == [new.job])
+    }
+
+    @Test func `an index has the newest state of each job, from lines and from summaries, and trusts no damaged one`()
+        throws
+    {
+        let records = ExportSamples.records(14)
+        let lines = records.map { SegmentRecord(record: $0, epoch: 1, digest: $0.result.map { _ in Self.digest(1) }) }
+        let index = try SinkIndex(path: NSTemporaryDirectory() + "index-\(UInt64.random(in: 0 ... .max))")
+        try index.add("lines", segment: try Self.segment(lines))
+        let sources = try index.sources(after: nil, limit: 5)
+        let all = try sources + index.sources(after: sources.last?.source, limit: 100)
+        let jobs = try all.flatMap { try index.jobs(of: $0.source) }
+        #expect(sources.count == 5 && all.flatMap(\.pages) == records.map(\.pageRange))
+        #expect(jobs.map(\.record.outcome.name) == records.map(\.outcome))
+        #expect(jobs.map(\.record.reason?.text) == records.map(\.reason))
+
+        var summary = SegmentSummary()
+        var (newer, older) = (jobs[2], jobs[3])
+        (newer.kind, newer.record.epoch, older.kind, older.record.epoch) = (.whole, 2, .whole, 0)
+        newer.record.specification.fingerprint = SourceFingerprint(byteCount: 1, modifiedNanoseconds: 2, tag: [3])
+        // Readings whose text is nowhere make no job.
+        var textless = jobs[2]
+        textless.kind = .readings
+        (textless.record.specification.source, textless.record.epoch) = (SourceReference(path: "/none"), 5)
+        let specification = textless.record.specification
+        textless.record = Record(
+            key: JobKeys.key(batch: specification.batch, source: specification.source, pages: .all),
+            specification: specification, outcome: .done, resultDigest: textless.record.resultDigest)
+        for job in [newer, older, textless] { try summary.add(job) }
+        let bytes = try summary.finish()
+        #expect(try !index.add("summary", summary: Array(bytes.dropLast())))
+        #expect(try index.missing(of: ["lines", "summary"]) == ["summary"])
+        #expect(try index.add("summary", summary: bytes))
+        #expect(try index.jobs(of: newer.record.specification.source) == [newer])
+        #expect(try index.jobs(of: older.record.specification.source) == [jobs[3]])
+        #expect(try index.jobs(of: specification.source).isEmpty)
     }
 
     @Test func `a segment that was cut or damaged is refused`() throws {

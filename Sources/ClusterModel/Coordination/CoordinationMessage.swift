@@ -248,16 +248,19 @@ package struct Submission: Hashable, Sendable {
     /// Why the input cannot be processed as it was given. It becomes a failed job, which restarts when it is submitted
     /// without a rejection.
     package var rejection: Failure?
+    /// What the sink of the batch has of this job: an ended record, with a remainder where it is done.
+    package let sunk: RecordCopy?
 
     package init(
         key: JobKey, specification: JobSpecification, fileEpoch: UInt32 = 0, isBeyondEnd: Bool = false,
-        rejection: Failure? = nil
+        rejection: Failure? = nil, sunk: RecordCopy? = nil
     ) {
         self.rejection = rejection
         self.key = key
         self.specification = specification
         self.fileEpoch = fileEpoch
         self.isBeyondEnd = isBeyondEnd
+        self.sunk = sunk
     }
 }
 

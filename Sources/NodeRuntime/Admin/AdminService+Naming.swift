@@ -34,6 +34,9 @@ extension AdminService {
         if let batch = try earlier.first(where: { try agrees($0, with: header) }) { return (batch.id.name, batch) }
         // A sink may still hold the results of a batch that was removed: no name is used twice.
         let taken = Set(all.map(\.id.name))
+        if let name = try await nameInSink(header, where: { Self.isNamed($0, by: key) && !taken.contains($0) }) {
+            return (name, nil)
+        }
         let name = "\(date)-\(key)"
         let further = (2...(taken.count + 2)).lazy.map { "\(name)-\($0)" }.first { !taken.contains($0) }
         return (taken.contains(name) ? further ?? name : name, nil)

@@ -120,12 +120,13 @@ extension AdminService {
             sink: try sink(header, existing))
         if header.dryRun {
             if let complaint = BatchName.complaint(about: name) { throw AdminError.refused("batch-name", complaint) }
+            try await beginSink(draft, existing: existing, isDryRun: true)
             return existing
                 ?? Batch(
                     id: BatchID(name: name), profile: profile, language: language, version: 0, writer: facts.id,
                     createdSeconds: draft.createdSeconds, sink: draft.sink)
         }
-        if existing == nil { try await beginSink(draft) }
+        try await beginSink(draft, existing: existing)
         switch try await reply({ .openBatch($0, draft) }) {
         case .batch(.opened(var batch, _)):
             // Entries that name no language get that of this submission.
@@ -200,6 +201,9 @@ extension AdminService {
                         batch: batch.id, source: source, language: language, priority: priority,
                         fingerprint: fingerprint, origin: origin)))
         }
+        let adopted = try await adopt(submissions, of: batch, isDryRun: header.dryRun)
+        submissions = adopted.entries
+        progress.sunkCount = UInt64(adopted.sunkCount)
         var answer = SubmissionAnswer(told: progress)
         if header.dryRun {
             var admission = try await preview(submissions)
@@ -226,7 +230,8 @@ extension AdminService {
         let (found, missing) = try await questions.details(of: submissions.map(\.key))
         var admission = Admission()
         for submission in submissions {
-            guard let detail = found[submission.key] else {
+            let detail = found[submission.key]
+            guard detail != nil || submission.sunk != nil else {
                 if missing.contains(facts.layout.shard(of: submission.key)) {
                     admission.unanswered += 1
                 } else {
@@ -234,7 +239,7 @@ extension AdminService {
                 }
                 continue
             }
-            let before = detail.fingerprint
+            let before = detail?.fingerprint ?? submission.sunk?.record.specification.fingerprint
             let after = submission.specification.fingerprint
             if let before, let after, after.isOther(than: before) {
                 admission.changed += 1

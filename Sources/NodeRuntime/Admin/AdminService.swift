@@ -14,6 +14,9 @@ package struct AdminService: Ocr_V1_Admin.SimpleServiceProtocol {
     let questions: ClusterQuestions
     let drainControl: DrainControl
     let stores: RemoteStores
+    let sinkIndexes: SinkIndexes
+    /// Whether a fallback engine takes pages of a language.
+    let mayRead: @Sendable (_ language: String, _ reader: String) -> Bool
     let foreignLanguages = ForeignLanguages()
 
     /// What this node itself answers.

@@ -114,7 +114,9 @@ struct NodeEngine: Sendable {
     }
 
     /// Claims no more, lets the slots finish or give back until the stop's deadline, and closes the ledger.
-    func stop(_ departure: Departure, _ logger: Logger) async {
+    ///
+    /// - Parameter beforeClosing: runs when the slots have stopped.
+    func stop(_ departure: Departure, _ logger: Logger, beforeClosing: () async -> Void = {}) async {
         loop.post(.stop)
         let deadline = departure.finishingTime
         do {
@@ -122,6 +124,7 @@ struct NodeEngine: Sendable {
         } catch {
             logger.error("stopping the workers: \(error)")
         }
+        await beforeClosing()
         await loop.stop()
         departure.advance(to: .leaving)
     }

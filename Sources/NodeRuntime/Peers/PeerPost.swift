@@ -151,7 +151,10 @@ extension CoordinationMessage {
             64 + 256 * (catalogue.batches.count + catalogue.settings.count) + 48 * catalogue.pauses.count
                 + catalogue.watches.reduce(0) { $0 + $1.approximateByteCount }
         case .admit(let request):
-            request.entries.reduce(256) { $0 + 128 + $1.specification.source.bytes.count }
+            request.entries.reduce(256) { sum, entry in
+                let job = 128 + entry.specification.source.bytes.count
+                return sum + job + (entry.sunk.map { job + ($0.result?.body.count ?? 0) } ?? 0)
+            }
         case .grant(let grant):
             grant.jobs.reduce(256 * (1 + grant.batches.count)) {
                 $0 + 192 + $1.record.specification.source.bytes.count

@@ -120,7 +120,8 @@ struct SinkFolder: SinkStorage {
     }
 
     private static func write(_ folder: String, _ name: String, _ bytes: [UInt8]) throws(SinkError) {
-        let temporary = "\(folder)/.\(name).partial"
+        // Several nodes may write the label at the same time.
+        let temporary = "\(folder)/.\(name).\(String(UInt64.random(in: 0 ... .max), radix: 16)).partial"
         let descriptor = ProtectedFiles.open(
             Array(temporary.utf8), flags: O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode: 0o666)
         guard descriptor >= 0 else { throw error("\(folder) cannot be written") }

@@ -3,6 +3,7 @@
 
 package import ClusterModel
 package import ObjectStorage
+package import Results
 
 /// Why a sink does not take or give something.
 package typealias SinkError = Complaint<Sink>
@@ -26,6 +27,25 @@ package protocol SinkStorage: Sendable {
     /// Makes the place of a batch, with its label. Where a sink must be seen by every node, a segment is written only where
     /// the label is seen.
     func begin(_ label: [UInt8], name: String) async throws(SinkError)
+}
+
+extension SinkStorage {
+    /// The label of the batch whose place this is; nil where there is none.
+    package func label() async throws(SinkError) -> SinkLabel? {
+        guard let json = try await contents(SinkLabel.name, limit: SinkLabel.byteLimit) else { return nil }
+        guard let label = SinkLabel(json: json) else {
+            throw SinkError(
+                "\(text)/\(SinkLabel.name) cannot be read", hint: "it may come from a newer version of this program")
+        }
+        return label
+    }
+
+    /// The names of the segments here.
+    func segmentNames() async throws -> [String] {
+        var segments: [String] = []
+        try await names { segments += $0.filter { $0.hasSuffix(SegmentWriter.nameEnding) } }
+        return segments
+    }
 }
 
 package enum Sink {

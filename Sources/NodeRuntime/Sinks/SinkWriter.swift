@@ -1,5 +1,6 @@
 // Writes what has ended to the sinks of its batches: the records of the shards of which this node is primary
-// (docs/guides/sinks.md).
+// (docs/guides/sinks.md). A node that drains or stops writes all unsunk records that it holds, at once: the primaries may be
+// leaving too.
 //
 //     unsunk ──read──▶ segment in memory ──write──▶ durable in the sink ──the core is told──▶ sunk
 //       ▲                                  │
@@ -27,18 +28,26 @@ final class SinkWriter: Sendable {
         let first = ContinuousClock.now
         /// Since when something has been waiting; nil while nothing is.
         var since: ContinuousClock.Instant?
-        var isWriting = false
+        /// The write that is under way.
+        var task: Task<Void, Never>?
         var failureCount = 0
         var nextTry = ContinuousClock.now
         /// Why it did not work last; empty when it did.
         var trouble = ""
+
+        var isWriting: Bool { task != nil }
     }
 
     private struct State {
         var batches: [BatchID: Progress] = [:]
         var task: Task<Void, Never>?
         var nextNumber = 1
+        /// No more writes begin by themselves.
         var isStopped = false
+        /// When the last flush is given up; set by the first.
+        var flushDeadline: ContinuousClock.Instant?
+        /// Ends the wait for the flush that is under way.
+        var flushEnd: AsyncStream<Void>.Continuation?
     }
 
     private static let lookInterval = Duration.milliseconds(250)
@@ -54,6 +63,10 @@ final class SinkWriter: Sendable {
     private static let toldCount = 256
     /// Batches of which it is remembered how writing them went.
     private static let rememberedCount = 1_000
+    /// Between two segments of a batch while the node drains.
+    private static let drainRest = Duration.seconds(1)
+    /// How long a node that ends waits for its sinks: what is left of its deadline, within these bounds.
+    private static let flushTime = Duration.seconds(3)...Duration.seconds(30)
     private static let retryBase = Duration.seconds(1)
     private static let retryCeiling = Duration.seconds(120)
 
@@ -61,6 +74,7 @@ final class SinkWriter: Sendable {
     private let loop: StepLoop
     private let reader: LedgerReader
     private let stores: RemoteStores
+    private let departure: Departure
     private let nodeName: @Sendable (NodeID) -> String
     private let logger: Logger
     private let session: String
@@ -68,13 +82,14 @@ final class SinkWriter: Sendable {
     private let state = Mutex(State())
 
     init(
-        facts: NodeFacts, loop: StepLoop, reader: LedgerReader, stores: RemoteStores, logger: Logger,
-        nodeName: @escaping @Sendable (NodeID) -> String
+        facts: NodeFacts, loop: StepLoop, reader: LedgerReader, stores: RemoteStores, departure: Departure,
+        logger: Logger, nodeName: @escaping @Sendable (NodeID) -> String
     ) {
         self.facts = facts
         self.loop = loop
         self.reader = reader
         self.stores = stores
+        self.departure = departure
         self.logger = logger
         self.nodeName = nodeName
         var random = SystemRandomNumberGenerator()
@@ -84,24 +99,64 @@ final class SinkWriter: Sendable {
 
     func start() {
         let task = Task { [self] in
-            await withDiscardingTaskGroup { group in
-                while !Task.isCancelled {
-                    let begin = ContinuousClock.now
-                    let (due, shards) = await look()
-                    for entry in due { group.addTask { [self] in await write(entry.batch, shards) } }
-                    let rest = max(Self.lookInterval, (.now - begin) * Self.restFactor)
-                    do { try await Task.sleep(for: rest) } catch { return }
-                }
+            while !Task.isCancelled {
+                let begin = ContinuousClock.now
+                await look()
+                let rest = max(Self.lookInterval, (.now - begin) * Self.restFactor)
+                do { try await Task.sleep(for: rest) } catch { return }
             }
         }
         state.withLock { $0.task = task }
     }
 
-    /// What is under way is given up; it is written again by the next primary, or at the next start.
-    func stop() {
-        state.withLock { state in
+    /// Writes all unsunk records of this node, which is ending; nothing is written by itself afterwards. What a sink does not
+    /// take in time stays in the ledger. All calls share one deadline.
+    func flush() async {
+        let left = Duration.seconds(departure.remainingSeconds ?? 0)
+        let (ended, end) = AsyncStream<Void>.makeStream()
+        let (deadline, writes) = state.withLock { state in
             state.isStopped = true
             state.task?.cancel()
+            let time = min(max(left, Self.flushTime.lowerBound), Self.flushTime.upperBound)
+            let deadline = state.flushDeadline ?? .now + time
+            state.flushDeadline = deadline
+            state.flushEnd = end
+            return (deadline, state.batches.values.compactMap(\.task))
+        }
+        // Not children of this task: a folder that hangs does not notice a cancellation.
+        let flush = Task { [self] in
+            for write in writes { await write.value }
+            await writeEverything()
+            end.finish()
+        }
+        let timer = Task {
+            try? await Task.sleep(until: deadline)
+            end.finish()
+        }
+        for await _ in ended {}
+        for task in writes + [flush, timer] { task.cancel() }
+    }
+
+    /// Has `flush` return at once, now and later.
+    func hasten() {
+        state.withLock { state in
+            state.flushDeadline = .now
+            state.flushEnd?.finish()
+        }
+    }
+
+    private func writeEverything() async {
+        // Its reply comes after the commit of the results that the slots have delivered.
+        _ = try? await loop.ask { .sunk($0, []) }
+        let (reader, shards) = (reader, ShardSet.all(facts.layout))
+        guard let waiting = try? await queue.run({ try reader.unsunk(shards: shards) }) else { return }
+        await withDiscardingTaskGroup { group in
+            // One after the other at each sink: one that is away does not keep results from the others.
+            for batches in Dictionary(grouping: waiting.map(\.batch), by: \.sink).values {
+                group.addTask { [self] in
+                    for batch in batches where !Task.isCancelled { await write(batch, shards) }
+                }
+            }
         }
     }
 
@@ -112,21 +167,21 @@ final class SinkWriter: Sendable {
 
     // MARK: Looking
 
-    /// The batches that are to be written now, and of which shards.
-    private func look() async -> ([UnsunkBatch], ShardSet) {
-        let shards = loop.snapshot?.primaryShards ?? ShardSet(layout: facts.layout)
+    /// Begins to write the batches that are due.
+    private func look() async {
         guard let snapshot = loop.snapshot, snapshot.unsunkCount > 0, loop.failing == nil else {
-            state.withLock { forget(except: [], &$0) }
-            return ([], shards)
+            return state.withLock { forget(except: [], &$0) }
         }
-        let reader = reader
-        guard let waiting = try? await queue.run({ try reader.unsunk(shards: shards) }) else { return ([], shards) }
-        let due = state.withLock { state in
-            let known = Set(waiting.map(\.batch.id))
-            forget(except: known, &state)
-            return waiting.filter { take($0, &state) }
+        let isLeaving = departure.stage != .serving
+        let (reader, shards) = (reader, isLeaving ? ShardSet.all(facts.layout) : snapshot.primaryShards)
+        guard let waiting = try? await queue.run({ try reader.unsunk(shards: shards) }) else { return }
+        state.withLock { state in
+            forget(except: Set(waiting.map(\.batch.id)), &state)
+            for entry in waiting {
+                guard isDue(entry, isLeaving: isLeaving, &state) else { continue }
+                state.batches[entry.batch.id]?.task = Task { [self] in await write(entry.batch, shards) }
+            }
         }
-        return (due, shards)
     }
 
     /// Nothing waits of the other batches: it was written, here or by others, or removed.
@@ -140,21 +195,19 @@ final class SinkWriter: Sendable {
         }
     }
 
-    /// Whether a batch is to be written now; it is marked as such then.
-    private func take(_ waiting: UnsunkBatch, _ state: inout State) -> Bool {
+    /// Whether a batch is to be written now. Notes since when it has been waiting.
+    private func isDue(_ waiting: UnsunkBatch, isLeaving: Bool, _ state: inout State) -> Bool {
         var progress = state.batches[waiting.batch.id] ?? Progress()
         let now = ContinuousClock.now
         let since = progress.since ?? now
         progress.since = since
         let rest = min(max(Self.shortestRest, (now - progress.first) / 100), Self.longestRest)
         let isDue =
-            waiting.count >= Limits.segmentRecordCount
+            isLeaving || waiting.count >= Limits.segmentRecordCount
             || now - since >= (waiting.pendingCount == 0 ? rest : Self.patience)
         let isFree = state.batches.values.count(where: \.isWriting) < Limits.sinkWriterCount && !state.isStopped
-        let isTaken = isDue && isFree && !progress.isWriting && now >= progress.nextTry
-        if isTaken { progress.isWriting = true }
         state.batches[waiting.batch.id] = progress
-        return isTaken
+        return isDue && isFree && !progress.isWriting && now >= progress.nextTry
     }
 
     // MARK: Writing
@@ -170,7 +223,11 @@ final class SinkWriter: Sendable {
                 let segment = try await queue.run { [self] in try makeSegment(batch.id, shards, afterSequence: after) }
                 guard let last = segment.lastSequence else { break }
                 afterSequence = last
-                if !segment.bytes.isEmpty { try await place.write(nextName(), segment.bytes) }
+                if !segment.bytes.isEmpty {
+                    let name = nextName()
+                    try await place.write(SegmentSummary.name(ofSegment: name), segment.summary)
+                    try await place.write(name, segment.bytes)
+                }
                 try await tell(segment.stamps)
                 if let damage = segment.damage { trouble = damage }
             }
@@ -193,6 +250,7 @@ final class SinkWriter: Sendable {
     private struct Segment: Sendable {
         /// Empty where nothing has to be written.
         var bytes: [UInt8] = []
+        var summary: [UInt8] = []
         var stamps: [RecordStamp] = []
         /// Nil when there was nothing left.
         var lastSequence: Int64?
@@ -204,7 +262,8 @@ final class SinkWriter: Sendable {
     private func makeSegment(_ batch: BatchID, _ shards: ShardSet, afterSequence: Int64) throws -> Segment {
         var segment = Segment()
         let writer = try SegmentWriter()
-        while writer.byteCount < Limits.segmentByteCount {
+        var summary = SegmentSummary()
+        while writer.byteCount < Limits.segmentByteCount, !summary.isFull {
             let page = try reader.unsunk(
                 batch, shards: shards, afterSequence: segment.lastSequence ?? afterSequence,
                 limit: Limits.segmentReadCount, byteLimit: Limits.segmentReadByteCount)
@@ -222,11 +281,18 @@ final class SinkWriter: Sendable {
                     continue
                 }
                 // A remainder says by itself that some sink has the whole: what it adds to that is written.
+                let lineCount = writer.lineCount
                 try writer.add(SegmentRecord(entry.record, result, node: result.map { nodeName($0.node) }))
+                if writer.lineCount > lineCount {
+                    try summary.add(
+                        SunkJob(
+                            kind: result?.isWhole ?? true ? .whole : .readings, record: entry.record,
+                            remainder: entry.result.flatMap(ResultCodec.remainder)))
+                }
                 segment.stamps.append(entry.record.stamp)
             }
         }
-        if writer.lineCount > 0 { segment.bytes = try writer.finish() }
+        if writer.lineCount > 0 { (segment.bytes, segment.summary) = (try writer.finish(), try summary.finish()) }
         return segment
     }
 
@@ -236,26 +302,34 @@ final class SinkWriter: Sendable {
         while !rest.isEmpty {
             let chunk = Array(rest.prefix(Self.toldCount))
             rest = rest.dropFirst(Self.toldCount)
-            _ = try await loop.ask { .sunk($0, chunk) }
+            do {
+                _ = try await loop.ask { .sunk($0, chunk) }
+            } catch {
+                // A ledger that is closed or full must not keep the last results from the sink.
+                guard state.withLock({ $0.isStopped }) else { throw error }
+            }
         }
     }
 
     private func note(_ trouble: String, of batch: Batch) {
-        let (before, isStopped) = state.withLock { state in
+        let isLeaving = departure.stage != .serving
+        let before = state.withLock { state in
             var progress = state.batches[batch.id] ?? Progress()
             let before = progress.trouble
-            progress.isWriting = false
+            progress.task = nil
             progress.since = nil
             progress.trouble = trouble
             progress.failureCount = trouble.isEmpty ? 0 : progress.failureCount + 1
             if !trouble.isEmpty {
                 let wait = Self.retryBase * (1 << min(progress.failureCount - 1, 10))
                 progress.nextTry = .now + min(wait, Self.retryCeiling)
+            } else if isLeaving {
+                progress.nextTry = .now + Self.drainRest
             }
             state.batches[batch.id] = progress
-            return (before, state.isStopped)
+            return before
         }
-        guard trouble != before, !isStopped else { return }
+        guard trouble != before else { return }
         if trouble.isEmpty {
             logger.notice("the sink of batch \(batch.id) is accepting results again")
         } else {

@@ -1,7 +1,8 @@
 // All segments of a batch as one export has them: every job once, by its newest line, in source order.
 //
 // The lines are put into a database in a temporary folder, which sorts them: memory does not grow with their number, the
-// folder takes about as much as the segments do.
+// folder takes about as much as the segments do. A job is known by its source and pages: a cluster that resumed the batch may
+// have had other keys.
 
 internal import CZstandard
 internal import ClusterModel
@@ -23,7 +24,6 @@ package final class SegmentMerge {
         let source: DatabaseValue
         let firstPage: Int
         let lastPage: Int
-        let job: String
     }
 
     private static let pageCount = 64
@@ -44,9 +44,12 @@ package final class SegmentMerge {
                         PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; PRAGMA locking_mode = EXCLUSIVE;
                         PRAGMA cache_size = -65536;
                         CREATE TABLE lines(
-                          id INTEGER PRIMARY KEY, job TEXT NOT NULL UNIQUE, source BLOB NOT NULL,
+                          id INTEGER PRIMARY KEY, source BLOB NOT NULL,
                           first_page INTEGER NOT NULL, last_page INTEGER NOT NULL, rank BLOB NOT NULL, line BLOB NOT NULL);
-                        CREATE TABLE readings(job TEXT PRIMARY KEY, epoch INTEGER NOT NULL, line BLOB NOT NULL);
+                        CREATE UNIQUE INDEX sorted ON lines(source, first_page, last_page);
+                        CREATE TABLE readings(
+                          source BLOB NOT NULL, first_page INTEGER NOT NULL, last_page INTEGER NOT NULL,
+                          epoch INTEGER NOT NULL, line BLOB NOT NULL, PRIMARY KEY(source, first_page, last_page));
                         BEGIN
                         """)
             }
@@ -82,27 +85,29 @@ package final class SegmentMerge {
             count = zstandard_pack(line, line.count, buffer.baseAddress, buffer.count)
         }
         lineCount += 1
+        let source = FoundationData.value(order.key(of: SourceReference(text: place.source).bytes))
+        let (first, last) = (place.firstPage ?? 0, place.lastPage ?? 0)
         do {
             try queue.writeWithoutTransaction { database in
                 if let epoch = place.readingsEpoch {
                     let statement = try database.cachedStatement(
                         sql: """
-                            INSERT INTO readings(job, epoch, line) VALUES (?, ?, ?)
-                            ON CONFLICT(job) DO UPDATE SET epoch = excluded.epoch, line = excluded.line
+                            INSERT INTO readings(source, first_page, last_page, epoch, line) VALUES (?, ?, ?, ?, ?)
+                            ON CONFLICT(source, first_page, last_page)
+                            DO UPDATE SET epoch = excluded.epoch, line = excluded.line
                             WHERE excluded.epoch > readings.epoch
                             """)
-                    try statement.execute(arguments: [place.job, epoch, FoundationData.value(packed)])
+                    try statement.execute(arguments: [source, first, last, epoch, FoundationData.value(packed)])
                 } else {
                     let statement = try database.cachedStatement(
                         sql: """
-                            INSERT INTO lines(job, source, first_page, last_page, rank, line) VALUES (?, ?, ?, ?, ?, ?)
-                            ON CONFLICT(job) DO UPDATE SET rank = excluded.rank, line = excluded.line
+                            INSERT INTO lines(source, first_page, last_page, rank, line) VALUES (?, ?, ?, ?, ?)
+                            ON CONFLICT(source, first_page, last_page)
+                            DO UPDATE SET rank = excluded.rank, line = excluded.line
                             WHERE excluded.rank > lines.rank
                             """)
                     try statement.execute(arguments: [
-                        place.job, FoundationData.value(order.key(of: SourceReference(text: place.source).bytes)),
-                        place.firstPage ?? 0,
-                        place.lastPage ?? 0, FoundationData.value(rank), FoundationData.value(packed),
+                        source, first, last, FoundationData.value(rank), FoundationData.value(packed),
                     ])
                 }
                 if lineCount % Self.transactionCount == 0 { try database.execute(sql: "COMMIT; BEGIN") }
@@ -114,12 +119,11 @@ package final class SegmentMerge {
 
     // MARK: Giving
 
-    /// Sorts what was taken. Returns how many jobs there are.
+    /// Ends the taking. Returns how many jobs there are.
     package func finish() throws(ExportError) -> Int {
         do {
             return try queue.writeWithoutTransaction { database in
-                try database.execute(
-                    sql: "COMMIT; CREATE UNIQUE INDEX sorted ON lines(source, first_page, last_page, job)")
+                try database.execute(sql: "COMMIT")
                 return try Int.fetchOne(database, sql: "SELECT count(*) FROM lines") ?? 0
             }
         } catch {
@@ -143,24 +147,26 @@ package final class SegmentMerge {
         do {
             try queue.read { database in
                 let columns = """
-                    SELECT source, first_page, last_page, job, line,
-                      (SELECT readings.line FROM readings WHERE readings.job = lines.job) FROM lines INDEXED BY sorted
+                    SELECT source, first_page, last_page, line,
+                      (SELECT r.line FROM readings r WHERE r.source = lines.source
+                        AND r.first_page = lines.first_page AND r.last_page = lines.last_page)
+                    FROM lines INDEXED BY sorted
                     """
-                let order = "ORDER BY source, first_page, last_page, job LIMIT \(Self.pageCount)"
+                let order = "ORDER BY source, first_page, last_page LIMIT \(Self.pageCount)"
                 let rows =
                     if let last {
                         try Row.fetchCursor(
                             database,
-                            sql: "\(columns) WHERE (source, first_page, last_page, job) > (?, ?, ?, ?) \(order)",
-                            arguments: [last.source, last.firstPage, last.lastPage, last.job])
+                            sql: "\(columns) WHERE (source, first_page, last_page) > (?, ?, ?) \(order)",
+                            arguments: [last.source, last.firstPage, last.lastPage])
                     } else {
                         try Row.fetchCursor(database, sql: "\(columns) \(order)")
                     }
                 var byteCount = 0
                 while byteCount < Limits.segmentReadByteCount, let row = try rows.next() {
-                    last = Place(source: row[0], firstPage: row[1], lastPage: row[2], job: row[3])
-                    let readings = row.hasNull(atIndex: 5) ? nil : FoundationData.bytes(row, 5)
-                    page.append((FoundationData.bytes(row, 4), readings))
+                    last = Place(source: row[0], firstPage: row[1], lastPage: row[2])
+                    let readings = row.hasNull(atIndex: 4) ? nil : FoundationData.bytes(row, 4)
+                    page.append((FoundationData.bytes(row, 3), readings))
                     byteCount += page.last?.line.count ?? 0
                 }
             }

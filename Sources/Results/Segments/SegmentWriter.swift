@@ -2,7 +2,6 @@
 
 internal import CZstandard
 internal import ClusterModel
-internal import FoundationEssentials
 
 /// Makes the bytes of one segment in memory.
 package final class SegmentWriter {
@@ -88,38 +87,5 @@ final class SegmentReader {
     /// Throws when the segment was cut.
     func finish() throws(ExportError) {
         guard isComplete, line.isEmpty else { throw ExportError("it is truncated") }
-    }
-}
-
-/// `batch.json` of a sink: of which batch its segments are. Written before the first of them.
-package struct SinkLabel: Codable, Hashable, Sendable {
-    package static let name = "batch.json"
-    package static let byteLimit = 64 << 10
-
-    package var version = 1
-    package var batch: String
-    /// Seconds since 1970.
-    package var created: Int64
-    package var outputs: [String]
-
-    package init(batch: String, created: Int64, outputs: [String]) {
-        self.batch = batch
-        self.created = created
-        self.outputs = outputs
-    }
-
-    package var json: [UInt8] {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = .sortedKeys
-        // Nothing in it cannot be encoded.
-        return ((try? encoder.encode(self)).map(Array.init) ?? []) + [0x0A]
-    }
-
-    /// Nil for what is none, or of a newer version.
-    package init?(json: [UInt8]) {
-        guard let label = try? JSONDecoder().decode(SinkLabel.self, from: Data(json)), label.version == 1 else {
-            return nil
-        }
-        self = label
     }
 }

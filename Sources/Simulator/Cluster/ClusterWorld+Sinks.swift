@@ -28,9 +28,9 @@ extension ClusterWorld {
         var stamps: [RecordStamp] = []
         do throws(LedgerError) {
             for (_, key) in try node.disk.unsunk(afterSequence: 0, limit: Limits.sunkCount) {
-                guard core.snapshot.primaryShards.contains(key), let record = try node.disk.record(key) else {
-                    continue
-                }
+                guard core.snapshot.drain != nil || core.snapshot.primaryShards.contains(key),
+                    let record = try node.disk.record(key)
+                else { continue }
                 stamps.append(record.stamp)
                 // A remainder says by itself that the sink has the whole.
                 if try node.disk.result(key)?.body.isEmpty != true { lines.append(SunkLine(record)) }

@@ -1784,6 +1784,9 @@ package nonisolated struct Ocr_V1_SubmitProgress: Sendable {
   /// Entries whose primary gave no answer: they may or may not be admitted. Submitting them again does no harm.
   package var unanswered: UInt64 = 0
 
+  /// Of the known entries, those that the sink of the batch has.
+  package var sunkCount: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -5981,7 +5984,7 @@ nonisolated extension Ocr_V1_SubmitEntry: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_SubmitProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmitProgress"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}chunk\0\u{1}batch\0\u{3}new_count\0\u{3}known_count\0\u{3}changed_count\0\u{1}rejected\0\u{1}copies\0\u{3}wanted_copies\0\u{1}unanswered\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}chunk\0\u{1}batch\0\u{3}new_count\0\u{3}known_count\0\u{3}changed_count\0\u{1}rejected\0\u{1}copies\0\u{3}wanted_copies\0\u{1}unanswered\0\u{4}\u{6}sunk_count\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5998,6 +6001,7 @@ nonisolated extension Ocr_V1_SubmitProgress: SwiftProtobuf.Message, SwiftProtobu
       case 7: try { try decoder.decodeSingularUInt32Field(value: &self.copies) }()
       case 8: try { try decoder.decodeSingularUInt32Field(value: &self.wantedCopies) }()
       case 9: try { try decoder.decodeSingularUInt64Field(value: &self.unanswered) }()
+      case 15: try { try decoder.decodeSingularUInt64Field(value: &self.sunkCount) }()
       default: break
       }
     }
@@ -6031,6 +6035,9 @@ nonisolated extension Ocr_V1_SubmitProgress: SwiftProtobuf.Message, SwiftProtobu
     if self.unanswered != 0 {
       try visitor.visitSingularUInt64Field(value: self.unanswered, fieldNumber: 9)
     }
+    if self.sunkCount != 0 {
+      try visitor.visitSingularUInt64Field(value: self.sunkCount, fieldNumber: 15)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -6044,6 +6051,7 @@ nonisolated extension Ocr_V1_SubmitProgress: SwiftProtobuf.Message, SwiftProtobu
     if lhs.copies != rhs.copies {return false}
     if lhs.wantedCopies != rhs.wantedCopies {return false}
     if lhs.unanswered != rhs.unanswered {return false}
+    if lhs.sunkCount != rhs.sunkCount {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -954,6 +954,16 @@ package nonisolated struct Ocr_V1_SubmissionMessage: @unchecked Sendable {
   /// Clears the value of `rejection`. Subsequent reads from it will return its default value.
   package mutating func clearRejection() {_uniqueStorage()._rejection = nil}
 
+  /// What the sink of the batch has of this job; a primary that lacks the record restores it from this.
+  package var sunk: Ocr_V1_CopyMessage {
+    get {_storage._sunk ?? Ocr_V1_CopyMessage()}
+    set {_uniqueStorage()._sunk = newValue}
+  }
+  /// Returns true if `sunk` has been explicitly set.
+  package var hasSunk: Bool {_storage._sunk != nil}
+  /// Clears the value of `sunk`. Subsequent reads from it will return its default value.
+  package mutating func clearSunk() {_uniqueStorage()._sunk = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2940,7 +2950,7 @@ nonisolated extension Ocr_V1_InventoryUpdateMessage: SwiftProtobuf.Message, Swif
 
 nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmissionMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}specification\0\u{3}file_epoch\0\u{3}is_beyond_end\0\u{1}rejection\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}specification\0\u{3}file_epoch\0\u{3}is_beyond_end\0\u{1}rejection\0\u{2}\u{5}sunk\0")
 
   fileprivate class _StorageClass {
     var _key: Data = Data()
@@ -2948,6 +2958,7 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
     var _fileEpoch: UInt32 = 0
     var _isBeyondEnd: Bool = false
     var _rejection: Ocr_V1_AttemptFailureMessage? = nil
+    var _sunk: Ocr_V1_CopyMessage? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2963,6 +2974,7 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
       _fileEpoch = source._fileEpoch
       _isBeyondEnd = source._isBeyondEnd
       _rejection = source._rejection
+      _sunk = source._sunk
     }
   }
 
@@ -2986,6 +2998,7 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
         case 3: try { try decoder.decodeSingularUInt32Field(value: &_storage._fileEpoch) }()
         case 4: try { try decoder.decodeSingularBoolField(value: &_storage._isBeyondEnd) }()
         case 5: try { try decoder.decodeSingularMessageField(value: &_storage._rejection) }()
+        case 10: try { try decoder.decodeSingularMessageField(value: &_storage._sunk) }()
         default: break
         }
       }
@@ -3013,6 +3026,9 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
       try { if let v = _storage._rejection {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
       } }()
+      try { if let v = _storage._sunk {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3027,6 +3043,7 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
         if _storage._fileEpoch != rhs_storage._fileEpoch {return false}
         if _storage._isBeyondEnd != rhs_storage._isBeyondEnd {return false}
         if _storage._rejection != rhs_storage._rejection {return false}
+        if _storage._sunk != rhs_storage._sunk {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -91,11 +91,11 @@ extension ExportCommand {
     /// The place of the batch that is meant, and its label.
     private func find(_ root: any SinkStorage) async throws -> (any SinkStorage, SinkLabel) {
         if let batch {
-            if let label = try await label(of: try root.child(batch)) { return (try root.child(batch), label) }
-            if let label = try await label(of: root), label.batch == batch { return (root, label) }
+            if let label = try await root.child(batch).label() { return (try root.child(batch), label) }
+            if let label = try await root.label(), label.batch == batch { return (root, label) }
             throw SinkError("\(root.text) has no results for batch \(batch)")
         }
-        if let label = try await label(of: root) { return (root, label) }
+        if let label = try await root.label() { return (root, label) }
         let names = try await root.children(limit: Self.namedBatchCount)
         guard let only = names.first else {
             throw SinkError("\(root.text) is not a sink: it contains no output from `submit --sink`")
@@ -104,19 +104,9 @@ extension ExportCommand {
             throw SinkError(
                 "\(root.text) has several batches", hint: "choose one with --batch: \(names.joined(separator: ", "))")
         }
-        guard let label = try await label(of: try root.child(only)) else {
+        guard let label = try await root.child(only).label() else {
             throw SinkError("\(root.text)/\(only) has no \(SinkLabel.name)")
         }
         return (try root.child(only), label)
-    }
-
-    private func label(of place: any SinkStorage) async throws -> SinkLabel? {
-        guard let json = try await place.contents(SinkLabel.name, limit: SinkLabel.byteLimit) else { return nil }
-        guard let label = SinkLabel(json: json) else {
-            throw SinkError(
-                "\(place.text)/\(SinkLabel.name) cannot be read",
-                hint: "it may come from a newer version of this program")
-        }
-        return label
     }
 }

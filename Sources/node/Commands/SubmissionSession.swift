@@ -17,6 +17,8 @@ struct SubmissionTally: Sendable {
     var batch = ""
     var new: UInt64 = 0
     var known: UInt64 = 0
+    /// Of the known ones, those that the sink of the batch has.
+    var sunk: UInt64 = 0
     var changed: UInt64 = 0
     /// The first 1,000; all of them went to standard error.
     var skipped: [(source: String, reason: String)] = []
@@ -48,7 +50,7 @@ struct SubmissionTally: Sendable {
     var json: JSONValue {
         .object([
             ("batch", .text(batch)), ("submitted", .unsigned(submitted)), ("new", .unsigned(new)),
-            ("known", .unsigned(known)), ("changed", .unsigned(changed)),
+            ("known", .unsigned(known)), ("in_sink", .unsigned(sunk)), ("changed", .unsigned(changed)),
             (
                 "skipped",
                 .array(skipped.map { .object([("source", .text($0.source)), ("reason", .text($0.reason))]) })
@@ -195,6 +197,7 @@ final class SubmissionSession: Sendable {
             tally.batch = progress.batch
             tally.new += progress.newCount
             tally.known += progress.knownCount
+            tally.sunk += progress.sunkCount
             tally.changed += progress.changedCount
             tally.unanswered += progress.unanswered
             tally.copies = progress.chunk <= 1 ? progress.copies : min(tally.copies, progress.copies)

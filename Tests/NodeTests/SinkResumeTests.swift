@@ -1,0 +1,134 @@
+// A new cluster continues from the sink of one that is gone: real nodes, a folder (docs/guides/sinks.md#resuming-on-a-new-cluster).
+
+import ClusterModel
+import Foundation
+import Glibc
+import PageFiles
+import Results
+import Testing
+
+@Suite(.waitsForPrograms)
+struct SinkResumeTests {
+    /// Sources and a sink that outlive the nodes.
+    private final class Site {
+        let directory = NSTemporaryDirectory() + "sink-test-" + String(UInt64.random(in: 0 ..< .max), radix: 36)
+        var sources: String { directory + "/in" }
+        var sink: String { directory + "/sink" }
+        var submit: [String] { ["submit", sources, "--batch", "b", "--sink", sink, "--json"] }
+
+        init() throws {
+            for path in [sources, sink] {
+                try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
+            }
+        }
+
+        deinit { try? FileManager.default.removeItem(atPath: directory) }
+
+        /// A blank image with bytes of its own.
+        func add(_ name: String, _ note: String = "") throws {
+            let bytes = Data("P4\n# \(name)\(note)\n32 32\n".utf8) + Data(count: 128)
+            try bytes.write(to: URL(fileURLWithPath: "\(sources)/\(name).pbm"))
+        }
+
+        func export(_ words: String...) -> CommandResult {
+            CommandResult.run(["export", "--from", sink] + words, files: directory)
+        }
+
+        func files(_ ending: String) throws -> [String] {
+            try FileManager.default.contentsOfDirectory(atPath: sink + "/b").filter { $0.hasSuffix(ending) }
+                .map { "\(sink)/b/\($0)" }
+        }
+
+        /// The name of each row's file, its first page and the node that recognised it.
+        func rows() -> [String] {
+            export("--partial").lines.map { row in
+                let name = (row["source"] as? String ?? "").split(separator: "/").last ?? ""
+                return "\(name) \(row["page"] as? Int ?? 0) \(row["node"] as? String ?? "-")"
+            }
+        }
+
+        /// Leaves what an earlier release would have written of some jobs.
+        func makeEarlier(keeping isKept: (ExportRecord) -> Bool) throws {
+            let (merge, writer) = (try SegmentMerge(), try SegmentWriter())
+            for path in try files(SegmentWriter.nameEnding) {
+                try merge.beginSegment()
+                try merge.add(Array(try Data(contentsOf: URL(fileURLWithPath: path))))
+                try merge.endSegment()
+            }
+            _ = try merge.finish()
+            while let record = try merge.next() {
+                guard isKept(record) else { continue }
+                let digest = record.result.map { _ in Bits128(high: 1, low: 1) }
+                try writer.add(SegmentRecord(record: record, epoch: 0, digest: digest))
+            }
+            for path in try files("") { try FileManager.default.removeItem(atPath: path) }
+            try Data(try writer.finish()).write(to: URL(fileURLWithPath: sink + "/b/a" + SegmentWriter.nameEnding))
+            let now = Int(Date().timeIntervalSince1970)
+            try #"{"batch":"b","created":\#(now),"outputs":["text"],"version":1}"#
+                .write(toFile: sink + "/b/batch.json", atomically: true, encoding: .utf8)
+        }
+    }
+
+    private func node(_ name: String) throws -> RunningNode { try RunningNode(workers: 1, flags: ["--name", name]) }
+
+    private func wait(_ node: RunningNode) -> Int32 { node.command("wait", "--timeout", "300s").exitCode }
+
+    @Test func `a new node recognises only what is new or has changed, and refuses other options`() throws {
+        let site = try Site()
+        for name in ["a", "b", "c"] { try site.add(name) }
+        try "no image".write(toFile: site.sources + "/broken.png", atomically: true, encoding: .utf8)
+        let old = try node("old")
+        #expect(old.command(site.submit).exitCode == 0 && wait(old) == 1, "\(old.log)")
+        old.kill(SIGKILL)
+        try site.add("b", "changed")
+        try site.add("d")
+
+        let new = try node("new")
+        let refused = new.command(site.submit + ["--psm", "6"])
+        #expect(refused.exitCode == 3 && refused.errors.contains("psm 3, not 6"), "\(refused.errors)")
+        for flags in [["--dry-run"], []] {
+            let counts = new.command(site.submit + flags).json
+            #expect(["new", "changed", "known", "in_sink"].map { counts[$0] as? Int } == [1, 1, 3, 3], "\(counts)")
+        }
+        #expect(wait(new) == 1, "\(new.log)")
+        #expect(site.rows() == ["a.pbm 1 old", "b.pbm 1 new", "broken.png 0 -", "c.pbm 1 old", "d.pbm 1 new"])
+        #expect(new.command("export", "--batch", "b").output == site.export().output)
+    }
+
+    @Test(arguments: [1, 5])
+    func `the sink of an earlier release is resumed, whichever part of a file it lacks`(lacking: Int) throws {
+        let site = try Site()
+        try Data(PDFBuilder.text(pageCount: 9, lineCount: 0)).write(to: URL(fileURLWithPath: site.sources + "/a.pdf"))
+        let old = try node("old")
+        #expect(old.command(site.submit).exitCode == 0 && wait(old) == 0, "\(old.log)")
+        old.kill(SIGKILL)
+        try site.makeEarlier { ($0.page ?? 1) != lacking }
+        #expect(site.export().exitCode == 0)
+
+        let new = try node("new")
+        #expect(new.command(site.submit + ["--psm", "6"]).exitCode == 3)
+        #expect(new.command(site.submit).exitCode == 0 && wait(new) == 0, "\(new.log)")
+        #expect(site.rows() == [1, 5, 9].map { "a.pdf \($0) \($0 == lacking ? "new" : "old")" })
+    }
+
+    @Test func `nodes that all get SIGTERM leave everything that was done in the sink`() throws {
+        let site = try Site()
+        let cluster = try RunningCluster()
+        for name in ["a", "b", "c"] { try cluster.add(name) }
+        let first = cluster.nodes[0]
+        try first.wait("all are alive") { RunningCluster.states(first).values.filter { $0 == "alive" }.count == 3 }
+        for number in 0..<12 { try site.add("\(number)") }
+        // Nothing can be written before the signal: the writers keep failing until then.
+        #expect(first.command("pause", "--cluster").exitCode == 0)
+        #expect(first.command(site.submit).exitCode == 0)
+        let label = site.sink + "/b/batch.json"
+        try FileManager.default.moveItem(atPath: label, toPath: label + ".away")
+        #expect(first.command("resume", "--cluster").exitCode == 0)
+        try first.wait("all are done") { (first.status()["work"] as? [String: Any])?["done"] as? Int == 12 }
+        for node in cluster.nodes { node.signal(SIGSTOP) }
+        try FileManager.default.moveItem(atPath: label + ".away", toPath: label)
+        for signal in [SIGTERM, SIGCONT] { for node in cluster.nodes { node.signal(signal) } }
+        for node in cluster.nodes { _ = node.exitCode() }
+        #expect(site.rows().count == 12, "\(first.log)")
+    }
+}
