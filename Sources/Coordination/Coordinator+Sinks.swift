@@ -47,7 +47,9 @@ extension Coordinator {
 
     /// Restores a record that the sink has and this node lacks, or has in an earlier state: the cluster is new, or has lost
     /// it. Called before its submission is admitted, so the job is never queued.
-    mutating func adopt(_ sunk: RecordCopy, by choice: inout CohortChoice, in step: inout Step<some Ledger>) throws(LedgerError) {
+    mutating func adopt(_ sunk: RecordCopy, by choice: inout CohortChoice, in step: inout Step<some Ledger>)
+        throws(LedgerError)
+    {
         var record = sunk.record
         if let own = try step.ledger.record(record.key) {
             guard (own.epoch, own.outcome) < (record.epoch, record.outcome) else { return }

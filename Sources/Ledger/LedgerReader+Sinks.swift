@@ -10,7 +10,30 @@ package struct UnsunkBatch: Hashable, Sendable {
     package let pendingCount: Int
 }
 
+/// A live batch with a sink.
+package struct SinkBatch: Hashable, Sendable {
+    package let batch: Batch
+    /// Changes with its inventory, and with the set of its jobs on this node.
+    package let version: Int64
+    package let hasPending: Bool
+}
+
 extension LedgerReader {
+    /// All live batches with a sink, in time that does not depend on their size.
+    package func sinkBatches() throws(LedgerError) -> [SinkBatch] {
+        try read { snapshot, names in
+            let query = try snapshot.prepare("SELECT version FROM inventory_versions WHERE batch = ?")
+            var found: [SinkBatch] = []
+            for (index, book) in names.books.enumerated() where book.batch.sink != nil && !book.batch.isRemoved {
+                query.bind(1, index + 1)
+                let version = try query.step() ? query.integer(0) : 0
+                query.reset()
+                found.append(SinkBatch(batch: book.batch, version: version, hasPending: book.counts.pending > 0))
+            }
+            return found
+        }
+    }
+
     /// Batches of which records in some shards are unsunk, by id; none of removed ones. Takes time with the number of
     /// unsunk records: a few ms for 100,000.
     package func unsunk(shards: ShardSet) throws(LedgerError) -> [UnsunkBatch] {

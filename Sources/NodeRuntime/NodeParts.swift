@@ -128,6 +128,7 @@ struct NodeParts: Sendable {
             parts.costs.keep(isLast: false, logger)
             if let times = executor.times() { parts.waiting.note(times, at: loop.now) }
         }
+        let keeper = service.sinkKeeper
         let sweeper = engine.sources.sweeper(logger: logger)
         return indexes.background(
             indexesResults: options.indexesResults,
@@ -147,6 +148,7 @@ struct NodeParts: Sendable {
                     stop: { await parts.engine.stop(parts.ending.departure, logger) { await parts.sinks.flush() } }),
                 BackgroundWork(
                     stop: { try await BlockingQueue("stop-verify").run { parts.verifyWorkers.stop() } }),
+                BackgroundWork(start: { keeper.start(parts.service, logger) }, stop: { keeper.stop() }),
                 BackgroundWork(start: { parts.watches.start(parts.service) }, stop: { parts.watches.stop() }),
                 BackgroundWork(start: { parts.notices.start(seed: seed) }, stop: { parts.notices.stop() }),
                 BackgroundWork(

@@ -17,6 +17,8 @@ extension Ocr_V1_AccountMessage {
             shortCells.append(UInt32(clamping: cell.rawValue))
             missing.append(UInt32(clamping: count))
         }
+        heldCount = UInt64(clamping: account.held.count)
+        heldChecksum = account.held.checksum
         waivers = Data(account.waivers.bytes)
     }
 
@@ -28,6 +30,7 @@ extension Ocr_V1_AccountMessage {
         var account = BatchAccount()
         account.digest = digest
         account.submissionsDigest = submissionsDigest
+        account.held = KeyTally(count: Int(min(heldCount, Self.weightLimit)), checksum: heldChecksum)
         account.weight = Int(weight)
         account.askedWeight = Int(askedWeight)
         for (cell, count) in zip(shortCells, missing) {

@@ -131,4 +131,77 @@ struct SinkResumeTests {
         for node in cluster.nodes { _ = node.exitCode() }
         #expect(site.rows().count == 12, "\(first.log)")
     }
+
+    /// The exit status of an export, and what the manifest of one with --partial claims.
+    private func verdict(_ site: Site) throws -> String {
+        let manifest = site.directory + "/manifest.json"
+        #expect(site.export("--partial", "--manifest", manifest).exitCode == 0)
+        let json = try JSONSerialization.jsonObject(with: try Data(contentsOf: URL(fileURLWithPath: manifest)))
+        let claim = try #require((json as? [String: Any])?["complete"] as? Bool)
+        return "\(site.export().exitCode) \(claim)"
+    }
+
+    @Test func `a sink is complete only between the end of the work and the next submission, and with all segments`()
+        throws
+    {
+        let site = try Site()
+        try site.add("a")
+        let node = try self.node("one")
+        #expect(node.command(site.submit).exitCode == 0 && wait(node) == 0, "\(node.log)")
+        #expect(try verdict(site) == "0 true")
+        let early = try site.files(SegmentWriter.nameEnding)
+        try site.add("b")
+        #expect(node.command("pause").exitCode == 0 && node.command(site.submit).exitCode == 0)
+        #expect(try verdict(site) == "2 false")
+        #expect(node.command("resume").exitCode == 0)
+        try node.wait("the sink is closed without a wait") { site.export().exitCode == 0 }
+        #expect(site.rows().count == 2)
+        for path in early { try FileManager.default.removeItem(atPath: path) }
+        #expect(try verdict(site) == "2 false" && site.export().errors.contains("is short by 1 job;"))
+    }
+
+    @Test func `a new node that is given only some of the work keeps the rest, and does not hide what was unfinished`()
+        throws
+    {
+        let site = try Site()
+        for name in ["a", "b", "c"] { try site.add(name) }
+        func submit(_ name: String, to node: RunningNode) -> Int32 {
+            node.command("submit", "\(site.sources)/\(name).pbm", "--batch", "b", "--sink", site.sink).exitCode
+        }
+        let old = try node("old")
+        #expect(submit("a", to: old) == 0 && wait(old) == 0, "\(old.log)")
+        #expect(old.command("pause").exitCode == 0 && submit("b", to: old) == 0)
+        old.kill(SIGKILL)
+
+        let new = try node("new")
+        #expect(submit("c", to: new) == 0)
+        let waited = new.command("wait", "--timeout", "300s")
+        #expect(waited.exitCode == 2 && waited.errors.contains("b.pbm"), "\(waited.errors)")
+        #expect(try verdict(site) == "2 false")
+        #expect(submit("b", to: new) == 0 && wait(new) == 0, "\(new.log)")
+        #expect(try verdict(site) == "0 true")
+        #expect(site.rows() == ["a.pbm 1 old", "b.pbm 1 new", "c.pbm 1 new"])
+        #expect(new.command("export", "--batch", "b").output == site.export().output)
+    }
+
+    @Test func `the same submit on all nodes of a new cluster at once recognises each new source only`() throws {
+        let site = try Site()
+        for number in 0..<10 { try site.add("\(number)") }
+        let old = try node("old")
+        #expect(old.command(site.submit).exitCode == 0 && wait(old) == 0, "\(old.log)")
+        old.kill(SIGKILL)
+        try site.add("new")
+        let cluster = try RunningCluster()
+        for name in ["a", "b", "c"] { try cluster.add(name) }
+        let first = cluster.nodes[0]
+        try first.wait("all are alive") { RunningCluster.states(first).values.filter { $0 == "alive" }.count == 3 }
+        let submits = try cluster.nodes.map { node in
+            try Process.run(
+                URL(fileURLWithPath: Places.binary), arguments: site.submit + ["--data-dir", node.dataDirectory])
+        }
+        for submit in submits { submit.waitUntilExit() }
+        #expect(submits.map(\.terminationStatus) == [0, 0, 0] && wait(first) == 0, "\(first.log)")
+        #expect(try verdict(site) == "0 true")
+        #expect(site.rows().filter { $0.hasSuffix(" old") }.count == 10 && site.rows().count == 11)
+    }
 }

@@ -54,6 +54,7 @@ import Testing
             "Sources/NodeRuntime/Readers/SecondReaders.swift", "Task.sleep",
             "gives pages that are being read a bounded time to end"
         ),
+        ("Sources/NodeRuntime/Sinks/SinkKeeper.swift", "Task.sleep", "rate of checks for batches that have finished"),
         ("Sources/NodeRuntime/Sinks/SinkWriter.swift", "Task.sleep", "rate of looks at what is not in a sink yet"),
         ("Sources/node/Commands/SubmitCommand+Watch.swift", "Task.sleep", "rate of questions for the first look"),
         ("Sources/NodeRuntime/Questions/ClusterQuestions+Status.swift", "Task.sleep", "rate of the progress messages"),

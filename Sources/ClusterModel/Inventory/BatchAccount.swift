@@ -12,6 +12,8 @@ package struct BatchAccount: Hashable, Sendable {
     package var missing: [InventoryCell: Int] = [:]
     /// The update that accepts the loss of those jobs.
     package var waivers: Inventory = Inventory()
+    /// The jobs that the node holds in the shards that it was asked to answer for.
+    package var held: KeyTally = KeyTally()
 
     package init() {}
 
@@ -19,6 +21,7 @@ package struct BatchAccount: Hashable, Sendable {
     package init(inventory: Inventory, holdings: Holdings, asked: ShardSet, short: inout ShardSet) {
         digest = inventory.digest
         submissionsDigest = inventory.submissionsDigest
+        for (cell, jobs) in holdings.cells where asked.contains(cell.shard) { self.held += jobs.tally(.any) }
         for (cell, marks) in inventory.cells {
             let held = holdings[cell]
             let lacking = marks.missing(in: held)

@@ -149,6 +149,8 @@ extension AdminService {
             try await Task.sleep(for: Self.flushPause)
             obstacle = try await fleetState(asIdleCheck: false).obstacle
         }
+        // A sink that stays open only makes `export --from` ask for --partial; no result depends on it.
+        if obstacle == nil, !request.dryRun { _ = await closeSinks() }
         let targets = DrainTargets(others: await questions.otherNodes(), includesSelf: true)
         var reason = obstacle.map(Self.text(of:))
         var lead = "\(Self.nodeCount(targets.count)) would stop"

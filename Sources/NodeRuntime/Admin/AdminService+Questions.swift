@@ -38,7 +38,9 @@ extension AdminService {
     package func wait(
         request: Ocr_V1_WaitRequest, response: GRPCCore.RPCWriter<Ocr_V1_WaitProgress>, context: GRPCCore.ServerContext
     ) async throws {
-        try await questions.wait(request, to: response)
+        try await questions.wait(request, to: response) {
+            await closeSinks(named: request.hasBatch ? request.batch : nil)
+        }
     }
 
     package func batches(

@@ -201,6 +201,7 @@ extension AdminService {
                         batch: batch.id, source: source, language: language, priority: priority,
                         fingerprint: fingerprint, origin: origin)))
         }
+        if !header.dryRun, batch.sink != nil { try await openSink(of: batch.id) }
         let adopted = try await adopt(submissions, of: batch, isDryRun: header.dryRun)
         submissions = adopted.entries
         progress.sunkCount = UInt64(adopted.sunkCount)

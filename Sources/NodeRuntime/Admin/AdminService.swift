@@ -15,6 +15,7 @@ package struct AdminService: Ocr_V1_Admin.SimpleServiceProtocol {
     let drainControl: DrainControl
     let stores: RemoteStores
     let sinkIndexes: SinkIndexes
+    let sinkKeeper = SinkKeeper()
     /// Whether a fallback engine takes pages of a language.
     let mayRead: @Sendable (_ language: String, _ reader: String) -> Bool
     let foreignLanguages = ForeignLanguages()

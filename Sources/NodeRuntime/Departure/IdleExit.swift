@@ -68,7 +68,9 @@ final class IdleExit: Sendable {
         switch state.withLock({ $0.watch?.decide(fleet, at: end) }) {
         case .stay, nil: break
         case .drain(let nodes): await drain(Set(nodes), service)
-        case .stopCluster: await stopCluster(service)
+        case .stopCluster:
+            if let obstacle = await service.closeSinks() { return logger.warning("not exiting yet: \(obstacle)") }
+            await stopCluster(service)
         }
     }
 

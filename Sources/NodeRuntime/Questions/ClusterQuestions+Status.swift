@@ -154,8 +154,11 @@ extension ClusterQuestions {
     private static let lossPatience = Duration.seconds(10)
 
     /// How some work goes, until it has ended.
+    ///
+    /// - Parameter finishing: runs when the work has ended, and returns what keeps the wait from ending all the same.
     func wait(
-        _ request: Ocr_V1_WaitRequest, to response: GRPCCore.RPCWriter<Ocr_V1_WaitProgress>
+        _ request: Ocr_V1_WaitRequest, to response: GRPCCore.RPCWriter<Ocr_V1_WaitProgress>,
+        finishing: () async -> String?
     ) async throws {
         let name = request.hasBatch ? request.batch : nil
         var last: Ocr_V1_WaitProgress?
@@ -173,6 +176,10 @@ extension ClusterQuestions {
             let isFinished = progress.finished
             progress.finished = isFinished && (wasFinished || !isShared)
             wasFinished = isFinished
+            if progress.finished, let obstacle = await finishing() {
+                (progress.finished, progress.obstacle) = (false, obstacle)
+                try await Task.sleep(for: Self.longestLook)
+            }
             stalledSince = progress.stalled ? stalledSince ?? .now : nil
             let patience = progress.completeness.missing > 0 ? Self.lossPatience : Self.ownLook
             progress.stalled = stalledSince.map { ContinuousClock.now - $0 >= patience } ?? false

@@ -113,6 +113,11 @@ extension ClusterQuestions {
             }
             accounts[id] = ClusterAudit.Report(accounts: own, isWritable: report.node.ledger.isEmpty)
         }
+        for node in survey.choice.byNode.keys {
+            for (batch, account) in accounts[node]?.accounts ?? [:] {
+                survey.held[batch, default: KeyTally()] += account.held
+            }
+        }
         let present = survey.members.filter { $0.status.isPresent }
         survey.boots = Dictionary(present.map { ($0.identity.id, $0.identity.boot) }, uniquingKeysWith: max)
         // Submissions record the boot that their process started with, which membership may have raised since.

@@ -40,6 +40,8 @@ struct ClusterSurvey: Sendable {
     var submissions: [BatchID: [SubmissionRecord]] = [:]
     /// Of batches that are short: the update that accepts the loss.
     var waivers: [BatchID: Inventory] = [:]
+    /// The keys of each batch's jobs, without those that a node of a release before 0.2 answered for.
+    var held: [BatchID: KeyTally] = [:]
     /// The boot of each live member.
     var boots: [NodeID: Boot] = [:]
     /// Names that several live batches have.

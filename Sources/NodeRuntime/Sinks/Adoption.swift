@@ -37,7 +37,8 @@ package struct Adoption: Sendable {
         var further = copies.filter { $0.record.specification.pages != .all }
         // Only a job that has begun anew looks for parts beyond the new end of its file.
         let epoch = head == nil && !further.allSatisfy(isCurrent) ? NextEpoch.changedFile(after: 0) : 0
-        first = Submission(key: entry.key, specification: submitted, fileEpoch: epoch, rejection: entry.rejection, sunk: head)
+        first = Submission(
+            key: entry.key, specification: submitted, fileEpoch: epoch, rejection: entry.rejection, sunk: head)
 
         if let head, isCurrent(head) {
             isAdopted = true

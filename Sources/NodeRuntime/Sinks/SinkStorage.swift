@@ -40,6 +40,15 @@ extension SinkStorage {
         return label
     }
 
+    /// What is recorded here of the jobs that the batch must contain.
+    package func proof() async throws(SinkError) -> SinkProof {
+        // The opening last: one that is written in between must count.
+        let inventory = try await contents(SinkInventory.name, limit: SinkInventory.byteLimit)
+        let opening = try await contents(SinkOpening.name, limit: SinkOpening.byteLimit)
+        return SinkProof(
+            opening: opening.flatMap(SinkOpening.decoded), inventory: inventory.flatMap(SinkInventory.decoded))
+    }
+
     /// The names of the segments here.
     func segmentNames() async throws -> [String] {
         var segments: [String] = []

@@ -71,11 +71,13 @@ struct SegmentPlace: Decodable {
     let digest: String?
     let firstPage: Int?
     let lastPage: Int?
+    /// Of the whole file, where the job is done.
+    let pages: Int?
     /// Only of a `ReadingsLine`.
     let readingsEpoch: UInt32?
 
     enum CodingKeys: String, CodingKey {
-        case job, source, outcome, epoch, digest
+        case job, source, outcome, epoch, digest, pages
         case firstPage = "first_page"
         case lastPage = "last_page"
         case readingsEpoch = "readings_epoch"

@@ -5,9 +5,10 @@
 // have had other keys.
 
 internal import CZstandard
-internal import ClusterModel
+package import ClusterModel
 internal import GRDB
 internal import Glibc
+internal import Wire
 
 /// Takes segments in any order, then gives the jobs.
 package final class SegmentMerge {
@@ -19,6 +20,7 @@ package final class SegmentMerge {
     private var page: [(line: [UInt8], readings: [UInt8]?)] = []
     private var last: Place?
     private let order: SourceOrder
+    private let batch: BatchID?
 
     private struct Place {
         let source: DatabaseValue
@@ -29,8 +31,11 @@ package final class SegmentMerge {
     private static let pageCount = 64
     private static let transactionCount = 10_000
 
-    /// - Parameter isNatural: whether sources stand in the order of the numbers in their names.
-    package init(isNatural: Bool = false) throws(ExportError) {
+    /// - Parameters:
+    ///   - isNatural: whether sources stand in the order of the numbers in their names.
+    ///   - batch: the one whose job keys `holdings` tallies; nil for no checksum.
+    package init(isNatural: Bool = false, batch: BatchID? = nil) throws(ExportError) {
+        self.batch = batch
         order = isNatural ? .natural : .bytes
         scratch = try ScratchFolder()
         var configuration = Configuration()
@@ -45,7 +50,8 @@ package final class SegmentMerge {
                         PRAGMA cache_size = -65536;
                         CREATE TABLE lines(
                           id INTEGER PRIMARY KEY, source BLOB NOT NULL,
-                          first_page INTEGER NOT NULL, last_page INTEGER NOT NULL, rank BLOB NOT NULL, line BLOB NOT NULL);
+                          first_page INTEGER NOT NULL, last_page INTEGER NOT NULL, checksum INTEGER NOT NULL,
+                          pages INTEGER NOT NULL, rank BLOB NOT NULL, line BLOB NOT NULL);
                         CREATE UNIQUE INDEX sorted ON lines(source, first_page, last_page);
                         CREATE TABLE readings(
                           source BLOB NOT NULL, first_page INTEGER NOT NULL, last_page INTEGER NOT NULL,
@@ -85,8 +91,11 @@ package final class SegmentMerge {
             count = zstandard_pack(line, line.count, buffer.baseAddress, buffer.count)
         }
         lineCount += 1
-        let source = FoundationData.value(order.key(of: SourceReference(text: place.source).bytes))
+        let reference = SourceReference(text: place.source)
+        let source = FoundationData.value(order.key(of: reference.bytes))
         let (first, last) = (place.firstPage ?? 0, place.lastPage ?? 0)
+        let pages: PageRange = first == 0 ? .all : .pages(first: first, last: last)
+        let checksum = batch.map { KeyTally(JobKeys.key(batch: $0, source: reference, pages: pages)).checksum } ?? 0
         do {
             try queue.writeWithoutTransaction { database in
                 if let epoch = place.readingsEpoch {
@@ -101,13 +110,15 @@ package final class SegmentMerge {
                 } else {
                     let statement = try database.cachedStatement(
                         sql: """
-                            INSERT INTO lines(source, first_page, last_page, rank, line) VALUES (?, ?, ?, ?, ?)
+                            INSERT INTO lines(source, first_page, last_page, checksum, pages, rank, line)
+                            VALUES (?, ?, ?, ?, ?, ?, ?)
                             ON CONFLICT(source, first_page, last_page)
-                            DO UPDATE SET rank = excluded.rank, line = excluded.line
+                            DO UPDATE SET pages = excluded.pages, rank = excluded.rank, line = excluded.line
                             WHERE excluded.rank > lines.rank
                             """)
                     try statement.execute(arguments: [
-                        source, first, last, FoundationData.value(rank), FoundationData.value(packed),
+                        source, first, last, Int64(bitPattern: checksum), place.pages ?? 0, FoundationData.value(rank),
+                        FoundationData.value(packed),
                     ])
                 }
                 if lineCount % Self.transactionCount == 0 { try database.execute(sql: "COMMIT; BEGIN") }
@@ -125,6 +136,34 @@ package final class SegmentMerge {
             return try queue.writeWithoutTransaction { database in
                 try database.execute(sql: "COMMIT")
                 return try Int.fetchOne(database, sql: "SELECT count(*) FROM lines") ?? 0
+            }
+        } catch {
+            throw Self.error(error)
+        }
+    }
+
+    /// The jobs that were taken, for a comparison with what the batch must contain. Call after `finish`.
+    package func holdings() throws(ExportError) -> SinkHoldings {
+        do {
+            return try queue.read { database in
+                var held = SinkHoldings(keys: KeyTally())
+                let part = try database.makeStatement(
+                    sql: "SELECT 1 FROM lines WHERE source = ? AND first_page = ? AND last_page = ?")
+                let rows = try Row.fetchCursor(database, sql: "SELECT source, first_page, checksum, pages FROM lines")
+                while let row = try rows.next() {
+                    let (source, firstPage, checksum, pageCount): (DatabaseValue, Int, Int64, Int) = (
+                        row[0], row[1], row[2], row[3]
+                    )
+                    held.keys += KeyTally(count: 1, checksum: UInt64(bitPattern: checksum))
+                    guard firstPage == 0 else { continue }
+                    let ranges = PageSplit.furtherParts(pageCount: min(pageCount, Limits.filePageCount))
+                    for case .pages(let first, let last) in ranges {
+                        if try Int.fetchOne(part, arguments: [source, first, last]) == nil {
+                            held.lackingPartCount += 1
+                        }
+                    }
+                }
+                return held
             }
         } catch {
             throw Self.error(error)

@@ -113,6 +113,11 @@ package final class SinkIndex: Sendable {
 
     // MARK: Looking up
 
+    /// How many different jobs the segments have.
+    package func jobCount() throws -> Int {
+        try queue.read { try Int.fetchOne($0, sql: "SELECT count(*) FROM jobs WHERE NOT is_readings") ?? 0 }
+    }
+
     /// The newest state of each job of a source, in the order of pages; the job that was submitted comes first.
     package func jobs(of source: SourceReference) throws -> [SunkJob] {
         try queue.inDatabase { database in

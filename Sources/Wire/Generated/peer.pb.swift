@@ -432,6 +432,10 @@ package nonisolated struct Ocr_V1_AccountMessage: Sendable {
   /// Inventory.bytes.
   package var waivers: Data = Data()
 
+  package var heldCount: UInt64 = 0
+
+  package var heldChecksum: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1891,7 +1895,7 @@ nonisolated extension Ocr_V1_MachineCostMessage: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Ocr_V1_AccountMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".AccountMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}digest\0\u{3}submissions_digest\0\u{1}weight\0\u{3}asked_weight\0\u{3}short_cells\0\u{1}missing\0\u{1}waivers\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}digest\0\u{3}submissions_digest\0\u{1}weight\0\u{3}asked_weight\0\u{3}short_cells\0\u{1}missing\0\u{1}waivers\0\u{4}\u{8}held_count\0\u{3}held_checksum\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1906,6 +1910,8 @@ nonisolated extension Ocr_V1_AccountMessage: SwiftProtobuf.Message, SwiftProtobu
       case 5: try { try decoder.decodeRepeatedUInt32Field(value: &self.shortCells) }()
       case 6: try { try decoder.decodeRepeatedUInt32Field(value: &self.missing) }()
       case 7: try { try decoder.decodeSingularBytesField(value: &self.waivers) }()
+      case 15: try { try decoder.decodeSingularUInt64Field(value: &self.heldCount) }()
+      case 16: try { try decoder.decodeSingularFixed64Field(value: &self.heldChecksum) }()
       default: break
       }
     }
@@ -1933,6 +1939,12 @@ nonisolated extension Ocr_V1_AccountMessage: SwiftProtobuf.Message, SwiftProtobu
     if !self.waivers.isEmpty {
       try visitor.visitSingularBytesField(value: self.waivers, fieldNumber: 7)
     }
+    if self.heldCount != 0 {
+      try visitor.visitSingularUInt64Field(value: self.heldCount, fieldNumber: 15)
+    }
+    if self.heldChecksum != 0 {
+      try visitor.visitSingularFixed64Field(value: self.heldChecksum, fieldNumber: 16)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1944,6 +1956,8 @@ nonisolated extension Ocr_V1_AccountMessage: SwiftProtobuf.Message, SwiftProtobu
     if lhs.shortCells != rhs.shortCells {return false}
     if lhs.missing != rhs.missing {return false}
     if lhs.waivers != rhs.waivers {return false}
+    if lhs.heldCount != rhs.heldCount {return false}
+    if lhs.heldChecksum != rhs.heldChecksum {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

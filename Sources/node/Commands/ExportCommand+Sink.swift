@@ -21,7 +21,7 @@ extension ExportCommand {
     /// Writes every job that the segments of a batch have, by its newest line. Returns how many are not done.
     ///
     /// - Parameters:
-    ///   - expected: jobs that there must be; nil where nobody knows.
+    ///   - expected: the number of jobs in the cluster; nil where only the sink can tell.
     ///   - output, afterRow: as of `transfer`.
     func transfer(
         from text: String, _ asked: ExportPlan, expected: Int?, output: (any ByteOutput)?,
@@ -34,25 +34,64 @@ extension ExportCommand {
             let stores = try StoreAccess.stores(try NodeConfiguration.found(flag: client.config))
             let (place, label) = try await find(try Sink.storage(sink, stores))
             try asked.checkOutputs(label.outputs, of: label.batch)
-            let merge = try SegmentMerge(isNatural: asked.isNatural)
+            // Before the listing: every segment that the inventory covers exists by then.
+            let proof = expected == nil && label.options != nil ? try await place.proof() : nil
+            let keys = proof?.inventory.map { BatchID(name: label.batch, generation: $0.generation) }
+            let merge = try SegmentMerge(isNatural: asked.isNatural, batch: keys)
             try await place.names { names in
                 for name in names where name.hasSuffix(SegmentWriter.nameEnding) {
                     try await Self.read(name, of: place, into: merge)
                 }
             }
             let count = try merge.finish()
-            if let expected, count != expected {
-                throw CommandFailure(
-                    "\(place.text) has \(HumanText.count(UInt64(count))) of \(HumanText.count(UInt64(expected))) jobs: "
-                        + "nothing was written",
-                    hint: "segments are missing from the sink; use --partial to export the rest", exitCode: 2)
-            }
             var plan = asked
+            // The cluster's count stands for an inventory.
+            let counted = expected.map {
+                SinkInventory(token: "", generation: 0, jobs: $0, checksum: nil, submissions: [])
+            }
+            if let proof = proof ?? counted.map({ SinkProof(opening: nil, inventory: $0) }) {
+                if let (problem, hint) = Self.problem(proof, try merge.holdings(), place.text) {
+                    guard partial else {
+                        throw CommandFailure("\(problem): nothing was written", hint: hint, exitCode: 2)
+                    }
+                    Output.message("note: \(problem)")
+                    plan.lacksShards = true
+                }
+            } else {
+                Output.message("note: an earlier release wrote this sink; it does not record whether jobs are missing")
+            }
             // The lines would have to be sorted again.
             plan.isResumable = false
             return try await write(merge, count, plan, label, output, afterRow)
         } catch let error as SinkError {
             throw CommandFailure(error.message, hint: error.hint)
+        }
+    }
+
+    /// Why the segments cannot be called the whole batch, and what to do; nil where they can.
+    private static func problem(_ proof: SinkProof, _ held: SinkHoldings, _ place: String) -> (String, String)? {
+        let found = HumanText.count(UInt64(held.keys.count))
+        let accept = "use --partial to export what is there"
+        switch proof.completeness(of: held) {
+        case .complete:
+            return nil
+        case .short(let count):
+            return (
+                "\(place) is short by \(HumanText.count(UInt64(count))) \(count == 1 ? "job" : "jobs"); it has \(found)",
+                "restore the segments that were removed, or submit again on a new cluster; \(accept)"
+            )
+        case .unknown(.inventoryStale):
+            return (
+                "\(place) has \(found) jobs, more than were recorded for its batch, so others may be missing",
+                "run `node wait` on its cluster, or \(accept)"
+            )
+        case .unknown:
+            let command = proof.unfinished.map(\.command).first { !$0.isEmpty }
+            let again = command.map { "`\(HumanText.printable($0))`" } ?? "the same `node submit`"
+            return (
+                "\(place) has \(found) jobs, and its batch is not known to have finished",
+                "stop its watches and run `node wait`; if the cluster is gone, resume with \(again); or \(accept)"
+            )
         }
     }
 

@@ -15,6 +15,8 @@ private struct SunkBatch: Error {
     let sink: String
     let unsunk: UInt64
     let total: UInt64
+    /// Whether the sink cannot have all jobs, whatever it holds.
+    let isIncomplete: Bool
 }
 
 extension ExportCommand {
@@ -36,8 +38,10 @@ extension ExportCommand {
                     hint: "wait for them (node wait), or use --partial", exitCode: 2)
             }
             Output.message("note: reading the results from \(batch.sink)")
+            var plan = plan
+            plan.lacksShards = batch.isIncomplete
             return try await transfer(
-                from: batch.sink, plan, expected: partial ? nil : Int(clamping: batch.total), output: output,
+                from: batch.sink, plan, expected: Int(clamping: batch.total), output: output,
                 afterRow: afterRow)
         }
     }
@@ -170,7 +174,12 @@ private final class ExportReception: @unchecked Sendable {
                 pending: counts.pending + counts.running)
         }
         try plan.checkOutputs(header.outputs, of: batch)
-        if header.hasSink { throw SunkBatch(sink: header.sink, unsunk: header.unsunk, total: counts.total) }
+        if header.hasSink {
+            let isUnfinished = header.unsunk + counts.pending + counts.running > 0
+            throw SunkBatch(
+                sink: header.sink, unsunk: header.unsunk, total: counts.total,
+                isIncomplete: isUnfinished || header.unknownShards > 0 || counts.completeness.isIncomplete)
+        }
         let facts = ExportFacts(
             batch: batch, generation: header.generation, createdSeconds: header.createdSeconds)
         if let resuming, resuming.identity.facts != facts { throw StaleExport() }
