@@ -30,7 +30,7 @@ extension StatusReport {
         }
         let batches = batchLines(height: size.height).map(spelled)
         if !batches.isEmpty { lines += [""] + batches }
-        let drops = droppedLines + webLines
+        let drops = droppedLines + webLines + versionLines
         let last = poorLines.flatMap { Self.wrapped(spelled($0), width: edge) }.prefix(size.height ?? .max)
         let room = size.height.map { max(0, $0 - lines.count - drops.count - last.count - 1) }
         lines += [""] + MemberTable(response).lines(width: size.width, room: room, usesColor: usesColor)
