@@ -20,7 +20,7 @@ RELEASE = $(BUILD) -c release -Xlinker "$$(scripts/commit-object.sh)" $(RELEASE_
 # starts comes with it.
 DEBUG = $(BUILD) --product ocr-clusterPackageTests
 
-.PHONY: help demo samples test test-long fuzz check reference bench bench-membership build package test-package install clean toolchain \
+.PHONY: help demo samples test test-long fuzz check reference bench bench-membership build package test-package test-upgrade install clean toolchain \
     packages-build packages-check packages-test packages-bench packages-bench-membership packages-package \
     packages-samples
 .DEFAULT_GOAL := help
@@ -81,6 +81,11 @@ package: toolchain packages-package ## packages for machines without Swift, in d
 test-package: packages-package ## use the package of dist/ in a fresh Debian; needs root
 	@ls dist/ocr-cluster_*.deb >/dev/null 2>&1 || $(MAKE) package
 	@scripts/test-package.sh
+
+test-upgrade: toolchain packages-build ## a rolling upgrade under load from the binary OLD=PATH to this tree
+	@[ -n "$(OLD)" ] || { echo "Name the binary to upgrade from: make test-upgrade OLD=/usr/bin/ocr-node" >&2; exit 64; }
+	$(DEBUG)
+	@scripts/test-upgrade.py '$(OLD)' .build/debug/node
 
 install: build ## install to PREFIX=/usr/local (DESTDIR is honoured)
 	packaging/install-files.sh .build/release/node '$(DESTDIR)$(PREFIX)'
