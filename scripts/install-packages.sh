@@ -109,6 +109,8 @@ done
 # pkg-config comes in two packages; the C++ library's headers in one for each version of GCC.
 command -v pkg-config >/dev/null || missing+=(pkg-config)
 compgen -G '/usr/include/c++/*/vector' >/dev/null || missing+=(g++)
+# Swift's toolchain for Debian 12 links with gold, which Debian 13 moved out of binutils.
+command -v ld.gold >/dev/null || missing+=(binutils-gold)
 [ ${#missing[@]} -gt 0 ] || finish
 
 command=(apt-get install -y --no-install-recommends "${missing[@]}")

@@ -64,11 +64,14 @@ step "From apt install to the first text"
 ! command -v swift >/dev/null || fail "this system has Swift"
 begin=$(date +%s%N)
 apt install "$share/new.deb"
-ocr-node run "$share/scans/eng_keystone.png" >first.txt || fail "the first scan has no text"
+ocr-node run "$share/scans/eng_letter.png" >first.txt || fail "the first scan has no text"
 end=$(date +%s%N)
 [ -s first.txt ] || fail "the first text is empty"
 echo "   $(((end - begin) / 100000000))" | sed -E 's/(.)$/.\1 s/; s/ \./ 0./'
 if ldd /usr/bin/ocr-node | grep 'not found'; then fail "libraries are missing"; fi
+IFS=+ read -r release commit < <(ocr-node --version)
+[[ "$(dpkg-query -W -f '${Version}' ocr-cluster)" == "$release"+*"$commit" ]] ||
+    fail "the package's version does not name release $release and commit $commit"
 [ -s /etc/ssl/certs/ca-certificates.crt ] || fail "there are no certificates to know stores and web servers by"
 zgrep -q 'ocr.*run' /usr/share/man/man1/ocr-node-run.1.gz || fail "there is no manual"
 bash -c '. /usr/share/bash-completion/completions/ocr-node && complete -p ocr-node' >/dev/null || fail "bash completes nothing"
@@ -87,9 +90,9 @@ useradd --create-home --groups ocr member
 useradd stranger
 as member ocr-node status >/dev/null || fail "the group ocr is not answered"
 if as stranger ocr-node status >/dev/null 2>&1; then fail "everybody is answered"; fi
-(cd /home/member && as member ocr-node run "$share/scans/eng_test.webp" --to text --format text,pdf) ||
+(cd /home/member && as member ocr-node run "$share/scans/eng_notice.webp" --to text --format text,pdf) ||
     fail "run of the group ocr ended with $?"
-[ "$(find /home/member/text -name 'eng_test*' -user member -size +0 | wc -l)" -eq 2 ] || fail "the group ocr has no documents"
+[ "$(find /home/member/text -name 'eng_notice*' -user member -size +0 | wc -l)" -eq 2 ] || fail "the group ocr has no documents"
 [ "$(total "done")" -gt 0 ] || fail "the service has read nothing"
 [[ "$(ocr-node status --json | value engine_mode)" == fast* ]] || fail "the packaged program has not the fast engine"
 has address 127.0.0.1:7400 || fail "the lone node is not on loopback"
@@ -107,7 +110,7 @@ if has_systemd; then
     step "systemd starts a node again that was killed, and waits for one that it stops"
     unit_has UnitFileState enabled || fail "the service would not start at boot"
     ocr-node pause >/dev/null
-    ocr-node submit "$share/scans/fra_typed_journal_1914.jpg" --language fra+deu+eng --batch stopped >/dev/null
+    ocr-node submit "$share/scans/fra_typescript.jpg" --language fra+deu+eng --batch stopped >/dev/null
     kill -KILL "$(unit MainPID)"
     soon unit_has NRestarts 1 || fail "the node was not started again"
     soon answers || fail "the node does not answer after kill -9"
@@ -169,7 +172,7 @@ start_service
 ocr-node batch rm kept --yes >/dev/null
 
 step "run uses the node that is there"
-ran=$(ocr-node run "$share/scans/eng_keystone.png" --to /root/one --json) || fail "run ended with $?"
+ran=$(ocr-node run "$share/scans/eng_letter.png" --to /root/one --json) || fail "run ended with $?"
 [ "$(total "done")" -eq 1 ] || fail "run did not use the node of the service"
 ocr-node batch rm "$(value batch <<<"$ran")" --yes >/dev/null
 

@@ -45,15 +45,14 @@ jobs:
     strategy:
       matrix:
         include:
-          - {debian: 12, suite: bookworm, linker: binutils}
-          - {debian: 13, suite: trixie, linker: binutils-gold}
+          - {debian: 12, suite: bookworm}
+          - {debian: 13, suite: trixie}
     container:
       image: debian:${{ matrix.debian }}
       # `make test-package` boots a fresh Debian in namespaces.
       options: --init --privileged
     env:
       DEBIAN: ${{ matrix.debian }}
-      LINKER: ${{ matrix.linker }}
       SUITE: ${{ matrix.suite }}
       # The toolchain for Debian 12 also runs on Debian 13.
       TOOLCHAIN: https://download.swift.org/swift-6.3.1-release/debian12/swift-6.3.1-RELEASE/swift-6.3.1-RELEASE-debian12.tar.gz
@@ -61,8 +60,7 @@ jobs:
       - name: Install Swift
         run: |
           apt-get update
-          apt-get install -y --no-install-recommends "$LINKER" ca-certificates curl g++ git gnupg libncurses6 libsqlite3-0 \
-            libxml2 make
+          apt-get install -y --no-install-recommends ca-certificates curl git gnupg libncurses6 libsqlite3-0 libxml2 make
           cd "$(mktemp -d)"
           curl -fsSL --compressed https://www.swift.org/keys/all-keys.asc | gpg --import
           curl -fsSL -o swift.tar.gz "$TOOLCHAIN" -o swift.tar.gz.sig "$TOOLCHAIN.sig"
