@@ -57,3 +57,18 @@ class MonitoringTests(unittest.TestCase):
             'up{job="database", instance="c"}': "0x30",
         }
         self.check(series, FIRING.format("OCRClusterDown"), {20: None})
+
+    def test_alerts_when_jobs_stay_missing(self) -> None:
+        series = {'ocr_cluster_missing_jobs{job="ocr", instance="a"}': "0x4 125x1 0x4 125x9 0x5"}
+        self.check(series, FIRING.format("OCRJobsMissing"), {6: None, 13: None, 19: 1, 24: None})
+
+    def test_the_cost_panel_keeps_the_cost_of_a_machine_that_left(self) -> None:
+        panels = json.loads((ROOT / "packaging/grafana/ocr-cluster.json").read_text())["panels"]
+        query = next(panel for panel in panels if panel["title"] == "Cost")["targets"][0]["expr"]
+        series = {
+            'ocr_cost_dollars_total{job="ocr", instance="a"}': "0+1x20",
+            'ocr_cost_dollars_total{job="ocr", instance="b"}': "0+1x10 stale",
+            'ocr_cluster_cost_dollars_total{job="ocr", instance="a"}': "0+2x10 21+1x9",
+            'ocr_cluster_cost_dollars_total{job="ocr", instance="b"}': "0+2x10 stale",
+        }
+        self.check(series, query.replace("$job", "ocr"), {5: 10, 12: 22})

@@ -14,6 +14,13 @@ groups:
         annotations:
           summary: "No node has answered for 5 minutes"
           description: "Start the nodes again. If their disks are gone, repeat the `node submit` command to resume from the sink."
+      - alert: OCRJobsMissing
+        expr: max by (job) (ocr_cluster_missing_jobs) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} accepted jobs are on no node"
+          description: "`node status` names the batches and the command that restores their jobs."
       - alert: OCRNothingDone
         expr: >-
           max by (job) (min_over_time(ocr_cluster_jobs{outcome="pending"}[5m])) > 0
