@@ -40,6 +40,7 @@ install -m 644 "$here/systemd/ocr-node.service" "$prefix/lib/systemd/system/"
 install -m 644 "$root/cluster.conf.example" "$root/LICENSE" "$here/cloud-init/user-data.yaml" \
     "$here/opensearch/index.json" "$here/prometheus/alerts.yml" "$own/"
 install -m 644 "$here/grafana/ocr-cluster.json" "$own/grafana.json"
+install -m 644 "$here/cloudformation/ocr-cluster.yaml" "$own/cloudformation.yaml"
 install -m 755 "$here/opensearch/load-opensearch.sh" "$own/"
 # Messages and settings name pages of docs/.
 install -m 644 "$root/README.md" "$root/ARCHITECTURE.md" "$root/SECURITY.md" "$root/NOTICE" "$doc/"

@@ -1,0 +1,354 @@
+# Usage: docs/start/spot-instances.md. Checked with cfn-lint and moto (Tests/Deployment); it has not run on real AWS.
+AWSTemplateFormatVersion: "2010-09-09"
+Description: Recognises the scans under an S3 prefix on spot instances, writes the text to S3, and scales to zero when done.
+
+# The patterns also keep quotes and wildcards out of the boot script and the IAM policy.
+Parameters:
+  Source:
+    Type: String
+    Description: The S3 prefix with the scans, such as s3://my-archive/scans/
+    AllowedPattern: ^s3://[a-z0-9.-]+/([^'"\\$*?\x00-\x1f]*/)?$
+    ConstraintDescription: must look like s3://bucket/prefix/, ending with a slash, without quotes, backslashes, $, * or ?
+  Sink:
+    Type: String
+    Description: >-
+      The S3 prefix for the results, such as s3://my-archive/results. It must be outside Source. Instances keep their
+      addresses and error logs next to it, under SINK.fleet/
+    AllowedPattern: ^s3://[a-z0-9.-]+(/[A-Za-z0-9._=-]+)+$
+    ConstraintDescription: must look like s3://bucket/prefix, with no slash at the end, in letters, digits and . _ = -
+  Languages:
+    Type: String
+    Description: Tesseract language codes, such as eng or deu+fra. Instances install the matching Debian packages.
+    Default: eng
+    AllowedPattern: ^[a-z_]{3,}(\+[a-z_]{3,})*$
+    ConstraintDescription: must be three-letter Tesseract codes joined by +, such as deu+fra
+  Size:
+    Type: Number
+    Description: The number of spot instances
+    Default: 10
+    MinValue: 1
+    MaxValue: 200
+  Package:
+    Type: String
+    Description: The Debian package from `make package`, such as s3://my-archive/ocr-cluster/ocr-cluster.deb
+    AllowedPattern: ^s3://[a-z0-9.-]+(/[A-Za-z0-9._=+-]+)+$
+    ConstraintDescription: must look like s3://bucket/key
+  Vpc:
+    Type: AWS::EC2::VPC::Id
+  Subnets:
+    Type: List<AWS::EC2::Subnet::Id>
+    Description: >-
+      Subnets of that VPC with internet access, ideally in three or more availability zones. Replicas are spread across
+      zones.
+  Batch:
+    Type: String
+    Description: The name of the batch in the sink. A batch that the sink already has is resumed.
+    Default: archive
+    AllowedPattern: ^[A-Za-z0-9][A-Za-z0-9_-]*$
+    MaxLength: 63
+  SubmitOptions:
+    Type: String
+    Description: More flags for `ocr-node submit`, such as --outputs pdf --rotate-pages
+    Default: ""
+    AllowedPattern: ^[A-Za-z0-9 ,.=_-]*$
+  Cpus:
+    Type: Number
+    Description: vCPUs per instance. Any current x86-64 instance type with 2 to 4 GiB per vCPU qualifies.
+    Default: 4
+    AllowedValues: [2, 4, 8, 16, 32]
+  DiskSize:
+    Type: Number
+    Description: GiB of disk per instance
+    Default: 30
+    MinValue: 10
+  Image:
+    Type: AWS::SSM::Parameter::Value<AWS::EC2::Image::Id>
+    Description: The SSM parameter of a Debian image. It must be the release that the package was built on.
+    Default: /aws/service/debian/release/12/latest/amd64
+  KeyName:
+    Type: String
+    Description: Optional. An EC2 key pair, to log in as admin and run `sudo ocr-node status`.
+    Default: ""
+  SshFrom:
+    Type: String
+    Description: Optional. The address range that may connect with SSH, such as 203.0.113.7/32
+    Default: ""
+    AllowedPattern: ^([0-9]{1,3}(\.[0-9]{1,3}){3}/[0-9]{1,2})?$
+
+Conditions:
+  HasKeyName: !Not [!Equals [!Ref KeyName, ""]]
+  HasSsh: !Not [!Equals [!Ref SshFrom, ""]]
+
+Resources:
+  ClusterKey:
+    Type: AWS::SecretsManager::Secret
+    DeletionPolicy: Delete
+    UpdateReplacePolicy: Delete
+    Properties:
+      Description: The cluster key, in the format of `ocr-node keygen` (64 hexadecimal digits)
+      GenerateSecretString:
+        PasswordLength: 64
+        ExcludeCharacters: ghijklmnopqrstuvwxyz
+        ExcludeUppercase: true
+        ExcludePunctuation: true
+        RequireEachIncludedType: false
+
+  SecurityGroup:
+    Type: AWS::EC2::SecurityGroup
+    Properties:
+      GroupDescription: OCR cluster nodes
+      VpcId: !Ref Vpc
+  NodeTcp:
+    Type: AWS::EC2::SecurityGroupIngress
+    Properties:
+      GroupId: !Ref SecurityGroup
+      SourceSecurityGroupId: !Ref SecurityGroup
+      IpProtocol: tcp
+      FromPort: 7400
+      ToPort: 7400
+  NodeUdp:
+    Type: AWS::EC2::SecurityGroupIngress
+    Properties:
+      GroupId: !Ref SecurityGroup
+      SourceSecurityGroupId: !Ref SecurityGroup
+      IpProtocol: udp
+      FromPort: 7400
+      ToPort: 7400
+  Ssh:
+    Type: AWS::EC2::SecurityGroupIngress
+    Condition: HasSsh
+    Properties:
+      GroupId: !Ref SecurityGroup
+      CidrIp: !Ref SshFrom
+      IpProtocol: tcp
+      FromPort: 22
+      ToPort: 22
+
+  Role:
+    Type: AWS::IAM::Role
+    Properties:
+      AssumeRolePolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          - Effect: Allow
+            Principal: {Service: ec2.amazonaws.com}
+            Action: sts:AssumeRole
+      Policies:
+        - PolicyName: ocr-cluster
+          PolicyDocument:
+            Version: "2012-10-17"
+            Statement:
+              # Not limited to prefixes: S3 answers 403 instead of 404 for a missing key unless the caller may list the bucket.
+              - Sid: List
+                Effect: Allow
+                Action: s3:ListBucket
+                Resource:
+                  - !Sub ["arn:${AWS::Partition}:s3:::${Bucket}", {Bucket: !Select [2, !Split [/, !Ref Source]]}]
+                  - !Sub ["arn:${AWS::Partition}:s3:::${Bucket}", {Bucket: !Select [2, !Split [/, !Ref Sink]]}]
+              - Sid: ReadScansAndPackage
+                Effect: Allow
+                Action: s3:GetObject
+                Resource:
+                  - !Sub ["arn:${AWS::Partition}:s3:::${Path}*", {Path: !Select [1, !Split ["s3://", !Ref Source]]}]
+                  - !Sub ["arn:${AWS::Partition}:s3:::${Path}", {Path: !Select [1, !Split ["s3://", !Ref Package]]}]
+              - Sid: WriteResults
+                Effect: Allow
+                Action: [s3:GetObject, s3:PutObject]
+                Resource: !Sub
+                  - arn:${AWS::Partition}:s3:::${Path}/${Batch}/*
+                  - Path: !Select [1, !Split ["s3://", !Ref Sink]]
+              - Sid: DiscoveryAndLogs
+                Effect: Allow
+                Action: [s3:GetObject, s3:PutObject, s3:DeleteObject]
+                Resource: !Sub
+                  - arn:${AWS::Partition}:s3:::${Path}.fleet/${AWS::StackName}/*
+                  - Path: !Select [1, !Split ["s3://", !Ref Sink]]
+              - Sid: ReadClusterKey
+                Effect: Allow
+                Action: secretsmanager:GetSecretValue
+                Resource: !Ref ClusterKey
+              # This action does not support resource-level permissions.
+              - Sid: ChooseSubmitter
+                Effect: Allow
+                Action: autoscaling:DescribeAutoScalingGroups
+                Resource: "*"
+              - Sid: LeaveGroup
+                Effect: Allow
+                Action: autoscaling:TerminateInstanceInAutoScalingGroup
+                Resource: !Sub
+                  arn:${AWS::Partition}:autoscaling:${AWS::Region}:${AWS::AccountId}:autoScalingGroup:*:autoScalingGroupName/${AWS::StackName}
+              - Sid: ReportToStack
+                Effect: Allow
+                Action: cloudformation:SignalResource
+                Resource: !Ref AWS::StackId
+  InstanceProfile:
+    Type: AWS::IAM::InstanceProfile
+    Properties:
+      Roles: [!Ref Role]
+
+  LaunchTemplate:
+    Type: AWS::EC2::LaunchTemplate
+    Properties:
+      LaunchTemplateData:
+        ImageId: !Ref Image
+        KeyName: !If [HasKeyName, !Ref KeyName, !Ref AWS::NoValue]
+        IamInstanceProfile: {Name: !Ref InstanceProfile}
+        SecurityGroupIds: [!Ref SecurityGroup]
+        MetadataOptions: {HttpTokens: required}
+        BlockDeviceMappings:
+          - DeviceName: /dev/xvda
+            Ebs: {VolumeSize: !Ref DiskSize, VolumeType: gp3, Encrypted: true, DeleteOnTermination: true}
+        UserData:
+          Fn::Base64: !Sub |
+            #cloud-config
+            write_files:
+              - path: /etc/ocr-cluster/cluster.conf
+                content: |
+                  [cluster]
+                  seeds = ["${Sink}.fleet/${AWS::StackName}/seeds"]
+                  key = "/etc/ocr-cluster/cluster.key"
+
+                  [work]
+                  exit_when_idle = "10m"
+                  wait_for_work = "1h"
+                  idle_command = ["/usr/local/sbin/ocr-fleet", "leave"]
+                  # By default, jobs whose source stays unreachable would keep the instances running for a week.
+                  source_patience = "1h"
+
+                  [cloud]
+                  provider = "ec2"
+              - path: /etc/systemd/system/ocr-fleet.service
+                content: |
+                  [Unit]
+                  Description=Install the OCR node and submit the batch
+                  After=network-online.target
+                  Wants=network-online.target
+
+                  [Service]
+                  ExecStart=/usr/local/sbin/ocr-fleet boot
+
+                  [Install]
+                  WantedBy=multi-user.target
+              - path: /usr/local/sbin/ocr-fleet
+                permissions: "0755"
+                content: |
+                  #!/bin/sh
+                  # ocr-fleet boot    installs the node and makes sure that the batch is submitted
+                  # ocr-fleet leave   terminates this instance and shrinks the group by one
+                  set -u
+                  export AWS_DEFAULT_REGION='${AWS::Region}' DEBIAN_FRONTEND=noninteractive
+                  stack='${AWS::StackName}'
+                  instance=$(cat /var/lib/cloud/data/instance-id)
+                  key=/etc/ocr-cluster/cluster.key
+
+                  # Keeps trying for longer than an interruption notice lasts, so that an interrupted instance never gets to `fail`.
+                  retry() {
+                      for _ in 1 2 3 4 5 6 7 8 9; do
+                          "$@" && return
+                          sleep 30
+                      done
+                      "$@"
+                  }
+                  leave() {
+                      retry aws autoscaling terminate-instance-in-auto-scaling-group --instance-id "$instance" \
+                          --should-decrement-desired-capacity
+                  }
+                  # CloudFormation rejects signals once the stack is created.
+                  signal() {
+                      aws cloudformation signal-resource --stack-name "$stack" --logical-resource-id Group \
+                          --unique-id "$instance" --status "$1" 2>/dev/null || true
+                  }
+                  # Leaving shrinks the group, so a permanent error ends with no instances instead of endless replacements.
+                  fail() {
+                      echo "ocr-fleet: $1" >&2
+                      journalctl --no-pager --lines 500 --unit ocr-fleet --unit ocr-node |
+                          aws s3 cp - "${Sink}.fleet/$stack/logs/$instance.log"
+                      signal FAILURE
+                      leave
+                      exit 1
+                  }
+                  install_node() {
+                      models=$(echo '${Languages}+osd' | tr '+_' '\n-' | sed '/^auto$/d; s/^/tesseract-ocr-/')
+                      # The package starts the node at once, so its user and the key must exist first.
+                      id ocr >/dev/null 2>&1 || useradd --system --user-group --home-dir /var/lib/ocr --shell /usr/sbin/nologin ocr
+                      # shellcheck disable=SC2086 # One word per package.
+                      apt-get update -q && { command -v aws >/dev/null || apt-get install -qy awscli; } &&
+                          (umask 077 && aws secretsmanager get-secret-value --secret-id '${ClusterKey}' \
+                              --query SecretString --output text >"$key") && chown ocr:ocr "$key" &&
+                          aws s3 cp --only-show-errors '${Package}' /run/ocr-cluster.deb &&
+                          apt-get install -qy -o Dpkg::Options::=--force-confold /run/ocr-cluster.deb $models &&
+                          rm /run/ocr-cluster.deb
+                  }
+                  # One submitter is enough: the instance with the lowest ID. If it goes, the next one submits again, which adds
+                  # only what the cluster and the sink lack.
+                  is_submitter() {
+                      [ "$(aws autoscaling describe-auto-scaling-groups --auto-scaling-group-names "$stack" --output text \
+                          --query "min(AutoScalingGroups[0].Instances[?LifecycleState=='InService'].InstanceId)")" = "$instance" ]
+                  }
+                  # Status 2 means that the node is up and data is moving.
+                  answers() { ocr-node status >/dev/null || [ $? = 2 ]; }
+                  boot() {
+                      command -v ocr-node >/dev/null || retry install_node || fail "cannot install the node"
+                      retry answers || fail "the node does not start"
+                      until is_submitter; do sleep 60; done
+                      # A submission that is still running after ten minutes was accepted, and has a large prefix to list.
+                      { sleep 600 && signal SUCCESS; } &
+                      retry ocr-node submit '${Source}' --language '${Languages}' --batch '${Batch}' --sink '${Sink}' \
+                          ${SubmitOptions} || fail "cannot submit the batch"
+                      signal SUCCESS
+                  }
+                  case "$*" in
+                  boot) boot ;;
+                  leave) leave ;;
+                  *) echo "usage: ocr-fleet boot|leave" >&2 && exit 64 ;;
+                  esac
+            runcmd:
+              - [systemctl, enable, --now, ocr-fleet]
+
+  Group:
+    Type: AWS::AutoScaling::AutoScalingGroup
+    DependsOn: [NodeTcp, NodeUdp]
+    # The stack is created once the batch is submitted. If that fails, the rollback terminates every instance.
+    CreationPolicy:
+      ResourceSignal: {Count: 1, Timeout: PT30M}
+    Properties:
+      # The role and the boot script need the name before the group exists.
+      AutoScalingGroupName: !Ref AWS::StackName
+      MinSize: "0"
+      MaxSize: !Ref Size
+      DesiredCapacity: !Ref Size
+      VPCZoneIdentifier: !Ref Subnets
+      CapacityRebalance: true
+      MixedInstancesPolicy:
+        InstancesDistribution:
+          OnDemandBaseCapacity: 0
+          OnDemandPercentageAboveBaseCapacity: 0
+          SpotAllocationStrategy: price-capacity-optimized
+        LaunchTemplate:
+          LaunchTemplateSpecification:
+            LaunchTemplateId: !Ref LaunchTemplate
+            Version: !GetAtt LaunchTemplate.LatestVersionNumber
+          Overrides:
+            - InstanceRequirements:
+                VCpuCount: {Min: !Ref Cpus, Max: !Ref Cpus}
+                MemoryMiB: {Min: 4096}
+                MemoryGiBPerVCpu: {Min: 2, Max: 4}
+                CpuManufacturers: [amd, intel]
+                InstanceGenerations: [current]
+                AcceleratorCount: {Max: 0}
+      # A node sees the termination in its instance metadata and drains within 120 seconds.
+      LifecycleHookSpecificationList:
+        - LifecycleHookName: drain
+          LifecycleTransition: autoscaling:EC2_INSTANCE_TERMINATING
+          HeartbeatTimeout: 150
+          DefaultResult: CONTINUE
+      Tags:
+        - {Key: Name, Value: !Ref AWS::StackName, PropagateAtLaunch: true}
+
+Outputs:
+  Export:
+    Description: Run this on any machine after the group has scaled to zero
+    Value: !Sub ocr-node export --from ${Sink} --batch ${Batch} --format text -o text
+  Logs:
+    Description: Where instances that cannot start or submit leave their logs
+    Value: !Sub ${Sink}.fleet/${AWS::StackName}/logs/
