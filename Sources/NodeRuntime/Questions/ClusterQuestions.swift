@@ -7,6 +7,7 @@ internal import Coordination
 import Foundation
 internal import Ledger
 internal import Membership
+internal import Results
 import Synchronization
 internal import Transport
 internal import Wire
