@@ -3,6 +3,7 @@
 internal import CFolderFacts
 package import ClusterModel
 internal import Glibc
+internal import SystemSupport
 
 package enum FolderFacts {
     /// The folder at a path, as this machine sees it.
@@ -18,15 +19,22 @@ package enum FolderFacts {
         guard CPath.with(path, { access($0, R_OK | X_OK) }) == 0 else {
             throw SubmissionError(FileSystem.reason(errno))
         }
+        guard !ProtectedFiles.isDataDirectory(path) else {
+            throw SubmissionError("is the node's data directory; keep scans in another folder")
+        }
         return FolderIdentity(number: number, madeNanoseconds: made)
     }
 
     /// Whether a file has a writer.
-    enum Writer { case some, none, unknown }
+    enum Writer {
+        case some, none, unknown
+        /// It is one of this node's own databases.
+        case node
+    }
 
     static func writer(of path: [UInt8]) -> Writer {
-        let descriptor = CPath.with(path) { open($0, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY) }
-        guard descriptor >= 0 else { return .unknown }
+        let descriptor = ProtectedFiles.open(path, flags: O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)
+        guard descriptor >= 0 else { return errno == ProtectedFiles.refusal ? .node : .unknown }
         defer { close(descriptor) }
         // A network file system knows of this machine's writers only.
         if is_on_network(descriptor) == 1 { return .unknown }

@@ -13,6 +13,7 @@
 package import ClusterModel
 internal import Glibc
 internal import Synchronization
+internal import SystemSupport
 
 /// A complete file.
 package struct WatchedFile: Hashable, Sendable {
@@ -182,7 +183,7 @@ package final class FolderWatch: @unchecked Sendable {
         DirectoryWalk.walk(
             path,
             entering: { folder in
-                if isTemporary(folder) { return false }
+                if isTemporary(folder) || ProtectedFiles.isDataDirectory(folder) { return false }
                 if let reason = events?.add(folder) { deafness = reason }
                 return true
             },
@@ -225,7 +226,10 @@ package final class FolderWatch: @unchecked Sendable {
             unsettled[path] = nil
             return
         }
-        if isComplete(path, fingerprint, isClosed: isClosed) {
+        let writer = FolderFacts.writer(of: path)
+        if writer == .node {
+            unsettled[path] = nil
+        } else if isComplete(path, fingerprint, writer: writer, isClosed: isClosed) {
             unsettled[path] = nil
             ready.append(WatchedFile(path: path, fingerprint: fingerprint))
         } else {
@@ -244,10 +248,12 @@ package final class FolderWatch: @unchecked Sendable {
         nextSettling = min(nextSettling, now + pause)
     }
 
-    private func isComplete(_ path: [UInt8], _ fingerprint: SourceFingerprint, isClosed: Bool) -> Bool {
-        switch FolderFacts.writer(of: path) {
+    private func isComplete(
+        _ path: [UInt8], _ fingerprint: SourceFingerprint, writer: FolderFacts.Writer, isClosed: Bool
+    ) -> Bool {
+        switch writer {
         case .none: return true
-        case .some: return false
+        case .some, .node: return false
         case .unknown:
             if isClosed { return true }
             guard let before = unsettled[path], before.fingerprint == fingerprint else { return isOld(fingerprint) }

@@ -2,6 +2,7 @@
 
 internal import ClusterModel
 internal import Glibc
+internal import SystemSupport
 
 extension SourceFeed {
     /// Longest name on standard input: that of the longest source, each byte percent-encoded.
@@ -52,7 +53,7 @@ extension SourceFeed {
             var source = try remotes.bytes(of: SourceReference(bytes: path)).text()
             return try body(&source, name)
         }
-        let descriptor = CPath.with(path) { open($0, O_RDONLY | O_CLOEXEC) }
+        let descriptor = ProtectedFiles.open(path, flags: O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else {
             throw SubmissionError("the manifest \(name) cannot be opened: \(FileSystem.reason(errno))")
         }

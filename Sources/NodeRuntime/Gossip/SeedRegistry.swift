@@ -4,6 +4,7 @@
 internal import ClusterModel
 import Foundation
 internal import ObjectStorage
+internal import SystemSupport
 
 /// A file in a seed registry.
 struct RegistryFile: Hashable, Sendable {
@@ -95,7 +96,8 @@ struct FolderRegistry: SeedRegistry {
 
     func touch(_ name: String) async throws {
         try await queue.run {
-            let descriptor = open(path + "/" + name, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0o644)
+            let descriptor = ProtectedFiles.open(
+                Array("\(path)/\(name)".utf8), flags: O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, mode: 0o644)
             guard descriptor >= 0 else { throw failure("write to") }
             defer { close(descriptor) }
             // Without a given time, a network file system uses its server's clock.
