@@ -222,13 +222,12 @@ extension Coordinator {
 
     /// The epoch in which a known job begins anew as it is submitted now; nil when it stays as it is.
     private static func nextEpoch(of existing: Record, for entry: Submission) -> UInt32? {
-        if entry.rejection != nil { return nil }
-        // What was rejected at submission has never run, and is now given in a form that can.
-        if existing.outcome == .failed, existing.attempts == 0, !entry.isBeyondEnd,
-            existing.reason?.code != .sourceUnreachable
-        {
-            return NextEpoch.changedFile(after: existing.epoch)
+        if existing.isRejected {
+            // It has never run. It restarts once it is given in a form that can, and fails anew for another reason.
+            let isSame = existing.outcome == .failed && existing.reason == entry.rejection
+            return isSame ? nil : NextEpoch.changedFile(after: existing.epoch)
         }
+        if entry.rejection != nil { return nil }
         if let before = existing.specification.fingerprint, let after = entry.specification.fingerprint,
             after.isOther(than: before)
         {

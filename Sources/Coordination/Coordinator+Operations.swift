@@ -138,11 +138,12 @@ extension Coordinator {
         var changed = record
         switch kind {
         case .cancel:
-            guard record.outcome == .pending else { return false }
+            guard record.outcome == .pending || record.outcome == .failed && record.isRejected else { return false }
             changed.outcome = .cancelled
             withdraw(record.key, from: [.queue, .lease], in: &step)
         case .retry(let onlyFailed):
-            guard
+            // A rejected input has no valid form to run: only submitting it again gives it one.
+            guard !record.isRejected,
                 record.outcome == .failed || record.outcome == .cancelled && !onlyFailed || record.hasUnreadPages
             else { return false }
             changed = Record(

@@ -43,7 +43,7 @@ package enum WatchPlacement {
     }
 
     /// Nodes by their weights, highest first (rendezvous hashing, as for shards).
-    static func ranking(of id: WatchID, _ nodes: [NodeID]) -> [NodeID] {
+    package static func ranking(of id: WatchID, _ nodes: [NodeID]) -> [NodeID] {
         nodes.map { node in
             var generator = SeededGenerator(seed: node.bits.high ^ id.bits.high)
             var second = SeededGenerator(seed: generator.next() ^ node.bits.low ^ id.bits.low)

@@ -17,12 +17,28 @@ extension Ocr_V1_CompletenessStatus {
         }
         return .object([
             ("state", .text(state)), ("reason", .known(!reason.isEmpty, reason)), ("missing", .unsigned(missing)),
-            ("unfinished", .array(submissions)),
+            ("unfinished", .array(submissions)), ("repair", .known(!repair.isEmpty, repair)),
+            ("repair_problem", .known(!repairProblem.isEmpty, repairProblem)),
+            ("commands", .array(commands.map { .text($0) })),
         ])
     }
 
-    /// Whether the cluster is listing sources again to restore lost jobs.
-    package var isRepairing: Bool { unfinished.contains { $0.repair && $0.active } }
+    /// Whether the cluster is listing sources again to restore lost jobs, or is about to.
+    package var isRepairing: Bool { repair == "due" || unfinished.contains { $0.repair && $0.active } }
+
+    /// How far the repair has come and what hinders it, in parentheses; empty if there is nothing to say.
+    private var repairNote: String {
+        let restored = unfinished.filter(\.repair).reduce(UInt64(0)) { $0 + $1.count }
+        var notes: [String] = []
+        if restored > 0 {
+            notes.append("\(HumanText.count(restored)) resubmitted so far")
+        } else if unproven > 0 {
+            notes.append(
+                "including \(HumanText.count(unproven)) that were resubmitted to shards that still lack others")
+        }
+        if !repairProblem.isEmpty { notes.append(HumanText.printable(repairProblem)) }
+        return notes.isEmpty ? "" : " (\(notes.joined(separator: "; ")))"
+    }
 
     /// Why the answer may lack jobs, as a clause; nil if it is complete.
     package var problem: String? {
@@ -30,7 +46,7 @@ extension Ocr_V1_CompletenessStatus {
         case nil, .complete: nil
         case .short(let count):
             "\(HumanText.count(UInt64(count))) \(count == 1 ? "job is" : "jobs are") lost"
-                + (isRepairing ? " and being restored" : "")
+                + (isRepairing ? " and being restored" : "") + repairNote
         case .unknown(.shardsUnavailable): "some shards do not respond"
         case .unknown(.dataMoving): "some jobs are on nodes that are down or still handing them over"
         case .unknown(.inventoryStale): "the nodes are still comparing what was submitted"

@@ -19,6 +19,8 @@ package struct ExportTally: Codable, Hashable, Sendable {
     private var damaged: Int? = 0
     /// Of those damaged, pages that could not be read at all.
     private var unread: Int? = 0
+    /// Of the cancelled jobs, the rejected inputs whose failure was withdrawn.
+    private var withdrawn: Int? = 0
     /// Pages below `Limits.poorConfidence`.
     private var poor: Int? = 0
     /// Pages that each second reader had, and what all of them cost, in millionths of a dollar.
@@ -34,6 +36,7 @@ package struct ExportTally: Codable, Hashable, Sendable {
     package init() {}
 
     package var poorPageCount: Int { poor ?? 0 }
+    package var withdrawnCount: Int { withdrawn ?? 0 }
     package var unreadPageCount: Int { unread ?? 0 }
     /// "1 page not read, 2 pages damaged"; nil where there are none.
     package var damageCounts: String? {
@@ -49,6 +52,7 @@ package struct ExportTally: Codable, Hashable, Sendable {
         case "cancelled": cancelled += 1
         default: pending += 1
         }
+        if record.isWithdrawn { withdrawn = withdrawnCount + 1 }
         if isNewSource { sources += 1 }
         Self.count(record.language, in: &languages)
         guard let result = record.result else { return }
@@ -121,6 +125,7 @@ final class FailureList {
     var partialPath: [UInt8] { OutputFile.partialName(for: path) }
 
     func add(_ record: ExportRecord) throws(ExportError) {
+        if record.isWithdrawn { return }
         let lacksPages = (record.result?.unreadPageCount ?? 0) > 0
         guard record.outcome == "failed" || record.outcome == "cancelled" || lacksPages, record.source != last else {
             return

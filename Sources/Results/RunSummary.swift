@@ -8,6 +8,7 @@ package struct RunSummary: Sendable {
     private struct Group {
         var count: UInt64 = 0
         var sources: [String] = []
+        var areRejected = true
     }
 
     package private(set) var done: UInt64 = 0
@@ -34,6 +35,7 @@ package struct RunSummary: Sendable {
             let reason = record.reason ?? ""
             var group = failures[Self.code(reason)] ?? Group()
             group.count += 1
+            group.areRejected = group.areRejected && record.isRejected
             if group.sources.count < Self.namedSourceCount {
                 let source = HumanText.printable(record.source.text)
                 let detail = HumanText.printable(String(reason.drop { $0 != ":" }.dropFirst(2)))
@@ -71,7 +73,9 @@ package struct RunSummary: Sendable {
     package var notes: [String] {
         let groups = failures.sorted { ($1.value.count, $0.key) < ($0.value.count, $1.key) }
         var lines = groups.flatMap { name, group in
-            let cure = Failure.Code.allCases.first { $0.name == name }?.cure
+            let cure =
+                group.areRejected
+                ? "correct the input and rerun the command" : Failure.Code.allCases.first { $0.name == name }?.cure
             let more = group.count - UInt64(group.sources.count)
             return ["\(HumanText.count(group.count)) \(name)" + (cure.map { " → \($0)" } ?? "")]
                 + group.sources.map { "  \($0)" } + (more > 0 ? ["  … and \(HumanText.count(more)) more"] : [])

@@ -103,7 +103,7 @@ final class TreeWriter: ExportWriter {
     func write(_ record: ExportRecord) throws(ExportError) {
         if let last = rows.last, last.source != record.source { try endSource() }
         let folder = Array(TreeName.components(of: record.source).dropLast())
-        common = common.map { TreeName.commonPrefix($0, folder) } ?? folder
+        if !record.isRejected { common = common.map { TreeName.commonPrefix($0, folder) } ?? folder }
         if let result = record.result { try document.append(record, result) }
         rows.append(record.withoutBodies)
     }

@@ -13,7 +13,10 @@ internal import Glibc
 /// What a walk or a list finds.
 package enum FoundSource: Hashable, Sendable {
     case file(path: [UInt8], fingerprint: SourceFingerprint)
+    /// Not an input.
     case skipped(path: [UInt8], reason: String)
+    /// A directory that may hold images, or a file that may be one, and that cannot be read.
+    case unreadable(path: [UInt8], reason: String)
 }
 
 /// A recursive walk.
@@ -43,7 +46,7 @@ package struct DirectoryWalk {
         withoutActuallyEscaping(found) { found in
             withoutActuallyEscaping(enters) { enters in
                 let descriptor = CPath.with(path) { open($0, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
-                guard descriptor >= 0 else { return found(.skipped(path: path, reason: FileSystem.reason(errno))) }
+                guard descriptor >= 0 else { return found(.unreadable(path: path, reason: FileSystem.reason(errno))) }
                 return DirectoryWalk(found: found, enters: enters).walk(descriptor, path: path, depth: 1)
             }
         }
@@ -67,12 +70,12 @@ package struct DirectoryWalk {
         guard let stream = fdopendir(descriptor) else {
             let reason = FileSystem.reason(errno)
             close(descriptor)
-            return found(.skipped(path: path, reason: reason))
+            return found(.unreadable(path: path, reason: reason))
         }
         defer { closedir(stream) }
         guard enters(path) else { return true }
         let (names, failure) = NameList.read(stream)
-        if let failure, !found(.skipped(path: path, reason: "only partly listed: \(failure)")) { return false }
+        if let failure, !found(.unreadable(path: path, reason: "only partly listed: \(failure)")) { return false }
         for index in names.order {
             if !visit(names[index], in: dirfd(stream), path: path, depth: depth) { return false }
         }
@@ -82,23 +85,27 @@ package struct DirectoryWalk {
     private func visit(_ name: [UInt8], in directory: CInt, path: [UInt8], depth: Int) -> Bool {
         let full = path.isEmpty ? name : RawPath.join(path, name)
         func skip(_ reason: String) -> Bool { found(.skipped(path: full, reason: reason)) }
-        guard full.count <= Self.pathByteLimit else { return skip("the path is too long") }
+        func fail(_ reason: String) -> Bool { found(.unreadable(path: full, reason: reason)) }
+        // What was deleted during the walk is not an input.
+        func fail(code: CInt) -> Bool { code == ENOENT ? skip(FileSystem.reason(code)) : fail(FileSystem.reason(code)) }
+        guard full.count <= Self.pathByteLimit else { return fail("the path is too long") }
         if SideFile.kind(RawPath.name(of: name)) != nil { return skip(LeftOut.sideFile) }
         guard let own = FileFacts.look(at: name, in: directory, followLinks: false) else {
-            return skip(FileSystem.reason(errno))
+            return fail(code: errno)
         }
         if own.kind == .directory {
-            guard depth < Self.depthLimit else { return skip("more than \(Self.depthLimit) directories deep") }
+            guard depth < Self.depthLimit else { return fail("more than \(Self.depthLimit) directories deep") }
             let descriptor = CPath.with(name) {
                 openat(directory, $0, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
             }
-            guard descriptor >= 0 else { return skip(FileSystem.reason(errno)) }
+            guard descriptor >= 0 else { return fail(code: errno) }
             return walk(descriptor, path: full, depth: depth + 1)
         }
         var facts = own
         if own.kind == .symbolicLink {
             guard let target = FileFacts.look(at: name, in: directory, followLinks: true) else {
-                return skip(errno == ENOENT ? "a broken symbolic link" : FileSystem.reason(errno))
+                let reason = errno == ENOENT ? "a broken symbolic link" : FileSystem.reason(errno)
+                return ImageFormat.hasExtension(name) ? fail(reason) : skip(reason)
             }
             if target.kind == .directory { return skip("a symbolic link to a directory is not followed") }
             facts = target
@@ -106,7 +113,9 @@ package struct DirectoryWalk {
         guard facts.kind == .regular else { return skip("not a regular file") }
         if !ImageFormat.hasExtension(name) {
             guard let start = FileSystem.firstBytes(of: name, in: directory, count: ImageFormat.sniffByteCount) else {
-                return skip(FileSystem.reason(errno))
+                let code = errno
+                let hasOtherExtension = RawPath.name(of: name).contains(RawPath.dot)
+                return hasOtherExtension ? skip(FileSystem.reason(code)) : fail(code: code)
             }
             guard start.withUnsafeBytes(ImageFormat.sniff) != nil else {
                 return skip(UnreadFormat.reason(start) ?? LeftOut.noImage)

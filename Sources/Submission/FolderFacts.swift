@@ -25,6 +25,20 @@ package enum FolderFacts {
         return FolderIdentity(number: number, madeNanoseconds: made)
     }
 
+    /// The folder at `path`, or the one that contains the file there; nil when this process cannot read it.
+    package static func identity(around path: [UInt8]) -> FolderIdentity? {
+        let isFolder = FileFacts.look(at: path, followLinks: true)?.kind == .directory
+        return try? identity(of: isFolder ? path : RawPath.folder(of: path))
+    }
+
+    /// When a file was last written, moved or linked, in nanoseconds since 1970; nil when it is not there. Unlike the
+    /// modification time, this is not preserved by `cp -p`, `rsync` or `mv`.
+    package static func statusChangeNanoseconds(of path: [UInt8]) -> Int64? {
+        var status = stat()
+        guard CPath.with(path, { lstat($0, &status) }) == 0 else { return nil }
+        return Int64(status.st_ctim.tv_sec) &* 1_000_000_000 &+ Int64(status.st_ctim.tv_nsec)
+    }
+
     /// Whether a file has a writer.
     enum Writer {
         case some, none, unknown

@@ -183,7 +183,7 @@ package final class FolderWatch: @unchecked Sendable {
         DirectoryWalk.walk(
             path,
             entering: { folder in
-                if isTemporary(folder) || ProtectedFiles.isDataDirectory(folder) { return false }
+                if Self.isTemporary(folder, below: root) || ProtectedFiles.isDataDirectory(folder) { return false }
                 if let reason = events?.add(folder) { deafness = reason }
                 return true
             },
@@ -197,7 +197,7 @@ package final class FolderWatch: @unchecked Sendable {
     private func note(_ found: FoundSource, isClosed: Bool) {
         switch found {
         case .file(let path, let fingerprint): consider(path, fingerprint, isClosed: isClosed)
-        case .skipped(let path, let reason):
+        case .skipped(let path, let reason), .unreadable(let path, let reason):
             // What is no image is passed over without a word: others may keep such files there.
             guard reason == FileSystem.reason(EACCES) || reason.hasPrefix("only partly listed") else { return }
             unreadable += 1
@@ -207,7 +207,7 @@ package final class FolderWatch: @unchecked Sendable {
 
     /// Whether a name below the root is one that is still to be changed: ".x", "x.part", "x.tmp"; or one of its folders is
     /// hidden.
-    private func isTemporary(_ path: [UInt8]) -> Bool {
+    package static func isTemporary(_ path: [UInt8], below root: [UInt8]) -> Bool {
         let below = path.dropFirst(root.count).split(separator: RawPath.slash)
         if below.contains(where: { $0.first == RawPath.dot }) { return true }
         guard let name = below.last else { return false }
@@ -219,7 +219,7 @@ package final class FolderWatch: @unchecked Sendable {
     // MARK: Files
 
     private func consider(_ path: [UInt8], _ fingerprint: SourceFingerprint, isClosed: Bool) {
-        guard !isTemporary(path) else { return }
+        guard !Self.isTemporary(path, below: root) else { return }
         let key = Self.key(path, fingerprint)
         if remembered.contains(key) {
             current?.insert(key)

@@ -43,7 +43,7 @@ extension Manifest {
                 } else if let number = try? values.decode(Double.self, forKey: key) {
                     priority = "\(number)"
                 } else {
-                    priority = try values.decode(String.self, forKey: key)
+                    priority = (try? values.decode(String.self, forKey: key)) ?? "(neither number nor text)"
                 }
             }
         }
@@ -54,15 +54,21 @@ extension Manifest {
         body: (ManifestEntry) throws(SubmissionError) -> Bool
     ) throws(SubmissionError) {
         let decoder = JSONDecoder()
+        // Python writes an empty cell of a numeric column as NaN, which only JSON5 allows.
+        let lenient = JSONDecoder()
+        lenient.allowsJSON5 = true
         var noted: Set<String> = []
         _ = try RecordReader.read(source, separator: separator, limit: lineByteLimit) {
             (record, number) throws(SubmissionError) in
             func skip(_ reason: String) throws(SubmissionError) -> Bool {
-                try body(.skipped(source: Array("\(name) line \(number)".utf8), reason: reason))
+                try body(.broken(line: number, reason: reason))
             }
             guard let record else { return try skip("longer than \(lineByteLimit >> 10) KiB") }
             if WrittenName.trimmed(record).isEmpty { return true }
-            guard let line = try? decoder.decode(Line.self, from: Data(LegacyText.text(record).utf8)) else {
+            let data = Data(LegacyText.text(record).utf8)
+            guard
+                let line = (try? decoder.decode(Line.self, from: data)) ?? (try? lenient.decode(Line.self, from: data))
+            else {
                 return try skip(
                     "not a JSON object with a string 'source' and optionally 'language' and a numeric 'priority'")
             }
@@ -82,7 +88,7 @@ extension Manifest {
             let language = line.language.flatMap { $0.isEmpty ? nil : $0 }
             let priority = line.priority.flatMap { $0.isEmpty ? nil : $0 }
             return try body(
-                check(source: Array(source.utf8), language: language, priority: priority, name: name, line: number))
+                .entry(check(source: Array(source.utf8), language: language, priority: priority, line: number)))
         }
     }
 }

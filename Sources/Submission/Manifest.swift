@@ -5,8 +5,8 @@ internal import ClusterModel
 /// One usable line of a manifest, or why it is not usable.
 package enum ManifestEntry: Hashable, Sendable {
     case entry(ListedSource)
-    /// `source` is what to call it: the source if it could be read, else "manifest.csv line 7".
-    case skipped(source: [UInt8], reason: String)
+    /// A row from which no source can be read.
+    case broken(line: Int, reason: String)
 }
 
 /// A source as a line of a list gives it.
@@ -14,9 +14,13 @@ package struct ListedSource: Hashable, Sendable {
     package let source: [UInt8]
     /// The whole line, where the table has one column and the line has separators: a name that has them itself.
     package var wholeLine: [UInt8]?
-    package let language: String?
-    package let priority: Int?
+    package var language: String?
+    package var priority: Int?
     package let line: Int
+    /// Why the row's language is invalid. The input fails: text in a guessed language would look like a result.
+    package var languageProblem: String?
+    /// Why the row's priority is not used as written. The input is processed regardless.
+    package var priorityProblem: String?
 }
 
 /// Parses manifests from text (`ByteSource.text`).
@@ -91,7 +95,7 @@ package struct Manifest {
         if let text = dialect.note { note(text) }
         var reader = dialect.reader
         func take(_ row: CSVReader.Row, _ line: Int) throws(SubmissionError) -> Bool {
-            guard line > dialect.headerLine, let entry = entry(row, dialect, name: name, line: line) else {
+            guard line > dialect.headerLine, let entry = entry(row, dialect, line: line) else {
                 return true
             }
             return try body(entry)
@@ -105,13 +109,10 @@ package struct Manifest {
     }
 
     /// Nil for a row of which a spreadsheet has saved nothing but separators.
-    private static func entry(
-        _ row: CSVReader.Row, _ dialect: TableDialect, name: String, line: Int
-    ) -> ManifestEntry? {
-        func place() -> [UInt8] { Array("\(name) line \(line)".utf8) }
+    private static func entry(_ row: CSVReader.Row, _ dialect: TableDialect, line: Int) -> ManifestEntry? {
         switch row {
         case .broken(let reason):
-            return .skipped(source: place(), reason: reason)
+            return .broken(line: line, reason: reason)
         case .fields(let fields):
             func value(_ column: ListColumn) -> [UInt8] {
                 guard let index = dialect.columns[column], fields.indices.contains(index) else { return [] }
@@ -124,13 +125,14 @@ package struct Manifest {
             let source = value(.source)
             if WrittenName.trimmed(source).isEmpty {
                 if fields.allSatisfy({ WrittenName.trimmed($0).isEmpty }) { return nil }
-                return .skipped(source: place(), reason: "no source")
+                return .broken(line: line, reason: "no source")
             }
-            let checked = check(
+            var entry = check(
                 source: WrittenName.url(source) ?? source, language: text(.language), priority: text(.priority),
-                name: name, line: line)
-            guard dialect.columnCount == 1, fields.count > 1, case .entry(var entry) = checked else { return checked }
-            entry.wholeLine = Array(fields.joined(separator: [dialect.separator]))
+                line: line)
+            if dialect.columnCount == 1, fields.count > 1 {
+                entry.wholeLine = Array(fields.joined(separator: [dialect.separator]))
+            }
             return .entry(entry)
         }
     }
@@ -140,28 +142,25 @@ package struct Manifest {
     /// - Parameters:
     ///   - language: as it was written: "de", "deu, eng".
     ///   - priority: a whole number, which spreadsheets may write as "5.0".
-    static func check(
-        source: [UInt8], language: String?, priority: String?, name: String, line: Int
-    ) -> ManifestEntry {
-        func skip(_ reason: String) -> ManifestEntry {
-            .skipped(source: source, reason: "\(reason) (\(name) line \(line))")
-        }
-        var specification: String?
+    static func check(source: [UInt8], language: String?, priority: String?, line: Int) -> ListedSource {
+        var listed = ListedSource(source: source, language: nil, priority: nil, line: line)
         if let language {
-            specification = LanguageSpecification.written(language)
-            if specification == nil { return skip("'\(language)' is not a language") }
+            listed.language = LanguageSpecification.written(language)
+            if listed.language == nil { listed.languageProblem = "'\(language)' is not a language" }
         }
-        var number: Int?
-        if let priority {
-            number = wholeNumber(priority)
-            guard let number else { return skip("priority '\(priority)' is not a whole number") }
-            guard Limits.priorityRange.contains(number) else {
-                return skip(
-                    "priority \(number) is not between \(Limits.priorityRange.lowerBound) and "
-                        + "\(Limits.priorityRange.upperBound)")
-            }
+        guard let priority else { return listed }
+        guard let number = wholeNumber(priority) else {
+            listed.priorityProblem = "priority '\(priority)' is not a whole number and is ignored"
+            return listed
         }
-        return .entry(ListedSource(source: source, language: specification, priority: number, line: line))
+        let range = Limits.priorityRange
+        let used = min(max(number, range.lowerBound), range.upperBound)
+        listed.priority = used
+        if used != number {
+            listed.priorityProblem =
+                "priority \(number) is not between \(range.lowerBound) and \(range.upperBound); \(used) is used"
+        }
+        return listed
     }
 
     /// "5", "5.0" or "5,00". Of "1.000" nobody knows whether it is one or a thousand.

@@ -13,35 +13,53 @@ extension SourceFeed {
     /// Gives out what a manifest names.
     func readManifest(_ manifest: [UInt8], _ body: (FeedItem) -> Bool) throws(SubmissionError) {
         let isRemote = Self.isRemote(manifest)
+        let location = isRemote ? manifest : RawPath.absolute(manifest, base: base)
         // What is relative in a manifest begins where the manifest is.
         let folder =
-            isRemote
-            ? Array(manifest[..<(manifest.lastIndex(of: RawPath.slash) ?? 0)])
-            : RawPath.folder(of: RawPath.absolute(manifest, base: base))
+            isRemote ? Array(manifest[..<(manifest.lastIndex(of: RawPath.slash) ?? 0)]) : RawPath.folder(of: location)
         try withManifest(manifest) { (source, name) throws(SubmissionError) in
             if let inventory = try Manifest.inventory(&source, name: name) {
                 return try read(inventory, body)
             }
             try Manifest.read(source, name: name) { entry in
                 switch entry {
-                case .skipped(let source, let reason):
-                    return body(.skipped(source: SourceReference(bytes: source), reason: reason))
+                case .broken(let line, let reason):
+                    let row = SourceReference(bytes: location + " line \(line)".utf8)
+                    return body(.failed(source: row, Failure(.sourceUnreadable, reason)))
                 case .entry(let listed):
-                    let source = listed.source
-                    if isRemote, source.first != RawPath.slash, !source.starts(with: Array("file://".utf8)),
-                        !Self.isRemote(source)
-                    {
-                        return giveRemote(
-                            SourceReference(bytes: RawPath.join(folder, source)), language: listed.language,
-                            priority: listed.priority, body)
-                    }
-                    return give(source, base: folder, listed: listed, walksDirectories: false) { item in
-                        guard case .skipped(let source, let reason) = item else { return body(item) }
-                        return body(.skipped(source: source, reason: "\(reason) (\(name) line \(listed.line))"))
-                    }
+                    return give(row: listed, of: name, in: folder, isRemote: isRemote, body)
                 }
             }
         }
+    }
+
+    /// Yields the input that one row of a manifest names. Its problems cite the row.
+    private func give(
+        row listed: ListedSource, of name: String, in folder: [UInt8], isRemote: Bool, _ body: (FeedItem) -> Bool
+    ) -> Bool {
+        func cited(_ text: String) -> String { "\(text) (\(name) line \(listed.line))" }
+        func take(_ item: FeedItem) -> Bool {
+            switch item {
+            case .failed(let source, let failure):
+                return body(.failed(source: source, Failure(failure.code, cited(failure.detail))))
+            case .entry(let entry):
+                // Under the file's own name, so that the corrected row restarts the same job.
+                if let problem = listed.languageProblem {
+                    return body(.failed(source: entry.source, Failure(.languageUnavailable, cited(problem))))
+                }
+                if let problem = listed.priorityProblem, !body(.note(cited(problem))) { return false }
+                return body(item)
+            case .skipped, .note: return body(item)
+            }
+        }
+        let source = listed.source
+        if isRemote, source.first != RawPath.slash, !source.starts(with: Array("file://".utf8)), !Self.isRemote(source)
+        {
+            return giveRemote(
+                SourceReference(bytes: RawPath.join(folder, source)), language: listed.language,
+                priority: listed.priority, take)
+        }
+        return give(source, base: folder, listed: listed, walksDirectories: false, take)
     }
 
     /// Opens a manifest and reads it as text.
@@ -80,15 +98,16 @@ extension SourceFeed {
         return try RecordReader.read(source, separator: separator, limit: Self.lineByteLimit) {
             (record, number) throws(SubmissionError) in
             guard let record else {
-                let place = SourceReference(path: "standard input entry \(number)")
-                return body(.skipped(source: place, reason: "longer than \(Self.lineByteLimit) bytes"))
+                let place = SourceReference(path: "/dev/stdin line \(number)")
+                return body(
+                    .failed(source: place, Failure(.sourceUnreadable, "longer than \(Self.lineByteLimit) bytes")))
             }
             if record.isEmpty { return true }
             if isNullSeparated { return give(record, base: base, body) }
             let listed = ListedSource(source: record, language: nil, priority: nil, line: number)
             return give(WrittenName.url(record) ?? record, base: base, listed: listed) { item in
                 // A line of blanks may be a file's name; mostly it is an empty line.
-                if case .skipped = item, WrittenName.trimmed(record).isEmpty { return true }
+                if case .failed = item, WrittenName.trimmed(record).isEmpty { return true }
                 return body(item)
             }
         }

@@ -1,6 +1,6 @@
 // Sources that are in stores and on web servers.
 
-internal import ClusterModel
+package import ClusterModel
 
 extension SourceFeed {
     /// Why a URL cannot be submitted, nil when it can.
@@ -31,16 +31,16 @@ extension SourceFeed {
         _ given: SourceReference, language: String?, priority: Int?, _ body: (FeedItem) -> Bool
     ) -> Bool {
         let source = Self.written(given)
-        func skip(_ reason: String) -> Bool { body(.skipped(source: source, reason: reason)) }
-        if let complaint = Self.complaint(aboutURL: source) { return skip(complaint) }
+        func fail(_ reason: String) -> Bool { body(.failed(source: source, Failure(.objectMissing, reason))) }
+        if let complaint = Self.complaint(aboutURL: source) { return fail(complaint) }
         guard source.bytes.count <= Limits.sourceByteCount else {
-            return skip("longer than \(Limits.sourceByteCount) bytes")
+            return fail("longer than \(Limits.sourceByteCount) bytes")
         }
-        if source.bytes.contains(0) { return skip("a name cannot contain a NUL byte") }
+        if source.bytes.contains(0) { return fail("a name cannot contain a NUL byte") }
         if source.remoteScheme == .s3 {
             let key = source.bytes.dropFirst(RemoteScheme.s3.prefix.utf8.count).drop { $0 != RawPath.slash }.dropFirst()
             if key.isEmpty || key.last == RawPath.slash {
-                return skip("has no object key; pass the prefix as a SOURCE to submit everything under it")
+                return fail("has no object key; pass the prefix as a SOURCE to submit everything under it")
             }
         }
         return body(.entry(entry(source.bytes, nil, language: language, priority: priority)))
@@ -54,30 +54,43 @@ extension SourceFeed {
         var hasObjects = prefixes.map { _ in false }
         try remotes.list(prefixes) { object, index in
             hasObjects[index] = true
-            let bytes = object.source.bytes
-            // A marker that consoles make for a folder.
-            if bytes.last == RawPath.slash { return true }
-            if object.source != prefixes[index] {
-                // The folders that were named are wanted, whatever they are called.
-                if SideFile.kind(inKey: bytes.dropFirst(prefixes[index].bytes.count)) != nil
-                    || SideFile.kind(RawPath.name(of: bytes)) != nil
-                {
-                    goesOn = body(.skipped(source: object.source, reason: LeftOut.sideFile))
-                    return goesOn
-                }
-                guard ImageFormat.hasExtension(RawPath.name(of: bytes)) else {
-                    goesOn = body(.skipped(source: object.source, reason: LeftOut.noImageName))
-                    return goesOn
-                }
-            }
-            goesOn = body(.entry(entry(bytes, object.fingerprint, language: nil, priority: nil)))
+            guard let item = Self.item(for: object, below: prefixes[index], rules: rules) else { return true }
+            goesOn = body(item)
             return goesOn
         }
         guard goesOn else { return false }
         for (prefix, found) in zip(prefixes, hasObjects) where !found {
-            guard body(.skipped(source: prefix, reason: "no object has this prefix")) else { return false }
+            guard body(Self.item(forEmptyPrefix: prefix)) else { return false }
         }
         return true
+    }
+
+    /// What a listed object is to a submission of `prefix`; nil for the marker that consoles create for a folder.
+    package static func item(
+        for object: RemoteObject, below prefix: SourceReference, rules: LanguageRules
+    ) -> FeedItem? {
+        let bytes = object.source.bytes
+        if bytes.last == RawPath.slash { return nil }
+        if object.source != prefix {
+            // The folders that were named are wanted, whatever they are called.
+            if SideFile.kind(inKey: bytes.dropFirst(prefix.bytes.count)) != nil
+                || SideFile.kind(RawPath.name(of: bytes)) != nil
+            {
+                return .skipped(source: object.source, reason: LeftOut.sideFile)
+            }
+            guard ImageFormat.hasExtension(RawPath.name(of: bytes)) else {
+                return .skipped(source: object.source, reason: LeftOut.noImageName)
+            }
+        }
+        return .entry(
+            SourceEntry(
+                source: object.source, language: rules.language(for: bytes), priority: nil,
+                fingerprint: object.fingerprint))
+    }
+
+    /// The failure of a prefix whose listing has no objects.
+    package static func item(forEmptyPrefix prefix: SourceReference) -> FeedItem {
+        .failed(source: prefix, Failure(.objectMissing, "no object has this prefix"))
     }
 
     /// Gives out the objects of an inventory, data file by data file.
@@ -90,13 +103,14 @@ extension SourceFeed {
             func take(_ row: CSVReader.Row, _ line: Int) throws(SubmissionError) -> Bool {
                 switch inventory.entry(row, place: "\(name) line \(line)") {
                 case nil: return true
-                case .skipped(let source, let reason): return body(.skipped(source: source, reason: reason))
+                case .skipped(let row, let reason):
+                    return body(.failed(source: row, Failure(.sourceUnreadable, reason)))
                 case .object(let source, let fingerprint):
                     guard ImageFormat.hasExtension(RawPath.name(of: source.bytes)) else {
                         return body(.skipped(source: source, reason: LeftOut.noImageName))
                     }
                     guard source.bytes.count <= Limits.sourceByteCount, !source.bytes.contains(0) else {
-                        return body(.skipped(source: source, reason: "not the name of an object"))
+                        return body(.failed(source: source, Failure(.objectMissing, "not the name of an object")))
                     }
                     return body(.entry(entry(source.bytes, fingerprint, language: nil, priority: nil)))
                 }

@@ -23,8 +23,12 @@ package struct SourceEntry: Hashable, Sendable {
 /// What a feed gives out.
 package enum FeedItem: Hashable, Sendable {
     case entry(SourceEntry)
-    /// `source` may be a place ("list.csv line 7") when the source itself is unknown.
+    /// A file below a folder or prefix that is not an input, such as a text file beside the scans.
     case skipped(source: SourceReference, reason: String)
+    /// An input that cannot be processed. `source` is a location ("/data/list.csv line 7") when the input itself is unknown.
+    case failed(source: SourceReference, Failure)
+    /// A problem that does not prevent an input from being processed.
+    case note(String)
 }
 
 /// Where the entries of a submission come from. Memory does not grow with their number.
@@ -121,8 +125,8 @@ package struct SourceFeed: Sendable {
         _ body: (FeedItem) -> Bool
     ) -> Bool {
         let (language, priority) = (listed?.language, listed?.priority)
-        func skip(_ path: [UInt8], _ reason: String) -> Bool {
-            body(.skipped(source: SourceReference(bytes: path), reason: reason))
+        func fail(_ path: [UInt8], _ code: Failure.Code, _ reason: String) -> Bool {
+            body(.failed(source: SourceReference(bytes: path), Failure(code, reason)))
         }
         if Self.isRemote(given) {
             return giveRemote(SourceReference(bytes: given), language: language, priority: priority, body)
@@ -130,7 +134,7 @@ package struct SourceFeed: Sendable {
         // The text form of a name that is not UTF-8, as every command prints it.
         let isTextForm = given.starts(with: Array("file:///".utf8))
         let named = isTextForm ? SourceReference(text: String(decoding: given, as: UTF8.self)).bytes : given
-        if named.contains(0) { return skip(given, "a name cannot contain a NUL byte") }
+        if named.contains(0) { return fail(given, .sourceMissing, "a name cannot contain a NUL byte") }
         var path = RawPath.absolute(named, base: base)
         var found = path.count > DirectoryWalk.pathByteLimit ? nil : FileFacts.look(at: path, followLinks: true)
         let failure = path.count > DirectoryWalk.pathByteLimit ? ENAMETOOLONG : errno
@@ -146,24 +150,28 @@ package struct SourceFeed: Sendable {
         }
         guard let facts = found else {
             let explanation = listed.flatMap { _ in failure == ENOENT ? WrittenName.explanation(for: named) : nil }
-            return skip(path, FileSystem.reason(failure) + (explanation.map { " (\($0))" } ?? ""))
+            return fail(
+                path, [ENOENT, ENOTDIR].contains(failure) ? .sourceMissing : .sourceUnreadable,
+                FileSystem.reason(failure) + (explanation.map { " (\($0))" } ?? ""))
         }
         switch facts.kind {
         case .directory where walksDirectories:
             return DirectoryWalk.walk(path) { found in
                 switch found {
-                case .skipped(let path, let reason): skip(path, reason)
+                case .skipped(let path, let reason):
+                    body(.skipped(source: SourceReference(bytes: path), reason: reason))
+                case .unreadable(let path, let reason): fail(path, .sourceUnreadable, reason)
                 case .file(let path, let fingerprint):
                     body(.entry(entry(path, fingerprint, language: language, priority: priority)))
                 }
             }
         case .directory:
-            return skip(path, "is a directory")
+            return fail(path, .notARegularFile, "is a directory")
         case .symbolicLink, .other:
-            return skip(path, "not a regular file")
+            return fail(path, .notARegularFile, "not a regular file")
         case .regular:
             guard facts.isReadableByAll || CPath.with(path, { access($0, R_OK) }) == 0 else {
-                return skip(path, FileSystem.reason(errno))
+                return fail(path, .sourceUnreadable, FileSystem.reason(errno))
             }
             return body(.entry(entry(path, facts.fingerprint, language: language, priority: priority)))
         }

@@ -65,7 +65,10 @@ struct ObjectStoreTests {
         let moto = try MotoServer(checksSignatures: true)
         try moto.aws("s3", "mb", "s3://scans")
         let node = try node(moto, workers: 1)
+        // A node whose own credentials work would list the bucket for the command.
+        node.kill(SIGTERM)
         node.environment["AWS_SECRET_ACCESS_KEY"] = "wrong"
+        try node.start()
         let result = submit(node, "--batch", "b", "s3://scans/")
         #expect(result.exitCode == 1)
         #expect(

@@ -51,7 +51,8 @@ import Testing
                 let name = String(decoding: RawPath.name(of: entry.source.bytes), as: UTF8.self)
                 let parts = [name, entry.language, entry.priority.map(String.init)]
                 entries.append(parts.compactMap(\.self).joined(separator: " "))
-            case .skipped(_, let reason): skipped.append(reason)
+            case .skipped(_, let reason), .note(let reason): skipped.append(reason)
+            case .failed(_, let failure): skipped.append(failure.detail)
             }
             return true
         }
@@ -126,11 +127,11 @@ import Testing
         }
     }
 
-    @Test func `numbers that may be two are refused, with the line`() throws {
+    @Test func `an ambiguous priority is ignored, with a note that cites the line`() throws {
         let (entries, skipped) = try read("source,priority\na.png,\"1.000\"\na.png,\u{2212}3\na.png,x\n")
-        #expect(entries == ["a.png -3"])
+        #expect(entries == ["a.png", "a.png -3", "a.png"])
         #expect(
-            skipped.count == 2 && skipped[0].contains("'1.000' is not a whole number (")
+            skipped.count == 2 && skipped[0].contains("'1.000' is not a whole number and is ignored (")
                 && skipped[0].hasSuffix("line 2)"))
     }
 

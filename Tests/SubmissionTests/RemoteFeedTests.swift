@@ -50,6 +50,8 @@ private final class FakeListing: RemoteListing {
             switch item {
             case .entry(let entry): entries.append(entry)
             case .skipped(let source, let reason): skipped.append("\(source.text): \(reason)")
+            case .failed(let source, let failure): skipped.append("\(source.text): \(failure.text)")
+            case .note(let text): skipped.append(text)
             }
             return true
         }
@@ -74,7 +76,9 @@ private final class FakeListing: RemoteListing {
                     SourceFingerprint(byteCount: 1, modifiedNanoseconds: 1, tag: [7]), nil,
                 ])
         #expect(
-            skipped == ["s3://b/in/c.txt: not named like an image", "s3://b/none: no object has this prefix"])
+            skipped == [
+                "s3://b/in/c.txt: not named like an image", "s3://b/none: object-missing: no object has this prefix",
+            ])
         // Neighbours are listed together, so that several can be at once.
         #expect(listing.listed.withLock { $0 } == [["s3://b/in/", "s3://b/scan", "s3://b/none"]])
     }
@@ -102,7 +106,7 @@ private final class FakeListing: RemoteListing {
         #expect(entries.allSatisfy { $0.fingerprint == nil })
         #expect(
             skipped == [
-                "s3://b/dir/: has no object key; pass the prefix as a SOURCE to submit everything under it (s3://b/lists/m.csv line 5)"
+                "s3://b/dir/: object-missing: has no object key; pass the prefix as a SOURCE to submit everything under it (s3://b/lists/m.csv line 5)"
             ])
         let line = "{\"source\":\"s3://b/ü.png\",\"language\":\"fra\"}\n"
         let lines = FakeListing(["http://h/m.jsonl": Array(line.utf8)])
@@ -165,7 +169,7 @@ private final class FakeListing: RemoteListing {
         #expect(
             skipped == [
                 "s3://src/notes.txt: not named like an image",
-                "s3://dst/d/2.csv line 4: not CSV",
+                "s3://dst/d/2.csv line 4: source-unreadable: not CSV",
             ])
     }
 

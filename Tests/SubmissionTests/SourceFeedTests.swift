@@ -20,6 +20,8 @@ import Testing
             switch item {
             case .entry(let entry): entries.append(entry)
             case .skipped(let source, let reason): skipped.append((source, reason))
+            case .failed(let source, let failure): skipped.append((source, failure.text))
+            case .note(let text): skipped.append((SourceReference(path: "note"), text))
             }
             return true
         }
@@ -74,7 +76,8 @@ import Testing
         #expect(
             reasons == [
                 "notes.txt": "not an image", "BMWs.txt": "not an image",
-                "loop": "a symbolic link to a directory is not followed", "nothing.png": "a broken symbolic link",
+                "loop": "a symbolic link to a directory is not followed",
+                "nothing.png": "source-unreadable: a broken symbolic link",
                 "pipe.png": "not a regular file",
             ])
     }
@@ -88,8 +91,9 @@ import Testing
         #expect(entries.map(\.source.bytes) == [scratch.full("a.png")])
         #expect(
             skipped.map(\.1) == [
-                "does not exist", "does not exist (a part of its path is not a directory)",
-                "a name cannot contain a NUL byte", "the path is too long",
+                "source-missing: does not exist",
+                "source-missing: does not exist (a part of its path is not a directory)",
+                "source-missing: a name cannot contain a NUL byte", "source-unreadable: the path is too long",
             ])
     }
 
@@ -113,12 +117,30 @@ import Testing
 
                 """.utf8))
         let (entries, skipped) = try read([], manifest: Array("m/list.csv".utf8).prefixed(by: scratch.path))
-        #expect(entries.map(\.source.bytes) == [scratch.full("m/a.png"), scratch.full("m/b,\"c\"\nd.png")])
-        #expect(entries.map(\.language) == ["deu+eng", nil])
-        #expect(entries.map(\.priority) == [5, nil])
-        #expect(skipped.count == 6)
-        #expect(skipped.last?.1.hasPrefix("is a directory (") == true)
-        #expect(skipped.first?.1.contains("line 5") == true)
+        let names = ["m/a.png", "m/b,\"c\"\nd.png", "m/e.png", "m/e.png"]
+        #expect(entries.map(\.source.bytes) == names.map { scratch.full($0) })
+        #expect(entries.map(\.language) == ["deu+eng", nil, nil, nil])
+        #expect(entries.map(\.priority) == [5, nil, nil, 1_000])
+        let folder = SourceReference(bytes: scratch.full("m")).text
+        #expect(
+            skipped.map { "\($0.0.text): \($0.1)".replacing(folder, with: "M") } == [
+                "note: priority 'x' is not a whole number and is ignored (M/list.csv line 5)",
+                "note: priority 2000 is not between -1000 and 1000; 1000 is used (M/list.csv line 6)",
+                "M/e.png: language-unavailable: '../x' is not a language (M/list.csv line 7)",
+                "M/list.csv line 8: source-unreadable: no source",
+                "M/missing.png: source-missing: does not exist (M/list.csv line 9)",
+                "M: not-a-regular-file: is a directory (M/list.csv line 10)",
+            ])
+    }
+
+    @Test(arguments: ["NaN", "\"#N/A\"", "true", "[1]", "1.5"])
+    func `an invalid priority in JSON Lines is a note, and the file is submitted`(priority: String) throws {
+        try scratch.file("a.png")
+        try scratch.file("list.jsonl", Array("{\"source\": \"a.png\", \"priority\": \(priority)}\n".utf8))
+        let (entries, problems) = try read([], manifest: scratch.full("list.jsonl"))
+        #expect(entries.map(\.source.bytes) == [scratch.full("a.png")])
+        #expect(entries.map(\.priority) == [nil])
+        #expect(problems.map(\.0.text) == ["note"])
     }
 
     @Test func `a manifest in JSON Lines gives the same, and a bad line is one bad line`() throws {

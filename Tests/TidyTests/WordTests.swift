@@ -55,6 +55,12 @@ import Testing
             "gives pages that are being read a bounded time to end"
         ),
         ("Sources/NodeRuntime/Sinks/SinkKeeper.swift", "Task.sleep", "rate of checks for batches that have finished"),
+        (
+            "Sources/NodeRuntime/Submissions/AdminService+Listing.swift", "Task.sleep",
+            "rate of progress messages and of retries, and the time limit of a probe"
+        ),
+        ("Sources/NodeRuntime/Submissions/RepairRun.swift", "Task.sleep", "pause between passes and between surveys"),
+        ("Sources/NodeRuntime/Submissions/SubmissionTasks.swift", "Task.sleep", "pause before a task restarts"),
         ("Sources/NodeRuntime/Sinks/SinkWriter.swift", "Task.sleep", "rate of looks at what is not in a sink yet"),
         ("Sources/node/Commands/SubmitCommand+Watch.swift", "Task.sleep", "rate of questions for the first look"),
         ("Sources/NodeRuntime/Questions/ClusterQuestions+Status.swift", "Task.sleep", "rate of the progress messages"),

@@ -13,28 +13,50 @@ extension AdminService {
         request: GRPCCore.RPCAsyncSequence<Ocr_V1_SubmitMessage, any Swift.Error>,
         response: GRPCCore.RPCWriter<Ocr_V1_SubmitProgress>, context: GRPCCore.ServerContext
     ) async throws {
+        let call = SubmitCall(loop)
+        do {
+            try await exchange(request, response, call)
+            guard let intake = call.intake else { return }
+            if let problem = try await intake.end(isComplete: call.isComplete) {
+                var progress = Ocr_V1_SubmitProgress()
+                progress.unfinished = problem
+                try await response.write(progress)
+            }
+            if call.isComplete, let listing = await intake.listing { try await follow(listing, response) }
+        } catch {
+            // In a task of its own: this one may be cancelled.
+            if let intake = call.intake { await Task { await intake.interrupt() }.value }
+            throw error
+        }
+    }
+
+    /// Takes the client's messages and answers each. Returns when all are answered.
+    private func exchange(
+        _ request: GRPCCore.RPCAsyncSequence<Ocr_V1_SubmitMessage, any Swift.Error>,
+        _ response: GRPCCore.RPCWriter<Ocr_V1_SubmitProgress>, _ call: SubmitCall
+    ) async throws {
         // Chunks are read while earlier ones wait for their commit: one commit then holds several of them.
-        let answers = Conduit<SubmissionAnswer>(limit: Limits.submissionFlightCount)
-        let pace = SubmissionPace(loop)
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask {
                 defer {
-                    answers.close()
-                    pace.close()
+                    call.answers.close()
+                    call.pace.close()
                 }
-                while let answer = try await answers.next() {
+                while let answer = try await call.answers.next() {
                     let progress = try await answer.progress()
-                    if let flight = answer.flight { pace.end(flight) }
+                    if let flight = answer.flight { call.pace.end(flight) }
+                    await call.intake?.note(
+                        accepted: answer.entryCount - Int(clamping: progress.unanswered), rejected: answer.rejectedKeys)
                     try await response.write(progress)
                 }
             }
             group.addTask {
                 do {
-                    try await take(request, answers, pace)
-                    answers.finish(.success(()))
+                    try await take(request, call)
+                    call.answers.finish(.success(()))
                 } catch {
                     // Who waits for an answer hears of it after those before it.
-                    answers.finish(.failure(error))
+                    call.answers.finish(.failure(error))
                 }
             }
             try await group.waitForAll()
@@ -42,12 +64,12 @@ extension AdminService {
     }
 
     private func take(
-        _ request: GRPCCore.RPCAsyncSequence<Ocr_V1_SubmitMessage, any Swift.Error>,
-        _ answers: Conduit<SubmissionAnswer>, _ pace: SubmissionPace
+        _ request: GRPCCore.RPCAsyncSequence<Ocr_V1_SubmitMessage, any Swift.Error>, _ call: SubmitCall
     ) async throws {
         var opened: (batch: Batch, header: Ocr_V1_SubmitHeader)?
         var chunkNumber: UInt64 = 0
         for try await message in request {
+            guard !call.isComplete else { throw AdminError.badUsage("a submission continues after its end") }
             switch message.kind {
             case .header(let header):
                 guard opened == nil else { throw AdminError.badUsage("a submission has one header") }
@@ -57,23 +79,35 @@ extension AdminService {
                 progress.batch = batch.id.name
                 progress.copies = 1
                 progress.wantedCopies = 1
-                try await answers.send(SubmissionAnswer(told: progress))
+                progress.recordsSubmissions = true
+                if !header.dryRun {
+                    let intake = SubmissionIntake(self, batch: batch)
+                    call.intake = intake
+                    try await intake.open(header)
+                    progress.listsPrefixes = await intake.listing != nil
+                }
+                try await call.answers.send(SubmissionAnswer(told: progress))
             case .chunk(let chunk):
                 guard let (batch, header) = opened else {
                     throw AdminError.badUsage("a submission begins with a header")
                 }
                 chunkNumber += 1
-                let flight = try await pace.begin()
+                let flight = try await call.pace.begin()
                 if !header.dryRun { try await requireSameProfile(batch) }
-                var answer = try await begin(chunk, to: batch, header)
+                let submission = try await call.intake?.receive(chunk) ?? 0
+                var answer = try await begin(chunk.entries, to: batch, header, submission: submission)
                 answer.flight = flight
                 answer.told.chunk = chunkNumber
                 answer.told.batch = batch.id.name
-                try await answers.send(answer)
+                try await call.answers.send(answer)
+            case .end:
+                call.isComplete = true
             case nil:
                 throw AdminError.badUsage("an empty submission message")
             }
         }
+        // A client before 0.2 ends by closing its stream in order; one that is killed breaks the stream.
+        if opened?.header.hasRecipe == false, !Task.isCancelled { call.isComplete = true }
     }
 
     /// Another node may have made a batch of that name at the same time: one of the two stays.
@@ -139,54 +173,69 @@ extension AdminService {
     }
 
     /// Admits a chunk of a submission; answered after its commit.
+    /// - Parameter submission: the id with which rejected inputs are labelled.
     func admit(
-        _ chunk: Ocr_V1_SubmitChunk, to batch: Batch, _ header: Ocr_V1_SubmitHeader
+        _ entries: [Ocr_V1_SubmitEntry], to batch: Batch, _ header: Ocr_V1_SubmitHeader, submission: UInt64
     ) async throws -> Ocr_V1_SubmitProgress {
-        try await begin(chunk, to: batch, header).progress()
+        try await begin(entries, to: batch, header, submission: submission).progress()
     }
 
-    /// Hands a chunk to the step loop, in the order of the calls.
+    /// Hands a chunk to the step loop, in the order of the calls. An entry that cannot be processed becomes a failed job.
     private func begin(
-        _ chunk: Ocr_V1_SubmitChunk, to batch: Batch, _ header: Ocr_V1_SubmitHeader
+        _ entries: [Ocr_V1_SubmitEntry], to batch: Batch, _ header: Ocr_V1_SubmitHeader, submission: UInt64
     ) async throws -> SubmissionAnswer {
-        guard chunk.entries.count <= Limits.submissionChunkCount else {
+        guard entries.count <= Limits.submissionChunkCount else {
             throw AdminError.badUsage("a chunk has at most \(Limits.submissionChunkCount) entries")
         }
         var progress = Ocr_V1_SubmitProgress()
         var submissions: [Submission] = []
-        submissions.reserveCapacity(chunk.entries.count)
+        submissions.reserveCapacity(entries.count)
+        var rejections: [Submission] = []
         var readings: [String: (specification: String, complaint: String?)] = [:]
         // Not asked of self for each entry, which would copy all of it.
         let origin = facts.id
-        for entry in chunk.entries {
+        for entry in entries {
             let source = SourceReference(bytes: Array(entry.source))
-            func reject(_ reason: String) {
-                var rejection = Ocr_V1_SubmitRejection()
-                rejection.source = entry.source
-                rejection.reason = reason
-                progress.rejected.append(rejection)
+            let written = entry.hasLanguage && !entry.language.isEmpty ? entry.language : batch.language
+            let priority = min(
+                max(Int(entry.hasPriority ? entry.priority : header.priority), Limits.priorityRange.lowerBound),
+                Limits.priorityRange.upperBound)
+            func reject(_ failure: Failure) {
+                let name = RejectedInput.source(for: source)
+                // A repair brings the label of the submission that it repeats.
+                let isLabelled = RejectedInput.label(in: failure.detail) != nil
+                rejections.append(
+                    Submission(
+                        key: JobKeys.key(batch: batch.id, source: name, pages: .all),
+                        specification: JobSpecification(
+                            batch: batch.id, source: name,
+                            language: LanguageSpecification.names(in: written) == nil ? batch.language : written,
+                            priority: priority, origin: origin),
+                        rejection: isLabelled ? failure : RejectedInput.failure(failure, of: submission)))
+                if !entry.hasFailure { progress.rejected.append(Ocr_V1_SubmitRejection(source, failure.detail)) }
+            }
+            guard !entry.hasFailure else {
+                let code = Failure.Code.allCases.first { $0.name == entry.failure.code }
+                reject(Failure(code ?? .sourceUnreadable, entry.failure.detail))
+                continue
             }
             guard source.isPath || source.remoteScheme != nil, source.bytes.count <= Limits.sourceByteCount,
                 !source.bytes.contains(0)
             else {
                 reject(
-                    "not an absolute path or an s3://, http:// or https:// URL of at most "
-                        + "\(Limits.sourceByteCount) bytes")
+                    Failure(
+                        .sourceMissing,
+                        "not an absolute path or an s3://, http:// or https:// URL of at most "
+                            + "\(Limits.sourceByteCount) bytes"))
                 continue
             }
-            let written = entry.hasLanguage && !entry.language.isEmpty ? entry.language : batch.language
             if readings[written] == nil {
                 let (specification, complaint) = try await read(language: written, models: batch.profile.models)
                 readings[written] = (specification, complaint.map { "\($0.message); \($0.hint)" })
             }
             let language = readings[written]?.specification ?? written
             if let complaint = readings[written]?.complaint {
-                reject(complaint)
-                continue
-            }
-            let priority = entry.hasPriority ? Int(entry.priority) : Int(header.priority)
-            guard Limits.priorityRange.contains(priority) else {
-                reject("priority \(priority) is outside the range \(Limits.priorityRange)")
+                reject(Failure(.languageUnavailable, complaint))
                 continue
             }
             let fingerprint =
@@ -205,7 +254,9 @@ extension AdminService {
         let adopted = try await adopt(submissions, of: batch, isDryRun: header.dryRun)
         submissions = adopted.entries
         progress.sunkCount = UInt64(adopted.sunkCount)
-        var answer = SubmissionAnswer(told: progress)
+        var answer = SubmissionAnswer(told: progress, entryCount: entries.count, rejectedKeys: rejections.map(\.key))
+        // Apart from the others, whose counts the client is told.
+        if !header.dryRun, !rejections.isEmpty { answer.rejectionReply = loop.order { .submit($0, rejections) } }
         if header.dryRun {
             var admission = try await preview(submissions)
             admission.copies = 0
@@ -252,6 +303,27 @@ extension AdminService {
     }
 }
 
+/// What the tasks of one Submit call share.
+private final class SubmitCall: Sendable {
+    let answers: Conduit<SubmissionAnswer> = Conduit(limit: Limits.submissionFlightCount)
+    let pace: SubmissionPace
+    private let state: Mutex<(intake: SubmissionIntake?, isComplete: Bool)> = Mutex((nil, false))
+
+    init(_ loop: StepLoop) { pace = SubmissionPace(loop) }
+
+    /// Nil before the header, and in a dry run.
+    var intake: SubmissionIntake? {
+        get { state.withLock { $0.intake } }
+        set { state.withLock { $0.intake = newValue } }
+    }
+
+    /// Whether the client has sent everything.
+    var isComplete: Bool {
+        get { state.withLock { $0.isComplete } }
+        set { state.withLock { $0.isComplete = newValue } }
+    }
+}
+
 /// Holds the reader of one submission back while its window is full.
 private final class SubmissionPace: Sendable {
     private let loop: StepLoop
@@ -281,19 +353,26 @@ private final class SubmissionPace: Sendable {
 /// What a client will be told of a part of its submission.
 private struct SubmissionAnswer: Sendable {
     var told: Ocr_V1_SubmitProgress
-    /// Comes after the commit; nil where nothing is committed.
+    var entryCount: Int = 0
+    var rejectedKeys: [JobKey] = []
+    /// Come after the commit; nil where nothing is committed.
     var reply: StepLoop.Reply?
+    var rejectionReply: StepLoop.Reply?
     var flight: SubmissionWindow.Flight?
 
     func progress() async throws -> Ocr_V1_SubmitProgress {
-        guard let reply else { return told }
+        var progress = told
+        if let reply { progress.note(try await Self.admission(reply)) }
+        if let rejectionReply { progress.unanswered += UInt64(try await Self.admission(rejectionReply).unanswered) }
+        return progress
+    }
+
+    private static func admission(_ reply: StepLoop.Reply) async throws -> Admission {
         guard case .submitted(let admission) = try await AdminService.answer(of: reply) else {
             throw AdminError(code: "internal", message: "the node did not confirm the submission")
         }
         if let refusal = admission.refusal { throw AdminError(code: "batch-removed", message: refusal) }
-        var progress = told
-        progress.note(admission)
-        return progress
+        return admission
     }
 }
 

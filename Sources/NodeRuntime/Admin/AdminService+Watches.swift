@@ -128,9 +128,7 @@ extension AdminService {
             batch.language = watch.language
             var header = Ocr_V1_SubmitHeader()
             header.priority = Int32(clamping: watch.priority)
-            var chunk = Ocr_V1_SubmitChunk()
-            chunk.entries = entries
-            let progress = try await admit(chunk, to: batch, header)
+            let progress = try await admit(entries, to: batch, header, submission: watch.id.bits.high)
             outcome.new = Int(clamping: progress.newCount)
             outcome.changed = Int(clamping: progress.changedCount)
             outcome.known = Int(clamping: progress.knownCount)

@@ -38,7 +38,7 @@ extension NodeAnswers {
             while true {
                 let page = try await queue.run { try order.next(limit: Self.exportPageCount) }
                 if page.isEmpty { break }
-                if below != nil {
+                if below != nil || request.splitFiles {
                     pages += 1
                     // Where few jobs are wanted, the other node is told now and then that there is somebody.
                     if pages % Self.quietPageCount == 0 {
@@ -52,6 +52,9 @@ extension NodeAnswers {
                     if let below {
                         guard let poor = poorRow(entry, below: below) else { continue }
                         row = poor
+                    } else if request.splitFiles {
+                        guard let first = try firstPartRow(entry) else { continue }
+                        row = first
                     } else {
                         row = self.row(entry.record, entry.result)
                     }
@@ -111,6 +114,19 @@ extension NodeAnswers {
         var row = row(entry.record, nil)
         row.specification = CoordinationCodec.encode(entry.record.specification)
         if let pages = result.filePageCount { row.filePages = UInt32(clamping: pages) }
+        return row
+    }
+
+    /// A done job from which a repair derives the further parts of its file; nil for any other job.
+    private func firstPartRow(_ entry: ReadRecord) throws -> Ocr_V1_ExportRow? {
+        guard entry.record.specification.pages == .all, let stored = entry.result,
+            let pages = try ResultCodec.decode(stored.body, withOutputs: false).filePageCount,
+            PageSplit.isSplit(pageCount: pages)
+        else { return nil }
+        var row = row(entry.record, nil)
+        row.specification = CoordinationCodec.encode(entry.record.specification)
+        row.filePages = UInt32(clamping: pages)
+        row.epoch = entry.record.epoch
         return row
     }
 }

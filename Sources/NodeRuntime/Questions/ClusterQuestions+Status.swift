@@ -14,6 +14,7 @@ extension ClusterQuestions {
     func status(_ request: Ocr_V1_StatusRequest) async throws -> Ocr_V1_StatusResponse {
         let survey = try await survey()
         let batches = try await own.batches(named: nil)
+        promptRepairs(survey)
         var response = Ocr_V1_StatusResponse()
         response.answeredBy = facts.id.description
         response.cluster.name = facts.clusterName
@@ -221,6 +222,7 @@ extension ClusterQuestions {
     }
 
     private func progress(_ survey: ClusterSurvey, _ name: String?) async throws -> Ocr_V1_WaitProgress {
+        promptRepairs(survey)
         let named = try await own.batches(named: name)
         // A batch is finished when its second passes are; what becomes of them does not count, for each job has a result.
         let passes =
@@ -260,7 +262,7 @@ extension ClusterQuestions {
         progress.finished = isIdle && completeness.value == .complete
         progress.stalled =
             isIdle && completeness.isIncomplete && completeness.value?.isFinal == true
-            && !completeness.unfinished.contains(where: \.active)
+            && !completeness.unfinished.contains(where: \.active) && !completeness.isRepairing
         if let rate = survey.jobsPerSecond { progress.jobsPerSecond = rate }
         if let seconds = survey.etaSeconds(pending: left, isPaused: progress.paused) { progress.etaSeconds = seconds }
         return progress

@@ -43,8 +43,12 @@ extension ClusterSurvey {
             submission.count = record.count
             return submission
         }
-        let lost = batches.filter { waivers[$0] != nil }.flatMap { submissions[$0] ?? [] }
-        status.commands = lost.filter { $0.kind != .repair }.prefix(Self.listedCount).map(\.command)
+        let standings = batches.compactMap { repairs[$0] }
+        status.commands = Array(standings.flatMap(\.commands).prefix(Self.listedCount))
+        let stages: [BatchRepair] = [.running, .due, .exhausted]
+        status.repair = stages.first { stage in standings.contains { $0.stage == stage } }?.rawValue ?? ""
+        status.repairProblem = standings.map(\.cursor.problem).first { !$0.isEmpty } ?? ""
+        status.unproven = standings.reduce(0) { $0 + $1.cursor.unproven }
         return status
     }
 
@@ -135,6 +139,10 @@ extension ClusterQuestions {
                 unfinished: survey.submissions[batch, default: []].filter(\.isUnfinished), boots: survey.boots)
             survey.evidence[batch] = evidence
             if case .short = Completeness(evidence) { survey.waivers[batch] = audit.waivers(of: batch) }
+        }
+        for (batch, waivers) in survey.waivers {
+            let isOpen = survey.submissions[batch, default: []].contains { $0.kind == .repair && $0.state == .open }
+            survey.repairs[batch] = try await repairStanding(of: batch, waivers: waivers, isOpen: isOpen)
         }
         let names = Dictionary(grouping: survey.evidence.keys, by: \.name)
         survey.twinNames = Set(names.filter { $0.value.count > 1 }.keys)

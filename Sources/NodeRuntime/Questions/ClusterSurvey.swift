@@ -42,6 +42,8 @@ struct ClusterSurvey: Sendable {
     var waivers: [BatchID: Inventory] = [:]
     /// The keys of each batch's jobs, without those that a node of a release before 0.2 answered for.
     var held: [BatchID: KeyTally] = [:]
+    /// Of the same batches: how their repairs stand.
+    var repairs: [BatchID: RepairStanding] = [:]
     /// The boot of each live member.
     var boots: [NodeID: Boot] = [:]
     /// Names that several live batches have.

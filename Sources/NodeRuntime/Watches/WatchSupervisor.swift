@@ -37,6 +37,11 @@ final class WatchSupervisor: Sendable {
     private static let takeOverPatience = Duration.seconds(1)
     private static let takeOverStep = Duration.seconds(2)
 
+    /// How long the node at a place of a ranking waits before it takes over from a node that is gone.
+    static func takeOverDelay(place: Int) -> Duration { takeOverPatience + takeOverStep * place }
+
+    /// Listings and repairs, which move between nodes as watches do.
+    let tasks: SubmissionTasks
     private let node: NodeID
     private let loop: StepLoop
     private let stores: RemoteStores
@@ -49,10 +54,12 @@ final class WatchSupervisor: Sendable {
         self.loop = loop
         self.stores = stores
         self.logger = logger
+        tasks = SubmissionTasks(node: node, loop: loop, logger: logger)
     }
 
     /// - Parameter service: takes what the watches find.
     func start(_ service: AdminService) {
+        tasks.start(service)
         let task = Task { [self] in
             while !Task.isCancelled {
                 look(service)
@@ -64,6 +71,7 @@ final class WatchSupervisor: Sendable {
 
     /// Lets all watches end; others take them over when they see that the node goes.
     func stop() {
+        tasks.stop()
         let running = state.withLock { state in
             state.isStopped = true
             state.task?.cancel()
@@ -88,6 +96,7 @@ final class WatchSupervisor: Sendable {
 
     private func look(_ service: AdminService) {
         guard let snapshot = loop.snapshot else { return }
+        tasks.look(snapshot, service)
         let watches = Dictionary(uniqueKeysWithValues: snapshot.watches.map { ($0.id, $0) })
         stopOthers(watches, snapshot.servingNodes)
         for watch in snapshot.watches {
@@ -180,7 +189,7 @@ final class WatchSupervisor: Sendable {
 
     private func considerTakeOver(_ watch: Watch, _ place: Int) {
         guard let wanted = watch.folder else { return }
-        let patience = Self.takeOverPatience + Self.takeOverStep * place
+        let patience = Self.takeOverDelay(place: place)
         let isDue = state.withLock { state in
             let since = state.orphans[watch.id] ?? .now
             state.orphans[watch.id] = since

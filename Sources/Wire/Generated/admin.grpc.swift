@@ -211,6 +211,19 @@ package enum Ocr_V1_Admin: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "AcceptBatch" metadata.
+        package enum AcceptBatch: Sendable {
+            /// Request type for "AcceptBatch".
+            package typealias Input = Ocr_V1_AcceptBatchRequest
+            /// Response type for "AcceptBatch".
+            package typealias Output = Ocr_V1_AcceptBatchResponse
+            /// Descriptor for "AcceptBatch".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "ocr.v1.Admin"),
+                method: "AcceptBatch",
+                type: .unary
+            )
+        }
         /// Namespace for "StartWatches" metadata.
         package enum StartWatches: Sendable {
             /// Request type for "StartWatches".
@@ -357,6 +370,7 @@ package enum Ocr_V1_Admin: Sendable {
             Resume.descriptor,
             Batches.descriptor,
             RemoveBatch.descriptor,
+            AcceptBatch.descriptor,
             StartWatches.descriptor,
             Watches.descriptor,
             StopWatches.descriptor,
@@ -435,6 +449,8 @@ extension Ocr_V1_Admin {
         /// >
         /// > Header first, then chunks of at most 1,000 entries. The header and each chunk are answered by one SubmitProgress,
         /// > in order, a chunk only after it is committed. A refusal of the header is an error of the call: nothing was changed.
+        /// > If the answer to the header has `records_submissions`, the client closes with a SubmitEnd; further answers then
+        /// > carry `unfinished` or `listing`.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Ocr_V1_SubmitMessage` messages.
@@ -610,6 +626,24 @@ extension Ocr_V1_Admin {
             request: GRPCCore.StreamingServerRequest<Ocr_V1_RemoveBatchRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_CountResponse>
+
+        /// Handle the "AcceptBatch" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Reports the unfinished submissions and lost jobs of a batch; with the token of such a report, accepts them.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Ocr_V1_AcceptBatchRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Ocr_V1_AcceptBatchResponse` messages.
+        func acceptBatch(
+            request: GRPCCore.StreamingServerRequest<Ocr_V1_AcceptBatchRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_AcceptBatchResponse>
 
         /// Handle the "StartWatches" method.
         ///
@@ -838,6 +872,8 @@ extension Ocr_V1_Admin {
         /// >
         /// > Header first, then chunks of at most 1,000 entries. The header and each chunk are answered by one SubmitProgress,
         /// > in order, a chunk only after it is committed. A refusal of the header is an error of the call: nothing was changed.
+        /// > If the answer to the header has `records_submissions`, the client closes with a SubmitEnd; further answers then
+        /// > carry `unfinished` or `listing`.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Ocr_V1_SubmitMessage` messages.
@@ -1013,6 +1049,24 @@ extension Ocr_V1_Admin {
             request: GRPCCore.ServerRequest<Ocr_V1_RemoveBatchRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Ocr_V1_CountResponse>
+
+        /// Handle the "AcceptBatch" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Reports the unfinished submissions and lost jobs of a batch; with the token of such a report, accepts them.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Ocr_V1_AcceptBatchRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Ocr_V1_AcceptBatchResponse` message.
+        func acceptBatch(
+            request: GRPCCore.ServerRequest<Ocr_V1_AcceptBatchRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Ocr_V1_AcceptBatchResponse>
 
         /// Handle the "StartWatches" method.
         ///
@@ -1239,6 +1293,8 @@ extension Ocr_V1_Admin {
         /// >
         /// > Header first, then chunks of at most 1,000 entries. The header and each chunk are answered by one SubmitProgress,
         /// > in order, a chunk only after it is committed. A refusal of the header is an error of the call: nothing was changed.
+        /// > If the answer to the header has `records_submissions`, the client closes with a SubmitEnd; further answers then
+        /// > carry `unfinished` or `listing`.
         ///
         /// - Parameters:
         ///   - request: A stream of `Ocr_V1_SubmitMessage` messages.
@@ -1418,6 +1474,24 @@ extension Ocr_V1_Admin {
             request: Ocr_V1_RemoveBatchRequest,
             context: GRPCCore.ServerContext
         ) async throws -> Ocr_V1_CountResponse
+
+        /// Handle the "AcceptBatch" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Reports the unfinished submissions and lost jobs of a batch; with the token of such a report, accepts them.
+        ///
+        /// - Parameters:
+        ///   - request: A `Ocr_V1_AcceptBatchRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Ocr_V1_AcceptBatchResponse` to respond with.
+        func acceptBatch(
+            request: Ocr_V1_AcceptBatchRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Ocr_V1_AcceptBatchResponse
 
         /// Handle the "StartWatches" method.
         ///
@@ -1761,6 +1835,17 @@ extension Ocr_V1_Admin.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Ocr_V1_Admin.Method.AcceptBatch.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Ocr_V1_AcceptBatchRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Ocr_V1_AcceptBatchResponse>(),
+            handler: { request, context in
+                try await self.acceptBatch(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Ocr_V1_Admin.Method.StartWatches.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Ocr_V1_StartWatchesRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Ocr_V1_WatchesResponse>(),
@@ -2013,6 +2098,17 @@ extension Ocr_V1_Admin.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_CountResponse> {
         let response = try await self.removeBatch(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func acceptBatch(
+        request: GRPCCore.StreamingServerRequest<Ocr_V1_AcceptBatchRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_AcceptBatchResponse> {
+        let response = try await self.acceptBatch(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -2331,6 +2427,19 @@ extension Ocr_V1_Admin.SimpleServiceProtocol {
         )
     }
 
+    package func acceptBatch(
+        request: GRPCCore.ServerRequest<Ocr_V1_AcceptBatchRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Ocr_V1_AcceptBatchResponse> {
+        return GRPCCore.ServerResponse<Ocr_V1_AcceptBatchResponse>(
+            message: try await self.acceptBatch(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
     package func startWatches(
         request: GRPCCore.ServerRequest<Ocr_V1_StartWatchesRequest>,
         context: GRPCCore.ServerContext
@@ -2543,6 +2652,8 @@ extension Ocr_V1_Admin {
         /// >
         /// > Header first, then chunks of at most 1,000 entries. The header and each chunk are answered by one SubmitProgress,
         /// > in order, a chunk only after it is committed. A refusal of the header is an error of the call: nothing was changed.
+        /// > If the answer to the header has `records_submissions`, the client closes with a SubmitEnd; further answers then
+        /// > carry `unfinished` or `listing`.
         ///
         /// - Parameters:
         ///   - request: A streaming request producing `Ocr_V1_SubmitMessage` messages.
@@ -2777,6 +2888,29 @@ extension Ocr_V1_Admin {
             deserializer: some GRPCCore.MessageDeserializer<Ocr_V1_CountResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Ocr_V1_CountResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "AcceptBatch" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Reports the unfinished submissions and lost jobs of a batch; with the token of such a report, accepts them.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Ocr_V1_AcceptBatchRequest` message.
+        ///   - serializer: A serializer for `Ocr_V1_AcceptBatchRequest` messages.
+        ///   - deserializer: A deserializer for `Ocr_V1_AcceptBatchResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func acceptBatch<Result>(
+            request: GRPCCore.ClientRequest<Ocr_V1_AcceptBatchRequest>,
+            serializer: some GRPCCore.MessageSerializer<Ocr_V1_AcceptBatchRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Ocr_V1_AcceptBatchResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Ocr_V1_AcceptBatchResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "StartWatches" method.
@@ -3096,6 +3230,8 @@ extension Ocr_V1_Admin {
         /// >
         /// > Header first, then chunks of at most 1,000 entries. The header and each chunk are answered by one SubmitProgress,
         /// > in order, a chunk only after it is committed. A refusal of the header is an error of the call: nothing was changed.
+        /// > If the answer to the header has `records_submissions`, the client closes with a SubmitEnd; further answers then
+        /// > carry `unfinished` or `listing`.
         ///
         /// - Parameters:
         ///   - request: A streaming request producing `Ocr_V1_SubmitMessage` messages.
@@ -3449,6 +3585,40 @@ extension Ocr_V1_Admin {
             try await self.client.unary(
                 request: request,
                 descriptor: Ocr_V1_Admin.Method.RemoveBatch.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "AcceptBatch" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Reports the unfinished submissions and lost jobs of a batch; with the token of such a report, accepts them.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Ocr_V1_AcceptBatchRequest` message.
+        ///   - serializer: A serializer for `Ocr_V1_AcceptBatchRequest` messages.
+        ///   - deserializer: A deserializer for `Ocr_V1_AcceptBatchResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func acceptBatch<Result>(
+            request: GRPCCore.ClientRequest<Ocr_V1_AcceptBatchRequest>,
+            serializer: some GRPCCore.MessageSerializer<Ocr_V1_AcceptBatchRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Ocr_V1_AcceptBatchResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Ocr_V1_AcceptBatchResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Ocr_V1_Admin.Method.AcceptBatch.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -3851,6 +4021,8 @@ extension Ocr_V1_Admin.ClientProtocol {
     /// >
     /// > Header first, then chunks of at most 1,000 entries. The header and each chunk are answered by one SubmitProgress,
     /// > in order, a chunk only after it is committed. A refusal of the header is an error of the call: nothing was changed.
+    /// > If the answer to the header has `records_submissions`, the client closes with a SubmitEnd; further answers then
+    /// > carry `unfinished` or `listing`.
     ///
     /// - Parameters:
     ///   - request: A streaming request producing `Ocr_V1_SubmitMessage` messages.
@@ -4146,6 +4318,35 @@ extension Ocr_V1_Admin.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Ocr_V1_RemoveBatchRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Ocr_V1_CountResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "AcceptBatch" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Reports the unfinished submissions and lost jobs of a batch; with the token of such a report, accepts them.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Ocr_V1_AcceptBatchRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func acceptBatch<Result>(
+        request: GRPCCore.ClientRequest<Ocr_V1_AcceptBatchRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Ocr_V1_AcceptBatchResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.acceptBatch(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Ocr_V1_AcceptBatchRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Ocr_V1_AcceptBatchResponse>(),
             options: options,
             onResponse: handleResponse
         )
@@ -4503,6 +4704,8 @@ extension Ocr_V1_Admin.ClientProtocol {
     /// >
     /// > Header first, then chunks of at most 1,000 entries. The header and each chunk are answered by one SubmitProgress,
     /// > in order, a chunk only after it is committed. A refusal of the header is an error of the call: nothing was changed.
+    /// > If the answer to the header has `records_submissions`, the client closes with a SubmitEnd; further answers then
+    /// > carry `unfinished` or `listing`.
     ///
     /// - Parameters:
     ///   - metadata: Additional metadata to send, defaults to empty.
@@ -4846,6 +5049,39 @@ extension Ocr_V1_Admin.ClientProtocol {
             metadata: metadata
         )
         return try await self.removeBatch(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "AcceptBatch" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Reports the unfinished submissions and lost jobs of a batch; with the token of such a report, accepts them.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func acceptBatch<Result>(
+        _ message: Ocr_V1_AcceptBatchRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Ocr_V1_AcceptBatchResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Ocr_V1_AcceptBatchRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.acceptBatch(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -628,8 +628,17 @@ package nonisolated struct Ocr_V1_CompletenessStatus: Sendable {
   /// Submissions and repairs that have not finished, at most 16.
   package var unfinished: [Ocr_V1_UnfinishedSubmission] = []
 
-  /// Of "short": the commands that submitted the batch, at most 16.
+  /// Of "short": the commands that restore the jobs, at most 16.
   package var commands: [String] = []
+
+  /// Of "short": "due" until a repair starts, "running", or "exhausted" when it has ended and jobs are still missing.
+  package var repair: String = String()
+
+  /// Why the repair could not list a source.
+  package var repairProblem: String = String()
+
+  /// Of `missing`, those that a repair may have restored: a shard counts its whole loss until all of it is back.
+  package var unproven: UInt64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1524,58 +1533,297 @@ package nonisolated struct Ocr_V1_SubmitMessage: Sendable {
     set {kind = .chunk(newValue)}
   }
 
+  package var end: Ocr_V1_SubmitEnd {
+    get {
+      if case .end(let v)? = kind {return v}
+      return Ocr_V1_SubmitEnd()
+    }
+    set {kind = .end(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Kind: Equatable, Sendable {
     case header(Ocr_V1_SubmitHeader)
     case chunk(Ocr_V1_SubmitChunk)
+    case end(Ocr_V1_SubmitEnd)
 
   }
 
   package init() {}
 }
 
-package nonisolated struct Ocr_V1_SubmitHeader: Sendable {
+/// The client has sent every input.
+package nonisolated struct Ocr_V1_SubmitEnd: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// What a command names. The node completes it and stores it in the record of the submission.
+package nonisolated struct Ocr_V1_SubmitRecipe: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Absolute paths and URLs, without "-".
+  package var sources: [Data] = []
+
+  package var manifest: Data {
+    get {_manifest ?? Data()}
+    set {_manifest = newValue}
+  }
+  /// Returns true if `manifest` has been explicitly set.
+  package var hasManifest: Bool {self._manifest != nil}
+  /// Clears the value of `manifest`. Subsequent reads from it will return its default value.
+  package mutating func clearManifest() {self._manifest = nil}
+
+  /// "GLOB=language", each.
+  package var languageRules: [Data] = []
+
+  package var readsInput: Bool = false
+
+  package var nullSeparated: Bool = false
+
+  /// The command has more sources than can be recorded.
+  package var omitsSources: Bool = false
+
+  /// `submit --watch -`: the input has no planned end.
+  package var live: Bool = false
+
+  /// The remaining fields are set by the node.
+  package var language: String = String()
+
+  package var priority: Int32 = 0
+
+  /// The id of the node through which it was submitted.
+  package var origin: Data = Data()
+
+  /// The folders of the first local sources, as that node sees them; empty if it cannot read one of them.
+  package var folders: [Ocr_V1_FolderMessage] = []
+
+  /// When it finished, in nanoseconds since 1970.
+  package var endedNanoseconds: Int64 = 0
+
+  /// From a client before 0.2, which sends neither its rules nor which source is a manifest.
+  package var unspecified: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _manifest: Data? = nil
+}
+
+/// What tells a folder from one with the same path on another machine.
+package nonisolated struct Ocr_V1_FolderMessage: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var number: UInt64 = 0
+
+  package var madeNanoseconds: Int64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// How far a submission has come. Stored in its record.
+package nonisolated struct Ocr_V1_SubmissionCursor: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Whether the batch may have failed jobs that this submission rejected.
+  package var mayHaveFailures: Bool = false
+
+  package var totals: Ocr_V1_ListingTotals {
+    get {_totals ?? Ocr_V1_ListingTotals()}
+    set {_totals = newValue}
+  }
+  /// Returns true if `totals` has been explicitly set.
+  package var hasTotals: Bool {self._totals != nil}
+  /// Clears the value of `totals`. Subsequent reads from it will return its default value.
+  package mutating func clearTotals() {self._totals = nil}
+
+  package var lanes: [Ocr_V1_ListingLane] = []
+
+  package var repair: Ocr_V1_RepairCursor {
+    get {_repair ?? Ocr_V1_RepairCursor()}
+    set {_repair = newValue}
+  }
+  /// Returns true if `repair` has been explicitly set.
+  package var hasRepair: Bool {self._repair != nil}
+  /// Clears the value of `repair`. Subsequent reads from it will return its default value.
+  package mutating func clearRepair() {self._repair = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _totals: Ocr_V1_ListingTotals? = nil
+  fileprivate var _repair: Ocr_V1_RepairCursor? = nil
+}
+
+/// The position in one of the prefixes that are listed at the same time.
+package nonisolated struct Ocr_V1_ListingLane: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var prefix: UInt32 = 0
+
+  /// Every object up to this key is a job.
+  package var lastKey: Data {
+    get {_lastKey ?? Data()}
+    set {_lastKey = newValue}
+  }
+  /// Returns true if `lastKey` has been explicitly set.
+  package var hasLastKey: Bool {self._lastKey != nil}
+  /// Clears the value of `lastKey`. Subsequent reads from it will return its default value.
+  package mutating func clearLastKey() {self._lastKey = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _lastKey: Data? = nil
+}
+
+/// The counts of a listing since its start, on all nodes that ran it.
+package nonisolated struct Ocr_V1_ListingTotals: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var newCount: UInt64 = 0
+
+  package var knownCount: UInt64 = 0
+
+  package var changedCount: UInt64 = 0
+
+  /// Objects that are not images, and failed inputs.
+  package var skippedCount: UInt64 = 0
+
+  package var failedCount: UInt64 = 0
+
+  package var copies: UInt32 = 0
+
+  package var wantedCopies: UInt32 = 0
+
+  /// Why it has stopped or is being retried.
+  package var error: String = String()
+
+  /// Of the known objects, those that the sink of the batch has.
+  package var sunkCount: UInt64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Ocr_V1_RepairCursor: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Ids of the nodes that have had their turn.
+  package var tried: [Data] = []
+
+  /// Ids of the submissions and watches whose sources were listed completely.
+  package var listed: [UInt64] = []
+
+  package var problem: String = String()
+
+  /// A digest of the loss that was left at the end.
+  package var loss: UInt64 = 0
+
+  /// Jobs that were resubmitted to shards that are still short, and so still count as missing.
+  package var unproven: UInt64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Ocr_V1_SubmitHeader: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// Empty: the latest batch of the same `sources` with options that agree; if there is none the node chooses a name (date and a
   /// short hash).
-  package var batch: String = String()
+  package var batch: String {
+    get {_storage._batch}
+    set {_uniqueStorage()._batch = newValue}
+  }
 
   /// Language of entries that name none; empty: that of the batch if it exists, else the node's default.
-  package var language: String = String()
+  package var language: String {
+    get {_storage._language}
+    set {_uniqueStorage()._language = newValue}
+  }
 
   /// Every language that entries may name by rule (--language-for): refused now when one is not installed.
-  package var ruleLanguages: [String] = []
+  package var ruleLanguages: [String] {
+    get {_storage._ruleLanguages}
+    set {_uniqueStorage()._ruleLanguages = newValue}
+  }
 
   package var profile: Ocr_V1_ProfileMessage {
-    get {_profile ?? Ocr_V1_ProfileMessage()}
-    set {_profile = newValue}
+    get {_storage._profile ?? Ocr_V1_ProfileMessage()}
+    set {_uniqueStorage()._profile = newValue}
   }
   /// Returns true if `profile` has been explicitly set.
-  package var hasProfile: Bool {self._profile != nil}
+  package var hasProfile: Bool {_storage._profile != nil}
   /// Clears the value of `profile`. Subsequent reads from it will return its default value.
-  package mutating func clearProfile() {self._profile = nil}
+  package mutating func clearProfile() {_uniqueStorage()._profile = nil}
 
-  package var priority: Int32 = 0
+  package var priority: Int32 {
+    get {_storage._priority}
+    set {_uniqueStorage()._priority = newValue}
+  }
 
   /// Count as if, change nothing.
-  package var dryRun: Bool = false
+  package var dryRun: Bool {
+    get {_storage._dryRun}
+    set {_uniqueStorage()._dryRun = newValue}
+  }
 
   /// Where results go as they are made: an absolute path or an s3:// URL; empty: nowhere, or where those of the batch go if
   /// it exists.
-  package var sink: String = String()
+  package var sink: String {
+    get {_storage._sink}
+    set {_uniqueStorage()._sink = newValue}
+  }
 
   /// What the command names: absolute paths and URLs. Empty where it cannot be named again (standard input).
-  package var sources: [Data] = []
+  package var sources: [Data] {
+    get {_storage._sources}
+    set {_uniqueStorage()._sources = newValue}
+  }
+
+  /// Left out by clients before 0.2.
+  package var recipe: Ocr_V1_SubmitRecipe {
+    get {_storage._recipe ?? Ocr_V1_SubmitRecipe()}
+    set {_uniqueStorage()._recipe = newValue}
+  }
+  /// Returns true if `recipe` has been explicitly set.
+  package var hasRecipe: Bool {_storage._recipe != nil}
+  /// Clears the value of `recipe`. Subsequent reads from it will return its default value.
+  package mutating func clearRecipe() {_uniqueStorage()._recipe = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _profile: Ocr_V1_ProfileMessage? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Ocr_V1_ProfileMessage: Sendable {
@@ -1745,6 +1993,16 @@ package nonisolated struct Ocr_V1_SubmitEntry: Sendable {
   /// Clears the value of `tag`. Subsequent reads from it will return its default value.
   package mutating func clearTag() {self._tag = nil}
 
+  /// Why the input cannot be processed: it becomes a failed job.
+  package var failure: Ocr_V1_FailureMessage {
+    get {_failure ?? Ocr_V1_FailureMessage()}
+    set {_failure = newValue}
+  }
+  /// Returns true if `failure` has been explicitly set.
+  package var hasFailure: Bool {self._failure != nil}
+  /// Clears the value of `failure`. Subsequent reads from it will return its default value.
+  package mutating func clearFailure() {self._failure = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1754,42 +2012,104 @@ package nonisolated struct Ocr_V1_SubmitEntry: Sendable {
   fileprivate var _byteCount: Int64? = nil
   fileprivate var _modifiedNanoseconds: Int64? = nil
   fileprivate var _tag: Data? = nil
+  fileprivate var _failure: Ocr_V1_FailureMessage? = nil
 }
 
 /// The answer to a header (chunk 0) or to a chunk (counted from 1). Counts are of that chunk alone.
-package nonisolated struct Ocr_V1_SubmitProgress: Sendable {
+package nonisolated struct Ocr_V1_SubmitProgress: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var chunk: UInt64 = 0
+  package var chunk: UInt64 {
+    get {_storage._chunk}
+    set {_uniqueStorage()._chunk = newValue}
+  }
 
   /// The batch's name, as chosen.
-  package var batch: String = String()
+  package var batch: String {
+    get {_storage._batch}
+    set {_uniqueStorage()._batch = newValue}
+  }
 
-  package var newCount: UInt64 = 0
+  package var newCount: UInt64 {
+    get {_storage._newCount}
+    set {_uniqueStorage()._newCount = newValue}
+  }
 
-  package var knownCount: UInt64 = 0
+  package var knownCount: UInt64 {
+    get {_storage._knownCount}
+    set {_uniqueStorage()._knownCount = newValue}
+  }
 
   /// Same source, another size or modification time: submitted again with a new epoch.
-  package var changedCount: UInt64 = 0
+  package var changedCount: UInt64 {
+    get {_storage._changedCount}
+    set {_uniqueStorage()._changedCount = newValue}
+  }
 
-  package var rejected: [Ocr_V1_SubmitRejection] = []
+  /// Entries that the node has recorded as failed jobs; with `listing`, all objects that it has skipped.
+  package var rejected: [Ocr_V1_SubmitRejection] {
+    get {_storage._rejected}
+    set {_uniqueStorage()._rejected = newValue}
+  }
+
+  /// In the answer to a header: the node understands SubmitEnd and SubmitEntry.failure.
+  package var recordsSubmissions: Bool {
+    get {_storage._recordsSubmissions}
+    set {_uniqueStorage()._recordsSubmissions = newValue}
+  }
+
+  /// In the answer to a header: the cluster lists the s3:// sources, and the client must not.
+  package var listsPrefixes: Bool {
+    get {_storage._listsPrefixes}
+    set {_uniqueStorage()._listsPrefixes = newValue}
+  }
+
+  /// After the end: the progress of that listing. The call ends when the listing ends or has an error.
+  package var listing: Ocr_V1_ListingTotals {
+    get {_storage._listing ?? Ocr_V1_ListingTotals()}
+    set {_uniqueStorage()._listing = newValue}
+  }
+  /// Returns true if `listing` has been explicitly set.
+  package var hasListing: Bool {_storage._listing != nil}
+  /// Clears the value of `listing`. Subsequent reads from it will return its default value.
+  package mutating func clearListing() {_uniqueStorage()._listing = nil}
+
+  /// After the end: why the submission stays unfinished.
+  package var unfinished: String {
+    get {_storage._unfinished}
+    set {_uniqueStorage()._unfinished = newValue}
+  }
 
   /// Copies that hold this chunk's records on disk, and copies wanted.
-  package var copies: UInt32 = 0
+  package var copies: UInt32 {
+    get {_storage._copies}
+    set {_uniqueStorage()._copies = newValue}
+  }
 
-  package var wantedCopies: UInt32 = 0
+  package var wantedCopies: UInt32 {
+    get {_storage._wantedCopies}
+    set {_uniqueStorage()._wantedCopies = newValue}
+  }
 
   /// Entries whose primary gave no answer: they may or may not be admitted. Submitting them again does no harm.
-  package var unanswered: UInt64 = 0
+  package var unanswered: UInt64 {
+    get {_storage._unanswered}
+    set {_uniqueStorage()._unanswered = newValue}
+  }
 
   /// Of the known entries, those that the sink of the batch has.
-  package var sunkCount: UInt64 = 0
+  package var sunkCount: UInt64 {
+    get {_storage._sunkCount}
+    set {_uniqueStorage()._sunkCount = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Ocr_V1_SubmitRejection: Sendable {
@@ -1806,50 +2126,38 @@ package nonisolated struct Ocr_V1_SubmitRejection: Sendable {
   package init() {}
 }
 
-package nonisolated struct Ocr_V1_StartWatchesRequest: @unchecked Sendable {
+package nonisolated struct Ocr_V1_StartWatchesRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// As of a submission.
   package var header: Ocr_V1_SubmitHeader {
-    get {_storage._header ?? Ocr_V1_SubmitHeader()}
-    set {_uniqueStorage()._header = newValue}
+    get {_header ?? Ocr_V1_SubmitHeader()}
+    set {_header = newValue}
   }
   /// Returns true if `header` has been explicitly set.
-  package var hasHeader: Bool {_storage._header != nil}
+  package var hasHeader: Bool {self._header != nil}
   /// Clears the value of `header`. Subsequent reads from it will return its default value.
-  package mutating func clearHeader() {_uniqueStorage()._header = nil}
+  package mutating func clearHeader() {self._header = nil}
 
   /// Absolute paths of folders, or URLs.
-  package var sources: [Data] {
-    get {_storage._sources}
-    set {_uniqueStorage()._sources = newValue}
-  }
+  package var sources: [Data] = []
 
   /// "GLOB=language", each.
-  package var languageRules: [Data] {
-    get {_storage._languageRules}
-    set {_uniqueStorage()._languageRules = newValue}
-  }
+  package var languageRules: [Data] = []
 
   /// 0: the default.
-  package var intervalSeconds: UInt32 {
-    get {_storage._intervalSeconds}
-    set {_uniqueStorage()._intervalSeconds = newValue}
-  }
+  package var intervalSeconds: UInt32 = 0
 
   /// Empty where there is none.
-  package var queueURL: String {
-    get {_storage._queueURL}
-    set {_uniqueStorage()._queueURL = newValue}
-  }
+  package var queueURL: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _header: Ocr_V1_SubmitHeader? = nil
 }
 
 package nonisolated struct Ocr_V1_WatchesRequest: Sendable {
@@ -3042,6 +3350,53 @@ package nonisolated struct Ocr_V1_BatchDetail: Sendable {
   fileprivate var _reader: String? = nil
 }
 
+package nonisolated struct Ocr_V1_AcceptBatchRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String = String()
+
+  /// Left out: only report. Refused if the batch no longer matches the report with this token.
+  package var token: UInt64 {
+    get {_token ?? 0}
+    set {_token = newValue}
+  }
+  /// Returns true if `token` has been explicitly set.
+  package var hasToken: Bool {self._token != nil}
+  /// Clears the value of `token`. Subsequent reads from it will return its default value.
+  package mutating func clearToken() {self._token = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _token: UInt64? = nil
+}
+
+package nonisolated struct Ocr_V1_AcceptBatchResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var submissions: [Ocr_V1_UnfinishedSubmission] = []
+
+  /// Lost jobs.
+  package var missing: UInt64 = 0
+
+  /// A repair is due or running, and may still restore them.
+  package var repairing: Bool = false
+
+  package var token: UInt64 = 0
+
+  /// Some shards do not answer or are moving, so further losses may show later.
+  package var unsettled: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
 package nonisolated struct Ocr_V1_RemoveBatchRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -3302,6 +3657,12 @@ package nonisolated struct Ocr_V1_ExportRow: @unchecked Sendable {
   package var hasFilePages: Bool {_storage._filePages != nil}
   /// Clears the value of `filePages`. Subsequent reads from it will return its default value.
   package mutating func clearFilePages() {_uniqueStorage()._filePages = nil}
+
+  /// Between nodes, of the rows of `split_files`.
+  package var epoch: UInt32 {
+    get {_storage._epoch}
+    set {_uniqueStorage()._epoch = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -4717,7 +5078,7 @@ nonisolated extension Ocr_V1_WorkStatus: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Ocr_V1_CompletenessStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CompletenessStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}state\0\u{1}reason\0\u{1}missing\0\u{1}unfinished\0\u{1}commands\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}state\0\u{1}reason\0\u{1}missing\0\u{1}unfinished\0\u{1}commands\0\u{2}\u{f}repair\0\u{3}repair_problem\0\u{1}unproven\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4730,6 +5091,9 @@ nonisolated extension Ocr_V1_CompletenessStatus: SwiftProtobuf.Message, SwiftPro
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self.missing) }()
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.unfinished) }()
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.commands) }()
+      case 20: try { try decoder.decodeSingularStringField(value: &self.repair) }()
+      case 21: try { try decoder.decodeSingularStringField(value: &self.repairProblem) }()
+      case 22: try { try decoder.decodeSingularUInt64Field(value: &self.unproven) }()
       default: break
       }
     }
@@ -4751,6 +5115,15 @@ nonisolated extension Ocr_V1_CompletenessStatus: SwiftProtobuf.Message, SwiftPro
     if !self.commands.isEmpty {
       try visitor.visitRepeatedStringField(value: self.commands, fieldNumber: 5)
     }
+    if !self.repair.isEmpty {
+      try visitor.visitSingularStringField(value: self.repair, fieldNumber: 20)
+    }
+    if !self.repairProblem.isEmpty {
+      try visitor.visitSingularStringField(value: self.repairProblem, fieldNumber: 21)
+    }
+    if self.unproven != 0 {
+      try visitor.visitSingularUInt64Field(value: self.unproven, fieldNumber: 22)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4760,6 +5133,9 @@ nonisolated extension Ocr_V1_CompletenessStatus: SwiftProtobuf.Message, SwiftPro
     if lhs.missing != rhs.missing {return false}
     if lhs.unfinished != rhs.unfinished {return false}
     if lhs.commands != rhs.commands {return false}
+    if lhs.repair != rhs.repair {return false}
+    if lhs.repairProblem != rhs.repairProblem {return false}
+    if lhs.unproven != rhs.unproven {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -5685,7 +6061,7 @@ nonisolated extension Ocr_V1_SlotStatus: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Ocr_V1_SubmitMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmitMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}chunk\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}chunk\0\u{1}end\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5719,6 +6095,19 @@ nonisolated extension Ocr_V1_SubmitMessage: SwiftProtobuf.Message, SwiftProtobuf
           self.kind = .chunk(v)
         }
       }()
+      case 3: try {
+        var v: Ocr_V1_SubmitEnd?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .end(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .end(v)
+        }
+      }()
       default: break
       }
     }
@@ -5738,6 +6127,10 @@ nonisolated extension Ocr_V1_SubmitMessage: SwiftProtobuf.Message, SwiftProtobuf
       guard case .chunk(let v)? = self.kind else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
     }()
+    case .end?: try {
+      guard case .end(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -5750,9 +6143,28 @@ nonisolated extension Ocr_V1_SubmitMessage: SwiftProtobuf.Message, SwiftProtobuf
   }
 }
 
-nonisolated extension Ocr_V1_SubmitHeader: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".SubmitHeader"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}language\0\u{3}rule_languages\0\u{1}profile\0\u{1}priority\0\u{3}dry_run\0\u{1}sink\0\u{1}sources\0")
+nonisolated extension Ocr_V1_SubmitEnd: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SubmitEnd"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    // Load everything into unknown fields
+    while try decoder.nextFieldNumber() != nil {}
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_SubmitEnd, rhs: Ocr_V1_SubmitEnd) -> Bool {
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_SubmitRecipe: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SubmitRecipe"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sources\0\u{1}manifest\0\u{3}language_rules\0\u{3}reads_input\0\u{3}null_separated\0\u{3}omits_sources\0\u{1}live\0\u{2}\u{3}language\0\u{1}priority\0\u{1}origin\0\u{1}folders\0\u{3}ended_nanoseconds\0\u{1}unspecified\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5760,14 +6172,19 @@ nonisolated extension Ocr_V1_SubmitHeader: SwiftProtobuf.Message, SwiftProtobuf.
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.batch) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.language) }()
-      case 3: try { try decoder.decodeRepeatedStringField(value: &self.ruleLanguages) }()
-      case 4: try { try decoder.decodeSingularMessageField(value: &self._profile) }()
-      case 5: try { try decoder.decodeSingularSInt32Field(value: &self.priority) }()
-      case 6: try { try decoder.decodeSingularBoolField(value: &self.dryRun) }()
-      case 7: try { try decoder.decodeSingularStringField(value: &self.sink) }()
-      case 8: try { try decoder.decodeRepeatedBytesField(value: &self.sources) }()
+      case 1: try { try decoder.decodeRepeatedBytesField(value: &self.sources) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self._manifest) }()
+      case 3: try { try decoder.decodeRepeatedBytesField(value: &self.languageRules) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.readsInput) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.nullSeparated) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.omitsSources) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.live) }()
+      case 10: try { try decoder.decodeSingularStringField(value: &self.language) }()
+      case 11: try { try decoder.decodeSingularSInt32Field(value: &self.priority) }()
+      case 12: try { try decoder.decodeSingularBytesField(value: &self.origin) }()
+      case 13: try { try decoder.decodeRepeatedMessageField(value: &self.folders) }()
+      case 14: try { try decoder.decodeSingularInt64Field(value: &self.endedNanoseconds) }()
+      case 15: try { try decoder.decodeSingularBoolField(value: &self.unspecified) }()
       default: break
       }
     }
@@ -5778,42 +6195,431 @@ nonisolated extension Ocr_V1_SubmitHeader: SwiftProtobuf.Message, SwiftProtobuf.
     // allocates stack space for every if/case branch local when no optimizations
     // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
     // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.batch.isEmpty {
-      try visitor.visitSingularStringField(value: self.batch, fieldNumber: 1)
+    if !self.sources.isEmpty {
+      try visitor.visitRepeatedBytesField(value: self.sources, fieldNumber: 1)
+    }
+    try { if let v = self._manifest {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 2)
+    } }()
+    if !self.languageRules.isEmpty {
+      try visitor.visitRepeatedBytesField(value: self.languageRules, fieldNumber: 3)
+    }
+    if self.readsInput != false {
+      try visitor.visitSingularBoolField(value: self.readsInput, fieldNumber: 4)
+    }
+    if self.nullSeparated != false {
+      try visitor.visitSingularBoolField(value: self.nullSeparated, fieldNumber: 5)
+    }
+    if self.omitsSources != false {
+      try visitor.visitSingularBoolField(value: self.omitsSources, fieldNumber: 6)
+    }
+    if self.live != false {
+      try visitor.visitSingularBoolField(value: self.live, fieldNumber: 7)
     }
     if !self.language.isEmpty {
-      try visitor.visitSingularStringField(value: self.language, fieldNumber: 2)
+      try visitor.visitSingularStringField(value: self.language, fieldNumber: 10)
     }
-    if !self.ruleLanguages.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.ruleLanguages, fieldNumber: 3)
+    if self.priority != 0 {
+      try visitor.visitSingularSInt32Field(value: self.priority, fieldNumber: 11)
     }
-    try { if let v = self._profile {
+    if !self.origin.isEmpty {
+      try visitor.visitSingularBytesField(value: self.origin, fieldNumber: 12)
+    }
+    if !self.folders.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.folders, fieldNumber: 13)
+    }
+    if self.endedNanoseconds != 0 {
+      try visitor.visitSingularInt64Field(value: self.endedNanoseconds, fieldNumber: 14)
+    }
+    if self.unspecified != false {
+      try visitor.visitSingularBoolField(value: self.unspecified, fieldNumber: 15)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_SubmitRecipe, rhs: Ocr_V1_SubmitRecipe) -> Bool {
+    if lhs.sources != rhs.sources {return false}
+    if lhs._manifest != rhs._manifest {return false}
+    if lhs.languageRules != rhs.languageRules {return false}
+    if lhs.readsInput != rhs.readsInput {return false}
+    if lhs.nullSeparated != rhs.nullSeparated {return false}
+    if lhs.omitsSources != rhs.omitsSources {return false}
+    if lhs.live != rhs.live {return false}
+    if lhs.language != rhs.language {return false}
+    if lhs.priority != rhs.priority {return false}
+    if lhs.origin != rhs.origin {return false}
+    if lhs.folders != rhs.folders {return false}
+    if lhs.endedNanoseconds != rhs.endedNanoseconds {return false}
+    if lhs.unspecified != rhs.unspecified {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_FolderMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FolderMessage"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{3}made_nanoseconds\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.number) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.madeNanoseconds) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.number != 0 {
+      try visitor.visitSingularUInt64Field(value: self.number, fieldNumber: 1)
+    }
+    if self.madeNanoseconds != 0 {
+      try visitor.visitSingularInt64Field(value: self.madeNanoseconds, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_FolderMessage, rhs: Ocr_V1_FolderMessage) -> Bool {
+    if lhs.number != rhs.number {return false}
+    if lhs.madeNanoseconds != rhs.madeNanoseconds {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_SubmissionCursor: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SubmissionCursor"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}may_have_failures\0\u{1}totals\0\u{1}lanes\0\u{1}repair\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self.mayHaveFailures) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._totals) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.lanes) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._repair) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.mayHaveFailures != false {
+      try visitor.visitSingularBoolField(value: self.mayHaveFailures, fieldNumber: 1)
+    }
+    try { if let v = self._totals {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if !self.lanes.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.lanes, fieldNumber: 3)
+    }
+    try { if let v = self._repair {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     } }()
-    if self.priority != 0 {
-      try visitor.visitSingularSInt32Field(value: self.priority, fieldNumber: 5)
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_SubmissionCursor, rhs: Ocr_V1_SubmissionCursor) -> Bool {
+    if lhs.mayHaveFailures != rhs.mayHaveFailures {return false}
+    if lhs._totals != rhs._totals {return false}
+    if lhs.lanes != rhs.lanes {return false}
+    if lhs._repair != rhs._repair {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_ListingLane: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ListingLane"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}prefix\0\u{3}last_key\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.prefix) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self._lastKey) }()
+      default: break
+      }
     }
-    if self.dryRun != false {
-      try visitor.visitSingularBoolField(value: self.dryRun, fieldNumber: 6)
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.prefix != 0 {
+      try visitor.visitSingularUInt32Field(value: self.prefix, fieldNumber: 1)
     }
-    if !self.sink.isEmpty {
-      try visitor.visitSingularStringField(value: self.sink, fieldNumber: 7)
+    try { if let v = self._lastKey {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_ListingLane, rhs: Ocr_V1_ListingLane) -> Bool {
+    if lhs.prefix != rhs.prefix {return false}
+    if lhs._lastKey != rhs._lastKey {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_ListingTotals: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ListingTotals"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}new_count\0\u{3}known_count\0\u{3}changed_count\0\u{3}skipped_count\0\u{3}failed_count\0\u{1}copies\0\u{3}wanted_copies\0\u{1}error\0\u{3}sunk_count\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.newCount) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.knownCount) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.changedCount) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.skippedCount) }()
+      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.failedCount) }()
+      case 6: try { try decoder.decodeSingularUInt32Field(value: &self.copies) }()
+      case 7: try { try decoder.decodeSingularUInt32Field(value: &self.wantedCopies) }()
+      case 8: try { try decoder.decodeSingularStringField(value: &self.error) }()
+      case 9: try { try decoder.decodeSingularUInt64Field(value: &self.sunkCount) }()
+      default: break
+      }
     }
-    if !self.sources.isEmpty {
-      try visitor.visitRepeatedBytesField(value: self.sources, fieldNumber: 8)
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.newCount != 0 {
+      try visitor.visitSingularUInt64Field(value: self.newCount, fieldNumber: 1)
+    }
+    if self.knownCount != 0 {
+      try visitor.visitSingularUInt64Field(value: self.knownCount, fieldNumber: 2)
+    }
+    if self.changedCount != 0 {
+      try visitor.visitSingularUInt64Field(value: self.changedCount, fieldNumber: 3)
+    }
+    if self.skippedCount != 0 {
+      try visitor.visitSingularUInt64Field(value: self.skippedCount, fieldNumber: 4)
+    }
+    if self.failedCount != 0 {
+      try visitor.visitSingularUInt64Field(value: self.failedCount, fieldNumber: 5)
+    }
+    if self.copies != 0 {
+      try visitor.visitSingularUInt32Field(value: self.copies, fieldNumber: 6)
+    }
+    if self.wantedCopies != 0 {
+      try visitor.visitSingularUInt32Field(value: self.wantedCopies, fieldNumber: 7)
+    }
+    if !self.error.isEmpty {
+      try visitor.visitSingularStringField(value: self.error, fieldNumber: 8)
+    }
+    if self.sunkCount != 0 {
+      try visitor.visitSingularUInt64Field(value: self.sunkCount, fieldNumber: 9)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_ListingTotals, rhs: Ocr_V1_ListingTotals) -> Bool {
+    if lhs.newCount != rhs.newCount {return false}
+    if lhs.knownCount != rhs.knownCount {return false}
+    if lhs.changedCount != rhs.changedCount {return false}
+    if lhs.skippedCount != rhs.skippedCount {return false}
+    if lhs.failedCount != rhs.failedCount {return false}
+    if lhs.copies != rhs.copies {return false}
+    if lhs.wantedCopies != rhs.wantedCopies {return false}
+    if lhs.error != rhs.error {return false}
+    if lhs.sunkCount != rhs.sunkCount {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_RepairCursor: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RepairCursor"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tried\0\u{1}listed\0\u{1}problem\0\u{1}loss\0\u{1}unproven\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedBytesField(value: &self.tried) }()
+      case 2: try { try decoder.decodeRepeatedFixed64Field(value: &self.listed) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.problem) }()
+      case 4: try { try decoder.decodeSingularFixed64Field(value: &self.loss) }()
+      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.unproven) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.tried.isEmpty {
+      try visitor.visitRepeatedBytesField(value: self.tried, fieldNumber: 1)
+    }
+    if !self.listed.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.listed, fieldNumber: 2)
+    }
+    if !self.problem.isEmpty {
+      try visitor.visitSingularStringField(value: self.problem, fieldNumber: 3)
+    }
+    if self.loss != 0 {
+      try visitor.visitSingularFixed64Field(value: self.loss, fieldNumber: 4)
+    }
+    if self.unproven != 0 {
+      try visitor.visitSingularUInt64Field(value: self.unproven, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_RepairCursor, rhs: Ocr_V1_RepairCursor) -> Bool {
+    if lhs.tried != rhs.tried {return false}
+    if lhs.listed != rhs.listed {return false}
+    if lhs.problem != rhs.problem {return false}
+    if lhs.loss != rhs.loss {return false}
+    if lhs.unproven != rhs.unproven {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_SubmitHeader: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SubmitHeader"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}language\0\u{3}rule_languages\0\u{1}profile\0\u{1}priority\0\u{3}dry_run\0\u{1}sink\0\u{1}sources\0\u{2}\u{16}recipe\0")
+
+  fileprivate class _StorageClass {
+    var _batch: String = String()
+    var _language: String = String()
+    var _ruleLanguages: [String] = []
+    var _profile: Ocr_V1_ProfileMessage? = nil
+    var _priority: Int32 = 0
+    var _dryRun: Bool = false
+    var _sink: String = String()
+    var _sources: [Data] = []
+    var _recipe: Ocr_V1_SubmitRecipe? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _batch = source._batch
+      _language = source._language
+      _ruleLanguages = source._ruleLanguages
+      _profile = source._profile
+      _priority = source._priority
+      _dryRun = source._dryRun
+      _sink = source._sink
+      _sources = source._sources
+      _recipe = source._recipe
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._batch) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._language) }()
+        case 3: try { try decoder.decodeRepeatedStringField(value: &_storage._ruleLanguages) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._profile) }()
+        case 5: try { try decoder.decodeSingularSInt32Field(value: &_storage._priority) }()
+        case 6: try { try decoder.decodeSingularBoolField(value: &_storage._dryRun) }()
+        case 7: try { try decoder.decodeSingularStringField(value: &_storage._sink) }()
+        case 8: try { try decoder.decodeRepeatedBytesField(value: &_storage._sources) }()
+        case 30: try { try decoder.decodeSingularMessageField(value: &_storage._recipe) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._batch.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._batch, fieldNumber: 1)
+      }
+      if !_storage._language.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._language, fieldNumber: 2)
+      }
+      if !_storage._ruleLanguages.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._ruleLanguages, fieldNumber: 3)
+      }
+      try { if let v = _storage._profile {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+      if _storage._priority != 0 {
+        try visitor.visitSingularSInt32Field(value: _storage._priority, fieldNumber: 5)
+      }
+      if _storage._dryRun != false {
+        try visitor.visitSingularBoolField(value: _storage._dryRun, fieldNumber: 6)
+      }
+      if !_storage._sink.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._sink, fieldNumber: 7)
+      }
+      if !_storage._sources.isEmpty {
+        try visitor.visitRepeatedBytesField(value: _storage._sources, fieldNumber: 8)
+      }
+      try { if let v = _storage._recipe {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 30)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_SubmitHeader, rhs: Ocr_V1_SubmitHeader) -> Bool {
-    if lhs.batch != rhs.batch {return false}
-    if lhs.language != rhs.language {return false}
-    if lhs.ruleLanguages != rhs.ruleLanguages {return false}
-    if lhs._profile != rhs._profile {return false}
-    if lhs.priority != rhs.priority {return false}
-    if lhs.dryRun != rhs.dryRun {return false}
-    if lhs.sink != rhs.sink {return false}
-    if lhs.sources != rhs.sources {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._batch != rhs_storage._batch {return false}
+        if _storage._language != rhs_storage._language {return false}
+        if _storage._ruleLanguages != rhs_storage._ruleLanguages {return false}
+        if _storage._profile != rhs_storage._profile {return false}
+        if _storage._priority != rhs_storage._priority {return false}
+        if _storage._dryRun != rhs_storage._dryRun {return false}
+        if _storage._sink != rhs_storage._sink {return false}
+        if _storage._sources != rhs_storage._sources {return false}
+        if _storage._recipe != rhs_storage._recipe {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -5925,7 +6731,7 @@ nonisolated extension Ocr_V1_SubmitChunk: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_SubmitEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmitEntry"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}source\0\u{1}language\0\u{1}priority\0\u{3}byte_count\0\u{3}modified_nanoseconds\0\u{1}tag\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}source\0\u{1}language\0\u{1}priority\0\u{3}byte_count\0\u{3}modified_nanoseconds\0\u{1}tag\0\u{2}\u{18}failure\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5939,6 +6745,7 @@ nonisolated extension Ocr_V1_SubmitEntry: SwiftProtobuf.Message, SwiftProtobuf._
       case 4: try { try decoder.decodeSingularInt64Field(value: &self._byteCount) }()
       case 5: try { try decoder.decodeSingularInt64Field(value: &self._modifiedNanoseconds) }()
       case 6: try { try decoder.decodeSingularBytesField(value: &self._tag) }()
+      case 30: try { try decoder.decodeSingularMessageField(value: &self._failure) }()
       default: break
       }
     }
@@ -5967,6 +6774,9 @@ nonisolated extension Ocr_V1_SubmitEntry: SwiftProtobuf.Message, SwiftProtobuf._
     try { if let v = self._tag {
       try visitor.visitSingularBytesField(value: v, fieldNumber: 6)
     } }()
+    try { if let v = self._failure {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 30)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -5977,6 +6787,7 @@ nonisolated extension Ocr_V1_SubmitEntry: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs._byteCount != rhs._byteCount {return false}
     if lhs._modifiedNanoseconds != rhs._modifiedNanoseconds {return false}
     if lhs._tag != rhs._tag {return false}
+    if lhs._failure != rhs._failure {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -5984,74 +6795,160 @@ nonisolated extension Ocr_V1_SubmitEntry: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_SubmitProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmitProgress"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}chunk\0\u{1}batch\0\u{3}new_count\0\u{3}known_count\0\u{3}changed_count\0\u{1}rejected\0\u{1}copies\0\u{3}wanted_copies\0\u{1}unanswered\0\u{4}\u{6}sunk_count\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}chunk\0\u{1}batch\0\u{3}new_count\0\u{3}known_count\0\u{3}changed_count\0\u{1}rejected\0\u{1}copies\0\u{3}wanted_copies\0\u{1}unanswered\0\u{4}\u{6}sunk_count\0\u{4}\u{f}records_submissions\0\u{3}lists_prefixes\0\u{1}listing\0\u{1}unfinished\0")
+
+  fileprivate class _StorageClass {
+    var _chunk: UInt64 = 0
+    var _batch: String = String()
+    var _newCount: UInt64 = 0
+    var _knownCount: UInt64 = 0
+    var _changedCount: UInt64 = 0
+    var _rejected: [Ocr_V1_SubmitRejection] = []
+    var _recordsSubmissions: Bool = false
+    var _listsPrefixes: Bool = false
+    var _listing: Ocr_V1_ListingTotals? = nil
+    var _unfinished: String = String()
+    var _copies: UInt32 = 0
+    var _wantedCopies: UInt32 = 0
+    var _unanswered: UInt64 = 0
+    var _sunkCount: UInt64 = 0
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _chunk = source._chunk
+      _batch = source._batch
+      _newCount = source._newCount
+      _knownCount = source._knownCount
+      _changedCount = source._changedCount
+      _rejected = source._rejected
+      _recordsSubmissions = source._recordsSubmissions
+      _listsPrefixes = source._listsPrefixes
+      _listing = source._listing
+      _unfinished = source._unfinished
+      _copies = source._copies
+      _wantedCopies = source._wantedCopies
+      _unanswered = source._unanswered
+      _sunkCount = source._sunkCount
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.chunk) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.batch) }()
-      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.newCount) }()
-      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.knownCount) }()
-      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.changedCount) }()
-      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.rejected) }()
-      case 7: try { try decoder.decodeSingularUInt32Field(value: &self.copies) }()
-      case 8: try { try decoder.decodeSingularUInt32Field(value: &self.wantedCopies) }()
-      case 9: try { try decoder.decodeSingularUInt64Field(value: &self.unanswered) }()
-      case 15: try { try decoder.decodeSingularUInt64Field(value: &self.sunkCount) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt64Field(value: &_storage._chunk) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._batch) }()
+        case 3: try { try decoder.decodeSingularUInt64Field(value: &_storage._newCount) }()
+        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._knownCount) }()
+        case 5: try { try decoder.decodeSingularUInt64Field(value: &_storage._changedCount) }()
+        case 6: try { try decoder.decodeRepeatedMessageField(value: &_storage._rejected) }()
+        case 7: try { try decoder.decodeSingularUInt32Field(value: &_storage._copies) }()
+        case 8: try { try decoder.decodeSingularUInt32Field(value: &_storage._wantedCopies) }()
+        case 9: try { try decoder.decodeSingularUInt64Field(value: &_storage._unanswered) }()
+        case 15: try { try decoder.decodeSingularUInt64Field(value: &_storage._sunkCount) }()
+        case 30: try { try decoder.decodeSingularBoolField(value: &_storage._recordsSubmissions) }()
+        case 31: try { try decoder.decodeSingularBoolField(value: &_storage._listsPrefixes) }()
+        case 32: try { try decoder.decodeSingularMessageField(value: &_storage._listing) }()
+        case 33: try { try decoder.decodeSingularStringField(value: &_storage._unfinished) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if self.chunk != 0 {
-      try visitor.visitSingularUInt64Field(value: self.chunk, fieldNumber: 1)
-    }
-    if !self.batch.isEmpty {
-      try visitor.visitSingularStringField(value: self.batch, fieldNumber: 2)
-    }
-    if self.newCount != 0 {
-      try visitor.visitSingularUInt64Field(value: self.newCount, fieldNumber: 3)
-    }
-    if self.knownCount != 0 {
-      try visitor.visitSingularUInt64Field(value: self.knownCount, fieldNumber: 4)
-    }
-    if self.changedCount != 0 {
-      try visitor.visitSingularUInt64Field(value: self.changedCount, fieldNumber: 5)
-    }
-    if !self.rejected.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.rejected, fieldNumber: 6)
-    }
-    if self.copies != 0 {
-      try visitor.visitSingularUInt32Field(value: self.copies, fieldNumber: 7)
-    }
-    if self.wantedCopies != 0 {
-      try visitor.visitSingularUInt32Field(value: self.wantedCopies, fieldNumber: 8)
-    }
-    if self.unanswered != 0 {
-      try visitor.visitSingularUInt64Field(value: self.unanswered, fieldNumber: 9)
-    }
-    if self.sunkCount != 0 {
-      try visitor.visitSingularUInt64Field(value: self.sunkCount, fieldNumber: 15)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._chunk != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._chunk, fieldNumber: 1)
+      }
+      if !_storage._batch.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._batch, fieldNumber: 2)
+      }
+      if _storage._newCount != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._newCount, fieldNumber: 3)
+      }
+      if _storage._knownCount != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._knownCount, fieldNumber: 4)
+      }
+      if _storage._changedCount != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._changedCount, fieldNumber: 5)
+      }
+      if !_storage._rejected.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._rejected, fieldNumber: 6)
+      }
+      if _storage._copies != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._copies, fieldNumber: 7)
+      }
+      if _storage._wantedCopies != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._wantedCopies, fieldNumber: 8)
+      }
+      if _storage._unanswered != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._unanswered, fieldNumber: 9)
+      }
+      if _storage._sunkCount != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._sunkCount, fieldNumber: 15)
+      }
+      if _storage._recordsSubmissions != false {
+        try visitor.visitSingularBoolField(value: _storage._recordsSubmissions, fieldNumber: 30)
+      }
+      if _storage._listsPrefixes != false {
+        try visitor.visitSingularBoolField(value: _storage._listsPrefixes, fieldNumber: 31)
+      }
+      try { if let v = _storage._listing {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 32)
+      } }()
+      if !_storage._unfinished.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._unfinished, fieldNumber: 33)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_SubmitProgress, rhs: Ocr_V1_SubmitProgress) -> Bool {
-    if lhs.chunk != rhs.chunk {return false}
-    if lhs.batch != rhs.batch {return false}
-    if lhs.newCount != rhs.newCount {return false}
-    if lhs.knownCount != rhs.knownCount {return false}
-    if lhs.changedCount != rhs.changedCount {return false}
-    if lhs.rejected != rhs.rejected {return false}
-    if lhs.copies != rhs.copies {return false}
-    if lhs.wantedCopies != rhs.wantedCopies {return false}
-    if lhs.unanswered != rhs.unanswered {return false}
-    if lhs.sunkCount != rhs.sunkCount {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._chunk != rhs_storage._chunk {return false}
+        if _storage._batch != rhs_storage._batch {return false}
+        if _storage._newCount != rhs_storage._newCount {return false}
+        if _storage._knownCount != rhs_storage._knownCount {return false}
+        if _storage._changedCount != rhs_storage._changedCount {return false}
+        if _storage._rejected != rhs_storage._rejected {return false}
+        if _storage._recordsSubmissions != rhs_storage._recordsSubmissions {return false}
+        if _storage._listsPrefixes != rhs_storage._listsPrefixes {return false}
+        if _storage._listing != rhs_storage._listing {return false}
+        if _storage._unfinished != rhs_storage._unfinished {return false}
+        if _storage._copies != rhs_storage._copies {return false}
+        if _storage._wantedCopies != rhs_storage._wantedCopies {return false}
+        if _storage._unanswered != rhs_storage._unanswered {return false}
+        if _storage._sunkCount != rhs_storage._sunkCount {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -6096,95 +6993,51 @@ nonisolated extension Ocr_V1_StartWatchesRequest: SwiftProtobuf.Message, SwiftPr
   package static let protoMessageName: String = _protobuf_package + ".StartWatchesRequest"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}sources\0\u{3}language_rules\0\u{3}interval_seconds\0\u{3}queue_url\0")
 
-  fileprivate class _StorageClass {
-    var _header: Ocr_V1_SubmitHeader? = nil
-    var _sources: [Data] = []
-    var _languageRules: [Data] = []
-    var _intervalSeconds: UInt32 = 0
-    var _queueURL: String = String()
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _header = source._header
-      _sources = source._sources
-      _languageRules = source._languageRules
-      _intervalSeconds = source._intervalSeconds
-      _queueURL = source._queueURL
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._header) }()
-        case 2: try { try decoder.decodeRepeatedBytesField(value: &_storage._sources) }()
-        case 3: try { try decoder.decodeRepeatedBytesField(value: &_storage._languageRules) }()
-        case 4: try { try decoder.decodeSingularUInt32Field(value: &_storage._intervalSeconds) }()
-        case 5: try { try decoder.decodeSingularStringField(value: &_storage._queueURL) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._header) }()
+      case 2: try { try decoder.decodeRepeatedBytesField(value: &self.sources) }()
+      case 3: try { try decoder.decodeRepeatedBytesField(value: &self.languageRules) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.intervalSeconds) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.queueURL) }()
+      default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      try { if let v = _storage._header {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-      } }()
-      if !_storage._sources.isEmpty {
-        try visitor.visitRepeatedBytesField(value: _storage._sources, fieldNumber: 2)
-      }
-      if !_storage._languageRules.isEmpty {
-        try visitor.visitRepeatedBytesField(value: _storage._languageRules, fieldNumber: 3)
-      }
-      if _storage._intervalSeconds != 0 {
-        try visitor.visitSingularUInt32Field(value: _storage._intervalSeconds, fieldNumber: 4)
-      }
-      if !_storage._queueURL.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._queueURL, fieldNumber: 5)
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._header {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.sources.isEmpty {
+      try visitor.visitRepeatedBytesField(value: self.sources, fieldNumber: 2)
+    }
+    if !self.languageRules.isEmpty {
+      try visitor.visitRepeatedBytesField(value: self.languageRules, fieldNumber: 3)
+    }
+    if self.intervalSeconds != 0 {
+      try visitor.visitSingularUInt32Field(value: self.intervalSeconds, fieldNumber: 4)
+    }
+    if !self.queueURL.isEmpty {
+      try visitor.visitSingularStringField(value: self.queueURL, fieldNumber: 5)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_StartWatchesRequest, rhs: Ocr_V1_StartWatchesRequest) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._header != rhs_storage._header {return false}
-        if _storage._sources != rhs_storage._sources {return false}
-        if _storage._languageRules != rhs_storage._languageRules {return false}
-        if _storage._intervalSeconds != rhs_storage._intervalSeconds {return false}
-        if _storage._queueURL != rhs_storage._queueURL {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs._header != rhs._header {return false}
+    if lhs.sources != rhs.sources {return false}
+    if lhs.languageRules != rhs.languageRules {return false}
+    if lhs.intervalSeconds != rhs.intervalSeconds {return false}
+    if lhs.queueURL != rhs.queueURL {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -7937,6 +8790,95 @@ nonisolated extension Ocr_V1_BatchDetail: SwiftProtobuf.Message, SwiftProtobuf._
   }
 }
 
+nonisolated extension Ocr_V1_AcceptBatchRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".AcceptBatchRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}token\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularFixed64Field(value: &self._token) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    try { if let v = self._token {
+      try visitor.visitSingularFixed64Field(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_AcceptBatchRequest, rhs: Ocr_V1_AcceptBatchRequest) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs._token != rhs._token {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_AcceptBatchResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".AcceptBatchResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}submissions\0\u{1}missing\0\u{1}repairing\0\u{1}token\0\u{1}unsettled\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.submissions) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.missing) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.repairing) }()
+      case 4: try { try decoder.decodeSingularFixed64Field(value: &self.token) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.unsettled) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.submissions.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.submissions, fieldNumber: 1)
+    }
+    if self.missing != 0 {
+      try visitor.visitSingularUInt64Field(value: self.missing, fieldNumber: 2)
+    }
+    if self.repairing != false {
+      try visitor.visitSingularBoolField(value: self.repairing, fieldNumber: 3)
+    }
+    if self.token != 0 {
+      try visitor.visitSingularFixed64Field(value: self.token, fieldNumber: 4)
+    }
+    if self.unsettled != false {
+      try visitor.visitSingularBoolField(value: self.unsettled, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_AcceptBatchResponse, rhs: Ocr_V1_AcceptBatchResponse) -> Bool {
+    if lhs.submissions != rhs.submissions {return false}
+    if lhs.missing != rhs.missing {return false}
+    if lhs.repairing != rhs.repairing {return false}
+    if lhs.token != rhs.token {return false}
+    if lhs.unsettled != rhs.unsettled {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Ocr_V1_RemoveBatchRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RemoveBatchRequest"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0")
@@ -8221,7 +9163,7 @@ nonisolated extension Ocr_V1_ExportHeader: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Ocr_V1_ExportRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ExportRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}first_page\0\u{3}last_page\0\u{1}outcome\0\u{1}language\0\u{1}attempts\0\u{1}failure\0\u{1}result\0\u{1}node\0\u{2}\u{9}specification\0\u{3}file_pages\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}first_page\0\u{3}last_page\0\u{1}outcome\0\u{1}language\0\u{1}attempts\0\u{1}failure\0\u{1}result\0\u{1}node\0\u{2}\u{9}specification\0\u{3}file_pages\0\u{2}\u{9}epoch\0")
 
   fileprivate class _StorageClass {
     var _job: String = String()
@@ -8237,6 +9179,7 @@ nonisolated extension Ocr_V1_ExportRow: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _node: String? = nil
     var _specification: Ocr_V1_SpecificationMessage? = nil
     var _filePages: UInt32? = nil
+    var _epoch: UInt32 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -8260,6 +9203,7 @@ nonisolated extension Ocr_V1_ExportRow: SwiftProtobuf.Message, SwiftProtobuf._Me
       _node = source._node
       _specification = source._specification
       _filePages = source._filePages
+      _epoch = source._epoch
     }
   }
 
@@ -8291,6 +9235,7 @@ nonisolated extension Ocr_V1_ExportRow: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 11: try { try decoder.decodeSingularStringField(value: &_storage._node) }()
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._specification) }()
         case 21: try { try decoder.decodeSingularUInt32Field(value: &_storage._filePages) }()
+        case 30: try { try decoder.decodeSingularUInt32Field(value: &_storage._epoch) }()
         default: break
         }
       }
@@ -8342,6 +9287,9 @@ nonisolated extension Ocr_V1_ExportRow: SwiftProtobuf.Message, SwiftProtobuf._Me
       try { if let v = _storage._filePages {
         try visitor.visitSingularUInt32Field(value: v, fieldNumber: 21)
       } }()
+      if _storage._epoch != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._epoch, fieldNumber: 30)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -8364,6 +9312,7 @@ nonisolated extension Ocr_V1_ExportRow: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._node != rhs_storage._node {return false}
         if _storage._specification != rhs_storage._specification {return false}
         if _storage._filePages != rhs_storage._filePages {return false}
+        if _storage._epoch != rhs_storage._epoch {return false}
         return true
       }
       if !storagesAreEqual {return false}

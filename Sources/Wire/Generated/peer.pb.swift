@@ -946,6 +946,9 @@ package nonisolated struct Ocr_V1_PeerExportRequest: Sendable {
   /// Clears the value of `belowConfidence`. Subsequent reads from it will return its default value.
   package mutating func clearBelowConfidence() {self._belowConfidence = nil}
 
+  /// Only the first parts of files that were split, without their results and with their specifications.
+  package var splitFiles: Bool = false
+
   /// As in ExportRequest. An older node does not know it, and gives its rows in the order of bytes.
   package var natural: Bool = false
 
@@ -2710,7 +2713,7 @@ nonisolated extension Ocr_V1_PeerListRequest: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Ocr_V1_PeerExportRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PeerExportRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}generation\0\u{1}outcomes\0\u{1}shards\0\u{1}after\0\u{4}\u{f}below_confidence\0\u{2}\u{14}natural\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}generation\0\u{1}outcomes\0\u{1}shards\0\u{1}after\0\u{4}\u{f}below_confidence\0\u{4}\u{a}split_files\0\u{2}\u{a}natural\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2724,6 +2727,7 @@ nonisolated extension Ocr_V1_PeerExportRequest: SwiftProtobuf.Message, SwiftProt
       case 4: try { try decoder.decodeRepeatedFixed64Field(value: &self.shards) }()
       case 5: try { try decoder.decodeSingularMessageField(value: &self._after) }()
       case 20: try { try decoder.decodeSingularFloatField(value: &self._belowConfidence) }()
+      case 30: try { try decoder.decodeSingularBoolField(value: &self.splitFiles) }()
       case 40: try { try decoder.decodeSingularBoolField(value: &self.natural) }()
       default: break
       }
@@ -2753,6 +2757,9 @@ nonisolated extension Ocr_V1_PeerExportRequest: SwiftProtobuf.Message, SwiftProt
     try { if let v = self._belowConfidence {
       try visitor.visitSingularFloatField(value: v, fieldNumber: 20)
     } }()
+    if self.splitFiles != false {
+      try visitor.visitSingularBoolField(value: self.splitFiles, fieldNumber: 30)
+    }
     if self.natural != false {
       try visitor.visitSingularBoolField(value: self.natural, fieldNumber: 40)
     }
@@ -2766,6 +2773,7 @@ nonisolated extension Ocr_V1_PeerExportRequest: SwiftProtobuf.Message, SwiftProt
     if lhs.shards != rhs.shards {return false}
     if lhs._after != rhs._after {return false}
     if lhs._belowConfidence != rhs._belowConfidence {return false}
+    if lhs.splitFiles != rhs.splitFiles {return false}
     if lhs.natural != rhs.natural {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true

@@ -62,7 +62,8 @@ package struct BatchesCommand: AsyncParsableCommand {
 /// `node batch`.
 package struct BatchCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "batch", abstract: "Manage batches.", subcommands: [BatchRemoveCommand.self])
+        commandName: "batch", abstract: "Manage batches.",
+        subcommands: [BatchRemoveCommand.self, BatchAcceptCommand.self])
 
     package init() {}
 }

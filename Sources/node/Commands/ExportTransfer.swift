@@ -259,7 +259,7 @@ final class ExportProgress {
         if let note = PoorPages.note(UInt64(tally.poorPageCount), batch: batch, isListed: batch != nil) {
             Output.message(note)
         }
-        return UInt64(tally.total - done + tally.unreadPageCount)
+        return UInt64(tally.total - done - tally.withdrawnCount + tally.unreadPageCount)
     }
 
     /// "71 of 78 done, 7 failed".

@@ -236,8 +236,8 @@ package struct RunCommand: AsyncParsableCommand {
         return try await NodeClient.with(dataDirectory: directory) { admin in
             let tally = try await SubmissionSession(header: header, feed: feed, showsProgress: true).run(admin)
             Output.endProgress()
-            for line in tally.leftOut.summary { Output.message(line) }
-            if let broken = tally.brokenOff { throw CommandFailure(broken.message, hint: broken.hint) }
+            for line in tally.summary { Output.message(line) }
+            try tally.requireFinished(advice: "rerun the command with all of its inputs")
             guard tally.accepted > 0 else { throw CommandFailure("no scans were found") }
             let kind = try kinds().first ?? .text
             // Texts follow each other on standard output; of the others two in one stream are none.
@@ -246,10 +246,9 @@ package struct RunCommand: AsyncParsableCommand {
                     "standard output takes one \(kind.rawValue) document, and there are \(HumanText.count(tally.accepted))",
                     hint: "specify a folder: --to DIR")
             }
-            var gone = try await Self.retry("failed", of: tally.batch, admin, isAgain: tally.known > 0)
+            var gone = try await Self.retry("failed", after: tally, admin)
             if try await DamagedJobs.exist(in: tally.batch, admin) {
-                gone.formUnion(
-                    try await Self.retry(DamagedJobs.outcome, of: tally.batch, admin, isAgain: tally.known > 0))
+                gone.formUnion(try await Self.retry(DamagedJobs.outcome, after: tally, admin))
             }
             await writer.leaveOut(gone)
             let obstacle = try await follow(tally.batch, writer, admin)
@@ -267,7 +266,7 @@ package struct RunCommand: AsyncParsableCommand {
                         + (to == "-" ? "--source-patience waits longer" : "it resumes where it stopped"), exitCode: 2)
             }
             if summary.damage.unreadCount > 0 { return 1 }
-            return summary.failed + summary.cancelled + tally.unanswered > 0 || tally.lacksNamed ? 1 : 0
+            return summary.failed + summary.cancelled + tally.failed > 0 ? 1 : 0
         }
     }
 
@@ -291,11 +290,12 @@ package struct RunCommand: AsyncParsableCommand {
     ///
     /// - Parameters:
     ///   - outcome: "failed", or that of `DamagedJobs` for jobs of which single pages failed.
-    ///   - isAgain: whether some of the sources were submitted before; else nothing is begun again.
+    ///   - tally: of this command's submission. Nothing is begun again unless some of its sources were known.
     /// - Returns: failed jobs whose files are gone: whoever took them away wants no result.
-    private static func retry(_ outcome: String, of batch: String, _ admin: AdminClient, isAgain: Bool) async throws
+    private static func retry(_ outcome: String, after tally: SubmissionTally, _ admin: AdminClient) async throws
         -> Set<String>
     {
+        let (batch, isAgain, hasRejections) = (tally.batch, tally.known > 0, tally.failed > 0)
         var request = Ocr_V1_JobsRequest()
         request.batch = batch
         request.outcome = outcome
@@ -303,7 +303,10 @@ package struct RunCommand: AsyncParsableCommand {
             var jobs: [String] = []
             var gone: Set<String> = []
             for try await line in response.messages {
-                if RunInput.isMissing(Array(line.source)) {
+                let isRejected = RejectedInput.label(in: line.failure.detail) != nil
+                if isRejected, hasRejections { continue }
+                // A rejected input of another list with the same --to is no failure of this command.
+                if isRejected || RunInput.isMissing(Array(line.source)) {
                     if gone.count < retryLimit { gone.insert(line.job) }
                     continue
                 }
@@ -356,7 +359,10 @@ package struct RunCommand: AsyncParsableCommand {
             var shown = due
             for try await progress in response.messages {
                 if progress.finished { return true }
-                if progress.stalled { throw WaitCommand.failure(stalled: progress, batch: batch) }
+                if progress.stalled {
+                    _ = try await writer.pass(admin, batch: batch, isLast: false)
+                    throw WaitCommand.failure(stalled: progress, batch: batch)
+                }
                 if isInteractive {
                     Output.draw(WaitCommand.bar(progress))
                 } else if ContinuousClock.now - shown >= Self.lineInterval {
@@ -385,7 +391,9 @@ package struct RunCommand: AsyncParsableCommand {
             Output.resultLine(JSONValue.object(members + summary.members).line)
         }
         guard let written else { return }
-        let skipped = tally.skippedTotal > 0 ? ", \(HumanText.count(tally.skippedTotal)) skipped" : ""
+        // Rejected inputs are among the failed jobs.
+        let others = tally.skippedTotal - min(tally.failed, tally.skippedTotal)
+        let skipped = others > 0 ? ", \(HumanText.count(others)) skipped" : ""
         Output.message(
             "\(summary.counts)\(skipped); \(HumanText.count(written)) new or changed documents in \(HumanText.printable(to))"
         )

@@ -90,7 +90,7 @@ actor RunWriter {
             throw CommandFailure("the result of job \(row.job) is damaged: \(error)")
         }
         let hasFailed = record.outcome == "failed" || (record.result?.unreadPageCount ?? 0) > 0
-        if !hasFailed || !leftOut.contains(record.job) { summary.add(record) }
+        if !record.isWithdrawn, !hasFailed || !leftOut.contains(record.job) { summary.add(record) }
         switch target {
         case .folder(let folder): try folder.write(record)
         case .stream(let stream): try stream.write(record)

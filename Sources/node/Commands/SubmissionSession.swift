@@ -7,6 +7,7 @@ internal import ClusterModel
 import Dispatch
 import Foundation
 import GRPCCore
+internal import NodeRuntime
 internal import Results
 internal import Submission
 import Synchronization
@@ -30,12 +31,21 @@ struct SubmissionTally: Sendable {
     var unanswered: UInt64 = 0
     /// Reading the sources ended before their end; what came before is submitted.
     var brokenOff: SubmissionError?
-    /// Whether a source that the command line names was skipped.
-    var lacksNamed = false
+    /// Skipped sources that are inputs: each is a failed job.
+    var failed: UInt64 = 0
+    /// Why the submission stays unfinished although everything was sent; empty when it is finished.
+    var unfinished = ""
+    var noteCount: UInt64 = 0
+    /// The cluster's listing of the prefixes, as of its latest report.
+    var listing = Ocr_V1_ListingTotals()
+    /// Skipped objects of that listing whose names have arrived.
+    var listedSkips: UInt64 = 0
     /// What is not said of each skipped source.
     var leftOut = SkippedSources()
 
     static let skippedLimit = 1_000
+    /// Notes that are printed; further ones are counted.
+    static let noteLimit: UInt64 = 10
 
     /// Jobs that this submission added or raised.
     var submitted: UInt64 { new + changed }
@@ -45,6 +55,48 @@ struct SubmissionTally: Sendable {
     mutating func skip(_ source: SourceReference, _ reason: String) {
         skippedTotal += 1
         if skipped.count < Self.skippedLimit { skipped.append((source.text, reason)) }
+    }
+
+    /// Adds the final totals of the cluster's listing.
+    fileprivate mutating func addListing() {
+        if listing.newCount + listing.knownCount + listing.changedCount > 0 {
+            copies = accepted == 0 ? listing.copies : min(copies, listing.copies)
+            wantedCopies = max(wantedCopies, listing.wantedCopies)
+        }
+        new += listing.newCount
+        known += listing.knownCount
+        sunk += listing.sunkCount
+        changed += listing.changedCount
+        failed += listing.failedCount
+        skippedTotal += unnamedSkips
+    }
+
+    private var unnamedSkips: UInt64 { listing.skippedCount - min(listedSkips, listing.skippedCount) }
+
+    /// What is printed at the end about sources and notes that were only counted.
+    var summary: [String] {
+        var lines = leftOut.summary
+        if unnamedSkips > 0 {
+            lines.append("skipped \(HumanText.count(unnamedSkips)) objects in the part that was listed elsewhere")
+        }
+        if noteCount > Self.noteLimit {
+            lines.append("… and \(HumanText.count(noteCount - Self.noteLimit)) more notes")
+        }
+        return lines
+    }
+
+    /// Throws when the submission is not finished.
+    /// - Parameter advice: what to do about it.
+    func requireFinished(advice: String) throws {
+        if let brokenOff {
+            throw CommandFailure(brokenOff.message, hint: brokenOff.hint.isEmpty ? advice : brokenOff.hint)
+        }
+        if unanswered > 0 {
+            throw CommandFailure(
+                "timed out waiting for confirmation of \(HumanText.count(unanswered)) sources",
+                hint: "submit again: nothing is duplicated")
+        }
+        if !unfinished.isEmpty { throw CommandFailure(unfinished, hint: advice) }
     }
 
     var json: JSONValue {
@@ -57,6 +109,8 @@ struct SubmissionTally: Sendable {
             ),
             ("skipped_total", .unsigned(skippedTotal)), ("copies", .unsigned(UInt64(copies))),
             ("wanted_copies", .unsigned(UInt64(wantedCopies))), ("unanswered", .unsigned(unanswered)),
+            ("failed", .unsigned(failed)),
+            ("finished", .bool(brokenOff == nil && unanswered == 0 && unfinished.isEmpty)),
         ])
     }
 }
@@ -73,22 +127,41 @@ final class SubmissionSession: Sendable {
     private let isLive: Bool
     private let tally = Mutex(SubmissionTally())
     private let isStopped = Mutex(false)
-    /// The sources of the command line, as they are skipped.
-    private let named: Set<[UInt8]>
+    /// Whether the feed was read to its end.
+    private let isRead = Mutex(false)
     private let free = DispatchSemaphore(value: Limits.submissionFlightCount)
     private let isInteractive = Terminal.isInteractive(STDERR_FILENO)
 
-    init(header: Ocr_V1_SubmitHeader, feed: SourceFeed, showsProgress: Bool, isLive: Bool = false) {
+    init(header: Ocr_V1_SubmitHeader, feed: SourceFeed, showsProgress: Bool, isLive: Bool = false) throws {
+        var header = header
+        header.recipe = try Self.recipe(of: feed, isLive: isLive)
         self.header = header
         self.feed = feed
         self.showsProgress = showsProgress
         self.isLive = isLive
-        named = Set(feed.sources.filter { $0 != [UInt8(ascii: "-")] }.map { (try? SourceFeed.absolute($0)) ?? $0 })
+    }
+
+    /// Sources that a header carries at most. A longer command line is treated like a list on standard input.
+    static let namedByteLimit = 512 << 10
+
+    /// What the cluster records of a feed, to recognise the same command and to list its sources again.
+    private static func recipe(of feed: SourceFeed, isLive: Bool) throws -> Ocr_V1_SubmitRecipe {
+        let input = [UInt8(ascii: "-")]
+        var recipe = Ocr_V1_SubmitRecipe()
+        let sources = try feed.sources.filter { $0 != input }.map { Data(try SourceFeed.absolute($0)) }
+        recipe.omitsSources = sources.reduce(0) { $0 + $1.count } > namedByteLimit
+        if !recipe.omitsSources { recipe.sources = sources }
+        if let manifest = feed.manifest { recipe.manifest = Data(try SourceFeed.absolute(manifest)) }
+        recipe.languageRules = feed.rules.sources.map { Data($0) }
+        recipe.readsInput = feed.sources.contains(input)
+        recipe.nullSeparated = feed.isNullSeparated
+        recipe.live = isLive
+        return recipe
     }
 
     /// Submits everything. Throws what the node refused; nothing was changed if that was the header.
     func run(_ admin: AdminClient) async throws -> SubmissionTally {
-        let (accepted, acceptance) = AsyncStream.makeStream(of: Void.self)
+        let (accepted, acceptance) = AsyncStream.makeStream(of: Ocr_V1_SubmitProgress.self)
         let (chunks, chunkInput) = AsyncStream.makeStream(of: Ocr_V1_SubmitChunk.self)
         defer {
             stop()
@@ -101,13 +174,15 @@ final class SubmissionSession: Sendable {
             message.header = header
             try await writer.write(message)
             // Nothing is looked for before the node has accepted the header.
-            for await _ in accepted { break }
-            if Task.isCancelled { return }
-            startFeed(into: chunkInput)
+            guard let terms = await accepted.first(where: { _ in true }), !Task.isCancelled else { return }
+            startFeed(into: chunkInput, terms)
             for await chunk in chunks {
                 message.chunk = chunk
                 try await writer.write(message)
             }
+            guard terms.recordsSubmissions, !Task.isCancelled, isRead.withLock({ $0 }) else { return }
+            message.end = Ocr_V1_SubmitEnd()
+            try await writer.write(message)
         } onResponse: { [self] response in
             // However the answers end, the other side must not wait for more of them.
             defer {
@@ -116,11 +191,19 @@ final class SubmissionSession: Sendable {
                 chunkInput.finish()
             }
             for try await progress in response.messages {
-                take(progress)
-                if progress.chunk == 0 { acceptance.yield() } else { free.signal() }
+                if progress.hasListing {
+                    take(listing: progress)
+                } else if !progress.unfinished.isEmpty {
+                    tally.withLock { $0.unfinished = progress.unfinished }
+                } else {
+                    take(progress)
+                    if progress.chunk == 0 { acceptance.yield(progress) } else { free.signal() }
+                }
             }
         }
-        return tally.withLock { $0 }
+        var result = tally.withLock { $0 }
+        result.addListing()
+        return result
     }
 
     /// Lets the feed's thread end.
@@ -129,24 +212,43 @@ final class SubmissionSession: Sendable {
         for _ in 0..<Limits.submissionFlightCount { free.signal() }
     }
 
-    private func startFeed(into input: AsyncStream<Ocr_V1_SubmitChunk>.Continuation) {
+    /// - Parameter terms: the node's answer to the header.
+    private func startFeed(into input: AsyncStream<Ocr_V1_SubmitChunk>.Continuation, _ terms: Ocr_V1_SubmitProgress) {
         let thread = Thread { [self] in
+            var feed = self.feed
+            if terms.listsPrefixes { feed.sources.removeAll { SourceReference(bytes: $0).remoteScheme == .s3 } }
             let filling = FillingChunk { chunk in
                 self.free.wait()
                 input.yield(chunk)
             }
             let timer = isLive ? Self.sending(filling) : nil
             defer { timer?.cancel() }
+            // The first entry identifies a list. It is sent at once, so that even an early interruption is recorded.
+            var isFirst = header.recipe.readsInput
             do throws(SubmissionError) {
                 try feed.read { item in
                     switch item {
                     case .skipped(let source, let reason):
                         skip(source, reason)
+                        return !isStopped.withLock { $0 }
+                    case .note(let text):
+                        note(text)
+                        return true
+                    case .failed(let source, let failure):
+                        tally.withLock { $0.failed += 1 }
+                        skip(source, failure.detail)
+                        // An older node would take the entry for a file to read.
+                        guard terms.recordsSubmissions else { return true }
+                        filling.add(Ocr_V1_SubmitEntry(source, failure), byteLimit: Self.chunkByteLimit)
                     case .entry(let entry):
-                        filling.add(Self.message(entry), byteLimit: Self.chunkByteLimit)
+                        filling.add(Ocr_V1_SubmitEntry(entry), byteLimit: Self.chunkByteLimit)
                     }
+                    if isFirst { filling.send() }
+                    isFirst = false
                     return !isStopped.withLock { $0 }
                 }
+                let isComplete = !isStopped.withLock { $0 }
+                isRead.withLock { $0 = isComplete }
             } catch {
                 tally.withLock { $0.brokenOff = error }
             }
@@ -167,23 +269,17 @@ final class SubmissionSession: Sendable {
         return timer
     }
 
-    private static func message(_ entry: SourceEntry) -> Ocr_V1_SubmitEntry {
-        var message = Ocr_V1_SubmitEntry()
-        message.source = Data(entry.source.bytes)
-        if let language = entry.language { message.language = language }
-        if let priority = entry.priority { message.priority = Int32(clamping: priority) }
-        if let fingerprint = entry.fingerprint {
-            message.byteCount = fingerprint.byteCount
-            message.modifiedNanoseconds = fingerprint.modifiedNanoseconds
-            if let tag = fingerprint.tag { message.tag = Data(tag) }
+    private func note(_ text: String) {
+        let count = tally.withLock { tally in
+            tally.noteCount += 1
+            return tally.noteCount
         }
-        return message
+        if count <= SubmissionTally.noteLimit { Output.message("note: \(HumanText.printable(text))") }
     }
 
     private func skip(_ source: SourceReference, _ reason: String) {
         let line = tally.withLock { tally in
             tally.skip(source, reason)
-            if named.contains(source.bytes) { tally.lacksNamed = true }
             return tally.leftOut.add(source, reason)
         }
         if let line { Output.message(line) }
@@ -194,19 +290,42 @@ final class SubmissionSession: Sendable {
             skip(SourceReference(bytes: Array(rejection.source)), rejection.reason)
         }
         let now = tally.withLock { tally in
+            let isFirst = tally.accepted == 0
             tally.batch = progress.batch
+            tally.failed += UInt64(progress.rejected.count)
             tally.new += progress.newCount
             tally.known += progress.knownCount
             tally.sunk += progress.sunkCount
             tally.changed += progress.changedCount
             tally.unanswered += progress.unanswered
-            tally.copies = progress.chunk <= 1 ? progress.copies : min(tally.copies, progress.copies)
+            // A chunk of failures alone says nothing about replicas.
+            if progress.chunk > 0, progress.newCount + progress.knownCount + progress.changedCount == 0 { return tally }
+            tally.copies = isFirst ? progress.copies : min(tally.copies, progress.copies)
             tally.wantedCopies = max(tally.wantedCopies, progress.wantedCopies)
             return tally
         }
-        if showsProgress, isInteractive {
-            Output.draw("\(HumanText.count(now.accepted)) submitted, \(HumanText.count(now.skippedTotal)) skipped")
+        draw(now)
+    }
+
+    private func take(listing progress: Ocr_V1_SubmitProgress) {
+        for object in progress.rejected { skip(SourceReference(bytes: Array(object.source)), object.reason) }
+        let now = tally.withLock { tally in
+            tally.listing = progress.listing
+            tally.listedSkips += UInt64(progress.rejected.count)
+            if !progress.listing.error.isEmpty, tally.brokenOff == nil {
+                tally.brokenOff = SubmissionError(
+                    progress.listing.error, hint: "node doctor tests the connection to S3")
+            }
+            return tally
         }
+        draw(now)
+    }
+
+    private func draw(_ tally: SubmissionTally) {
+        guard showsProgress, isInteractive else { return }
+        var now = tally
+        now.addListing()
+        Output.draw("\(HumanText.count(now.accepted)) submitted, \(HumanText.count(now.skippedTotal)) skipped")
     }
 }
 
@@ -226,7 +345,7 @@ private final class FillingChunk: Sendable {
     func add(_ entry: Ocr_V1_SubmitEntry, byteLimit: Int) {
         let isFull = state.withLock { state in
             state.chunk.entries.append(entry)
-            state.byteCount += entry.source.count
+            state.byteCount += entry.source.count + entry.failure.detail.utf8.count
             return state.chunk.entries.count >= Limits.submissionChunkCount || state.byteCount >= byteLimit
         }
         if isFull { send() }

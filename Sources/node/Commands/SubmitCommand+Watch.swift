@@ -33,7 +33,7 @@ extension SubmitCommand {
             let feed = try SourceFeed(
                 sources: [[UInt8(ascii: "-")]], manifest: nil, isNullSeparated: isNullSeparated, rules: rules,
                 remotes: ConfiguredListing(client))
-            let session = SubmissionSession(header: header, feed: feed, showsProgress: !json, isLive: true)
+            let session = try SubmissionSession(header: header, feed: feed, showsProgress: !json, isLive: true)
             return try end(try await session.run(admin))
         }
     }

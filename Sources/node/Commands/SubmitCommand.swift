@@ -14,6 +14,10 @@ package struct SubmitCommand: AsyncParsableCommand {
             searched recursively; symbolic links to directories are not followed. s3://bucket/prefix selects all \
             objects with that key prefix.
 
+            The cluster lists S3 prefixes itself and continues if this command ends. Any other interrupted submission \
+            is reported as unfinished until the same command completes it, or `node batch accept` accepts it. An input \
+            that cannot be submitted becomes a failed job, and the exit status is 1.
+
             With --watch, the cluster keeps submitting new files until you run `node watch stop`, and the watch fails \
             over if this node goes away. The command returns after the first scan. Sources on standard input (-) are \
             submitted as they arrive, until end of input. See docs/guides/inputs.md.
@@ -121,22 +125,22 @@ package struct SubmitCommand: AsyncParsableCommand {
     /// Reports what became of a submission that was carried through; returns the exit code.
     func end(_ tally: SubmissionTally) throws -> Int32 {
         Output.endProgress()
-        for line in tally.leftOut.summary { Output.message(line) }
+        for line in tally.summary { Output.message(line) }
         if tally.accepted == 0, tally.skippedTotal == 0, tally.brokenOff == nil {
             Output.message("note: no sources found: the folder or the list is empty")
         }
         report(tally)
-        if let broken = tally.brokenOff { throw CommandFailure(broken.message, hint: broken.hint, exitCode: 1) }
-        if tally.unanswered > 0 {
+        let batch = ShellWord.quoted(tally.batch)
+        try tally.requireFinished(advice: "repeat the complete command, or accept the gap: node batch accept \(batch)")
+        if tally.failed > 0, !dryRun {
             throw CommandFailure(
-                "timed out waiting for confirmation of \(HumanText.count(tally.unanswered)) sources",
-                hint: "submit again: nothing is duplicated", exitCode: 1)
+                "\(HumanText.count(tally.failed)) input\(tally.failed == 1 ? "" : "s") could not be submitted",
+                hint:
+                    "correct the input and submit again; node jobs --batch \(batch) --outcome failed lists the failures"
+            )
         }
-        return tally.accepted > 0 && !tally.lacksNamed ? 0 : 1
+        return tally.accepted > 0 && tally.failed == 0 ? 0 : 1
     }
-
-    /// More names than a header should carry begin a batch of their own each time.
-    private static let namedByteLimit = 512 << 10
 
     func header(_ rules: LanguageRules) throws -> Ocr_V1_SubmitHeader {
         let arguments = RawArguments.process
@@ -147,7 +151,7 @@ package struct SubmitCommand: AsyncParsableCommand {
         if !given.contains([UInt8(ascii: "-")]) {
             let named = given + (manifest.map { [arguments.bytes(of: $0)] } ?? [])
             let sources = try named.map { Data(try SourceFeed.absolute($0)) }
-            if sources.reduce(0, { $0 + $1.count }) <= Self.namedByteLimit { header.sources = sources }
+            if sources.reduce(0, { $0 + $1.count }) <= SubmissionSession.namedByteLimit { header.sources = sources }
         }
         recognition.apply(to: &header, rules)
         header.profile.outputs = (outputs ?? "").split(separator: ",").map(String.init)

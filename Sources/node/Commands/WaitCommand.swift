@@ -63,7 +63,25 @@ package struct WaitCommand: AsyncParsableCommand {
             if !json, let note = PoorPages.note(last.poorPages, isComplete: last.poorPagesComplete, batch: batch) {
                 Output.message(note)
             }
-            return last.failed + last.cancelled + damaged.incomplete > 0 ? 1 : 0
+            if last.failed + damaged.incomplete > 0 { return 1 }
+            guard last.cancelled > 0 else { return 0 }
+            let withdrawn = try await client.withNode { try await withdrawnCount($0) }
+            return withdrawn >= last.cancelled ? 0 : 1
+        }
+    }
+
+    /// The cancelled jobs that are withdrawn failures of rejected inputs; 0 if any other job was cancelled.
+    private func withdrawnCount(_ admin: AdminClient) async throws -> UInt64 {
+        var request = Ocr_V1_JobsRequest()
+        if let batch { request.batch = batch }
+        request.outcome = "cancelled"
+        return try await admin.jobs(request) { response in
+            var count: UInt64 = 0
+            for try await line in response.messages {
+                guard RejectedInput.isWithdrawn(outcome: line.outcome, reason: line.failure.detail) else { return 0 }
+                count += 1
+            }
+            return count
         }
     }
 

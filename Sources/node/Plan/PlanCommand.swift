@@ -161,6 +161,11 @@ package struct PlanCommand: AsyncParsableCommand {
             case .skipped(let source, let reason):
                 skipped += 1
                 if let line = leftOut.add(source, reason) { Output.message(line) }
+            case .failed(let source, let failure):
+                skipped += 1
+                if let line = leftOut.add(source, failure.detail) { Output.message(line) }
+            // Priorities do not matter to an estimate.
+            case .note: break
             case .entry(let entry):
                 byteCount += entry.fingerprint?.byteCount ?? 0
                 found.add(
