@@ -2,6 +2,7 @@
 
 internal import ClusterModel
 internal import Glibc
+internal import SystemSupport
 
 /// What `stat` says of a file, as far as a submission cares.
 struct FileFacts {
@@ -42,6 +43,7 @@ enum FileSystem {
         case ENOTDIR: "does not exist (a part of its path is not a directory)"
         case EACCES, EPERM: "permission denied"
         case ELOOP: "a loop of symbolic links"
+        case ProtectedFiles.refusal: ProtectedFiles.refusalText
         case ENAMETOOLONG: "the path is too long"
         default: String(cString: strerror(code)).lowercased()
         }
@@ -56,7 +58,7 @@ enum FileSystem {
 
     /// The first bytes of a file, at most `count`; nil with errno set when it cannot be read. Never blocks on a pipe.
     static func firstBytes(of name: [UInt8], in directory: CInt, count: Int) -> [UInt8]? {
-        let descriptor = CPath.with(name) { openat(directory, $0, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY) }
+        let descriptor = ProtectedFiles.open(name, in: directory, flags: O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)
         guard descriptor >= 0 else { return nil }
         defer { close(descriptor) }
         var bytes = [UInt8](repeating: 0, count: count)
