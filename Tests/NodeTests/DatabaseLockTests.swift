@@ -5,7 +5,7 @@ import Glibc
 import Testing
 
 @Suite(.waitsForPrograms) struct DatabaseLockTests {
-    private static let sample = Places.repository + "/Samples/eng_test.webp"
+    private static let sample = Places.repository + "/Samples/eng_notice.webp"
     private static let lockedFiles = ["ledger", "search", "confidence"].flatMap {
         ["\($0).sqlite", "\($0).sqlite-shm"]
     }

@@ -14,7 +14,7 @@ struct SinkTests {
     private func folder(_ directory: String) throws -> String {
         let folder = directory + "/in"
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
-        for name in ["eng_simple.gif", "deu_buelowstrasse.png"] {
+        for name in ["eng_simple.gif", "deu_sign.png"] {
             try FileManager.default.copyItem(atPath: Self.images + "/" + name, toPath: folder + "/" + name)
         }
         try FileManager.default.copyItem(
