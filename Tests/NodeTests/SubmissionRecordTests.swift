@@ -2,6 +2,7 @@
 
 import Foundation
 import Glibc
+import NodeObservation
 import Testing
 
 /// A command that runs beside the test, with its standard input open until it is killed.
@@ -12,7 +13,7 @@ final class BackgroundCommand {
     init(_ words: [String], at node: RunningNode, input text: String = "") throws {
         process.executableURL = URL(fileURLWithPath: Places.binary)
         process.arguments = words + ["--data-dir", node.dataDirectory]
-        process.environment = ProcessInfo.processInfo.environment.merging(node.environment) { $1 }
+        process.environment = TestEnvironment.inherited.merging(node.environment) { $1 }
         process.standardInput = input
         process.standardOutput = FileHandle.nullDevice
         process.standardError = FileHandle.nullDevice
