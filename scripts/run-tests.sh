@@ -98,6 +98,8 @@ finish deployment
 # Chaos and drains with real nodes: a short round of each, or with OCR_LONG a long one.
 start faults --no-parallel --filter "$faults"
 finish faults
+launch fleet scripts/test-fleet.py growth scale-in lost-machines
+finish fleet
 start busy --filter "$busy"
 finish busy
 
