@@ -184,6 +184,30 @@ struct SinkResumeTests {
         #expect(new.command("export", "--batch", "b").output == site.export().output)
     }
 
+    @Test func `a stream that is still running opens the sink again with each input`() throws {
+        let site = try Site()
+        for name in ["a", "b"] { try site.add(name) }
+        let node = try self.node("one")
+        let (stream, input) = (Process(), Pipe())
+        stream.executableURL = URL(fileURLWithPath: Places.binary)
+        stream.arguments = [
+            "submit", "--watch", "-", "--batch", "b", "--sink", site.sink, "--data-dir", node.dataDirectory,
+        ]
+        stream.standardInput = input
+        try stream.run()
+        defer {
+            try? input.fileHandleForWriting.close()
+            stream.waitUntilExit()
+        }
+        input.fileHandleForWriting.write(Data("\(site.sources)/a.pbm\n".utf8))
+        try node.wait("the sink is closed") { site.export().lines.count == 1 }
+        #expect(node.command("pause").exitCode == 0)
+        input.fileHandleForWriting.write(Data("\(site.sources)/b.pbm\n".utf8))
+        try node.wait("the sink is open") { site.export().exitCode == 2 }
+        #expect(node.command("resume").exitCode == 0)
+        try node.wait("the sink is closed again") { site.export().lines.count == 2 }
+    }
+
     @Test func `the same submit on all nodes of a new cluster at once recognises each new source only`() throws {
         let site = try Site()
         for number in 0..<10 { try site.add("\(number)") }

@@ -29,9 +29,7 @@ extension AdminService {
                 let place = try root.child(id.name)
                 let inherited = Self.inherited(try await place.proof(), by: inventory, facts)
                 guard inherited.isEmpty else {
-                    let update = ClusterModel.Inventory(submissions: inherited)
-                    guard case .refused(let reason) = try await reply({ .announce($0, id, update) }) else { return }
-                    throw AdminError(code: "batch-removed", message: reason)
+                    return try await announce(ClusterModel.Inventory(submissions: inherited), in: id)
                 }
                 let token = Bits128(high: .random(in: 0 ... .max), low: .random(in: 0 ... .max)).hex
                 try await place.write(
@@ -40,6 +38,17 @@ extension AdminService {
                 sinkKeeper.noteOpened(id, for: reasons)
             }
         }
+    }
+
+    /// Opens the sink after a chunk of `submit --watch -` was committed. Such a stream counts as finished all the time, so its
+    /// sink may have been closed since the chunk before.
+    func reopenSink(of id: BatchID, afterChunkOf submission: UInt64) async throws {
+        sinkKeeper.forgetOpening(of: id)
+        try await openSink(of: id)
+        guard var record = try await inventory(of: id).submissions[submission] else { return }
+        // A change of the inventory tells the other nodes to close the sink again.
+        record.step += 1
+        checkpoint(record, in: id)
     }
 
     private static func listed(_ inventory: ClusterModel.Inventory) -> [SinkSubmission] {

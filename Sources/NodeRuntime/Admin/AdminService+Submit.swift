@@ -253,8 +253,13 @@ extension AdminService {
         if !header.dryRun, batch.sink != nil { try await openSink(of: batch.id) }
         let adopted = try await adopt(submissions, of: batch, isDryRun: header.dryRun)
         submissions = adopted.entries
+        // A source that is gone now may have been recognised before.
+        rejections = try await adopt(rejections, of: batch, isDryRun: header.dryRun).entries
         progress.sunkCount = UInt64(adopted.sunkCount)
         var answer = SubmissionAnswer(told: progress, entryCount: entries.count, rejectedKeys: rejections.map(\.key))
+        if !header.dryRun, batch.sink != nil, header.recipe.live {
+            answer.afterCommit = { try await reopenSink(of: batch.id, afterChunkOf: submission) }
+        }
         // Apart from the others, whose counts the client is told.
         if !header.dryRun, !rejections.isEmpty { answer.rejectionReply = loop.order { .submit($0, rejections) } }
         if header.dryRun {
@@ -359,11 +364,14 @@ private struct SubmissionAnswer: Sendable {
     var reply: StepLoop.Reply?
     var rejectionReply: StepLoop.Reply?
     var flight: SubmissionWindow.Flight?
+    /// Must succeed before the client is told.
+    var afterCommit: (@Sendable () async throws -> Void)?
 
     func progress() async throws -> Ocr_V1_SubmitProgress {
         var progress = told
         if let reply { progress.note(try await Self.admission(reply)) }
         if let rejectionReply { progress.unanswered += UInt64(try await Self.admission(rejectionReply).unanswered) }
+        try await afterCommit?()
         return progress
     }
 

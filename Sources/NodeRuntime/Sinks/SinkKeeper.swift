@@ -44,6 +44,8 @@ final class SinkKeeper: Sendable {
         }
     }
 
+    func forgetOpening(of id: BatchID) { state.withLock { $0.opened[id] = nil } }
+
     func isClosed(_ entry: Unclosed) -> Bool { state.withLock { $0.closed[entry.found.batch.id] } == entry.hashValue }
 
     func noteClosed(_ entry: Unclosed) {

@@ -22,9 +22,10 @@ extension AdminService {
         }
     }
 
-    /// Stores a record. Returns when the live nodes have it.
+    /// Stores a record. Returns when the live nodes have it and, if it begins a submission, when the batch's sink is open.
     func announce(_ record: SubmissionRecord, in batch: BatchID) async throws {
         try await announce(ClusterModel.Inventory(submissions: [record]), in: batch)
+        if record.state == .open, record.kind != .repair { try await openSink(of: batch) }
     }
 
     /// Stores a record without waiting: a node that is down must not slow a submission's progress reports.
