@@ -39,6 +39,7 @@ from harness import (
     say,
     spawn,
 )
+from node_process import STATUS_ANSWERED
 
 SIZES = (1, 2, 4)
 COPIES = (1, 3)
@@ -116,7 +117,7 @@ class Cluster:
 
     def status(self, number: int) -> dict[str, Any]:
         asked = self.command(number, "status", "--json", limit_seconds=60, accept=tuple(range(256)))
-        return dict(json.loads(asked.out)) if asked.code == 0 else {}
+        return dict(json.loads(asked.out)) if asked.code in STATUS_ANSWERED else {}
 
     def nodes(self) -> list[dict[str, Any]]:
         return list(self.status(next(iter(self.processes))).get("nodes", []))

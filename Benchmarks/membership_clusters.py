@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import Any
 
 from harness import ROOT, Failed, Settings, Unavailable, end_process, last_words, product_binary, run, spawn
+from node_process import STATUS_ANSWERED
 
 AGENTS = 10
 NAME = re.compile(r"\bn\d+\b")
@@ -267,7 +268,7 @@ class NodeCluster(Cluster):
     def status(self, number: int) -> dict[str, Any]:
         asked = run([self.binary, "status", "--json", "--data-dir", str(self.data(number))], QUESTION_LIMIT_SECONDS,
                     accept=tuple(range(256)), cwd=self.scratch, env=self.environment)
-        return dict(json.loads(asked.out)) if asked.code == 0 else {}
+        return dict(json.loads(asked.out)) if asked.code in STATUS_ANSWERED else {}
 
     def view(self, number: int) -> dict[str, str]:
         return {member["name"]: member["state"] for member in self.status(number).get("nodes", [])}

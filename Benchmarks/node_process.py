@@ -29,6 +29,8 @@ from harness import (
 )
 
 USAGE = 64
+# `status` exits with 2 when it answers but cannot prove that the counts are complete.
+STATUS_ANSWERED = (0, 2)
 
 
 class Node:
@@ -88,7 +90,7 @@ class Node:
                 return self._start([])
             if code is not None:
                 raise Failed(f"node start ended with exit code {code}: {self.last_log_lines()}")
-            if self.command("status", "--json", accept=tuple(range(256)), limit_seconds=15).code == 0:
+            if self.command("status", "--json", accept=tuple(range(256)), limit_seconds=15).code in STATUS_ANSWERED:
                 self.start_seconds = time.monotonic() - begin
                 return None
             if time.monotonic() - begin > self.start_limit_seconds:
@@ -104,7 +106,7 @@ class Node:
                    cwd=self.folder, env=self.environment, **options)
 
     def status(self) -> dict[str, Any]:
-        return dict(json.loads(self.command("status", "--json").out))
+        return dict(json.loads(self.command("status", "--json", accept=STATUS_ANSWERED).out))
 
     def times(self) -> ProcessTimes:
         return process_times(self.process.pid)

@@ -31,6 +31,7 @@ from harness import (
     say,
     spawn,
 )
+from node_process import STATUS_ANSWERED
 
 NODES = 3
 PAGES = 200
@@ -134,7 +135,7 @@ class Cluster:
 
     def alive(self, number: int) -> int:
         ran = self.command(number, "status", "--json", limit_seconds=30, accept=tuple(range(256)))
-        return json.loads(ran.out)["cluster"]["nodes_alive"] if ran.code == 0 else 0
+        return json.loads(ran.out)["cluster"]["nodes_alive"] if ran.code in STATUS_ANSWERED else 0
 
 
 def check_order(rows: list[dict[str, Any]], kind: str) -> None:

@@ -21,7 +21,7 @@ apt() { apt-get -y -q -o Dpkg::Use-Pty=0 "$@" >/srv/apt.log 2>&1 </dev/null || f
 value() { sed -E "s/.*\"$1\":\"?([^,\"}]*).*/\1/"; }
 total() { ocr-node status --json | sed -E 's/.*"work":\{([^}]*)\}.*/{\1}/' | value "$1"; }
 has() { [ "$(ocr-node status --json 2>/dev/null | value "$1")" = "$2" ]; }
-answers() { ocr-node status >/dev/null 2>&1; }
+answers() { ocr-node status >/dev/null 2>&1 || [ $? = 2 ]; }
 is_busy() { [ "$(total running)" -gt 0 ]; }
 unit() { systemctl show --value --property "$1" ocr-node; }
 unit_has() { [ "$(unit "$1")" = "$2" ]; }
