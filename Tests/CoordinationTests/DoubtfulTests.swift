@@ -23,13 +23,13 @@ import Testing
         }
         try world.open(profile: Self.profile)
         let source = SourceReference(path: "/scans/1.tif")
-        let key = world.coordinator.configuration.makeKey(World.batch, source, .all)
+        let key = world.coordinator.configuration.makeKey(world.opened, source, .all)
         try world.step(
             .submit(
                 world.request(),
                 [
                     Submission(
-                        key: key, specification: JobSpecification(batch: World.batch, source: source, language: "eng"))
+                        key: key, specification: JobSpecification(batch: world.opened, source: source, language: "eng"))
                 ]))
         return world
     }
@@ -45,7 +45,7 @@ import Testing
         let first = try #require(
             try world.ledger.record(
                 world.coordinator.configuration.makeKey(
-                    World.batch, again.specification.source, .all)))
+                    world.opened, again.specification.source, .all)))
         #expect(first.outcome == .done && first.resultDigest == World.result(7).digest)
     }
 
@@ -83,8 +83,8 @@ import Testing
         // Its page is interrupted.
         try world.end(0, .returned)
         let source = SourceReference(path: "/scans/2.tif")
-        let key = world.coordinator.configuration.makeKey(World.batch, source, .all)
-        let specification = JobSpecification(batch: World.batch, source: source, language: "eng")
+        let key = world.coordinator.configuration.makeKey(world.opened, source, .all)
+        let specification = JobSpecification(batch: world.opened, source: source, language: "eng")
         try world.step(.submit(world.request(), [Submission(key: key, specification: specification)]))
         let index = try #require(world.running.firstIndex { $0.assignment.key == key })
         try world.end(index, .recognised(World.result(3)))

@@ -273,8 +273,14 @@ final class MiniCluster {
                 fingerprint: SourceFingerprint(byteCount: 1, modifiedNanoseconds: 0), origin: origin))
     }
 
+    /// The identity of `batch` at a member. A sink gives it a generation of its own.
+    func openedBatch(at member: Member) throws -> BatchID {
+        try member.ledger.batches().first { $0.id.name == Self.batch.name }?.id ?? Self.batch
+    }
+
     func submit(_ numbers: some Sequence<Int>, at member: Member) throws {
-        try step(member, [.submit(request(), numbers.map { Self.submission($0) })])
+        let batch = try openedBatch(at: member)
+        try step(member, [.submit(request(), numbers.map { Self.submission($0, batch: batch) })])
         try settle()
     }
 

@@ -163,8 +163,8 @@ struct SinkTests {
     }
 
     /// A submission of a job that the sink has as done, of a source that had this size then.
-    private func sunkSubmission(_ number: Int, byteCount: Int64 = 1) -> Submission {
-        let entry = MiniCluster.submission(number)
+    private func sunkSubmission(_ number: Int, of batch: BatchID, byteCount: Int64 = 1) -> Submission {
+        let entry = MiniCluster.submission(number, batch: batch)
         let remainder = StoredResult(digest: MiniCluster.result(entry.key).digest, body: [])
         var record = Record(key: entry.key, specification: entry.specification, attempts: 1)
         record.specification.fingerprint = SourceFingerprint(byteCount: byteCount, modifiedNanoseconds: 0)
@@ -179,7 +179,8 @@ struct SinkTests {
         let cluster = try MiniCluster(3)
         let first = cluster.members[0]
         try cluster.open(at: first, sink: "/sink")
-        try cluster.step(first, [.submit(cluster.request(), Self.numbers.map { sunkSubmission($0) })])
+        let batch = try cluster.openedBatch(at: first)
+        try cluster.step(first, [.submit(cluster.request(), Self.numbers.map { sunkSubmission($0, of: batch) })])
         try cluster.settle()
         guard case .submitted(let admission)? = first.replies.last else { throw Failure(.engineError, "no answer") }
         #expect(admission.known == Self.numbers.count && admission.copies == 3)
@@ -196,8 +197,9 @@ struct SinkTests {
         let cluster = try MiniCluster(3)
         let first = cluster.members[0]
         try cluster.open(at: first, sink: "/sink")
+        let batch = try cluster.openedBatch(at: first)
         for _ in 0..<2 {
-            try cluster.step(first, [.submit(cluster.request(), [sunkSubmission(1, byteCount: 2)])])
+            try cluster.step(first, [.submit(cluster.request(), [sunkSubmission(1, of: batch, byteCount: 2)])])
             try cluster.settle()
             let record = try cluster.record(1, at: first)
             #expect(record?.outcome == .pending && record?.epoch == NextEpoch.changedFile(after: 0))
@@ -209,10 +211,13 @@ struct SinkTests {
         let cluster = try MiniCluster(3)
         let first = cluster.members[0]
         try cluster.open(at: first, sink: "/sink")
+        let batch = try cluster.openedBatch(at: first)
         try cluster.step(first, [.setClusterPaused(cluster.request(), true)])
         try cluster.settle()
         try cluster.submit([1, 2], at: first)
-        try cluster.step(first, [.submit(cluster.request(), [sunkSubmission(1), sunkSubmission(2, byteCount: 2)])])
+        try cluster.step(
+            first,
+            [.submit(cluster.request(), [sunkSubmission(1, of: batch), sunkSubmission(2, of: batch, byteCount: 2)])])
         try cluster.settle()
         #expect(try [1, 2].map { try cluster.record($0, at: first)?.outcome } == [.done, .pending])
     }

@@ -21,6 +21,8 @@ struct World {
     /// Files that are to be fetched and have neither come nor been given up.
     var fetching: [Assignment] = []
     var abandoned: [Assignment] = []
+    /// The identity of `batch`. A profile gives it a generation of its own.
+    private(set) var opened = World.batch
     private var nextRequest: UInt64 = 0
 
     /// - Parameter edit: changes what the core is made with.
@@ -90,6 +92,7 @@ struct World {
         try step(
             .openBatch(
                 request(), BatchDraft(name: name, profile: profile, language: "eng", createdSeconds: 0)))
+        opened = try inTransaction { try ledger.batches() }.first { $0.id.name == Self.batch.name }?.id ?? Self.batch
     }
 
     static func key(_ number: Int) -> JobKey {
@@ -127,7 +130,9 @@ struct World {
 
     func record(_ number: Int) throws -> Record? { try inTransaction { try ledger.record(Self.key(number)) } }
 
-    func counts(_ batch: BatchID = batch) throws -> OutcomeCounts { try inTransaction { try ledger.counts(batch) } }
+    func counts(_ batch: BatchID? = nil) throws -> OutcomeCounts {
+        try inTransaction { try ledger.counts(batch ?? opened) }
+    }
 
     private func inTransaction<Value>(_ read: () throws -> Value) throws -> Value {
         try ledger.begin()
