@@ -56,6 +56,8 @@ struct ClusterChecker {
     private(set) var duplicatesAllowed = 0
     /// Faults are under way that let two nodes believe that both are primary: whatever is pending may run twice.
     var openWindows = 0
+    /// Nodes of a fleet plan that lost their disks a moment ago. Others may still act on their acknowledgements.
+    var justDestroyed: [ClusterNode] = []
 
     static let violationCount = 10
 
@@ -97,8 +99,8 @@ extension ClusterWorld {
     }
 
     /// Disks that have a record which is at least this one.
-    func holders(of record: Record) -> [ClusterNode] {
-        disks.filter { node in
+    func holders(of record: Record, among nodes: [ClusterNode]? = nil) -> [ClusterNode] {
+        (nodes ?? disks).filter { node in
             self.record(record.key, on: node).map { Record.merge($0, record) == $0 } ?? false
         }
     }
@@ -111,7 +113,7 @@ extension ClusterWorld {
         let notes = node.disk.takeNotes()
         for key in notes.revived { violate(.tombstone, "\(ClusterText.text(key)) is back at \(node.name)") }
         for record in notes.dropped where jobs[record.key]?.mayBeGone == false {
-            if holders(of: record).isEmpty {
+            if holders(of: record, among: disks + checker.justDestroyed).isEmpty {
                 violate(.drop, "\(node.name) dropped \(ClusterText.text(record)), which nobody else has")
             }
         }

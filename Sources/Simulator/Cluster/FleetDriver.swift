@@ -9,6 +9,8 @@ internal import Coordination
 /// Drives one world and checks every answer against what its clients have submitted.
 final class FleetDriver {
     private static let questionInterval: Duration = .milliseconds(400)
+    /// How long after a node's end another may still act on its acknowledgement.
+    private static let acknowledgementLifetime: Duration = .seconds(2)
     /// Machines that one world may ever have.
     private static let machineLimit: Int = 45
     /// In cells up to this size, restored jobs are always recognised (`CellMarks.isRestored`).
@@ -99,6 +101,7 @@ final class FleetDriver {
                 node.stopCore()
                 node.isGone = true
                 node.disk.isDestroyed = true
+                Self.honourAcknowledgements(of: node, in: world)
             }
         }
         return "\(leaving.count) of \(candidates.count) nodes leave within \(deadline.inSeconds.text(2)) s"
@@ -107,8 +110,17 @@ final class FleetDriver {
     private func loseDisks() -> String {
         let candidates = staying.shuffled(using: &chance.generator)
         let lost = candidates.prefix(candidates.count > 1 ? 1 + chance.number(below: candidates.count - 1) : 0)
-        for node in lost { world.destroy(node) }
+        for node in lost {
+            world.destroy(node)
+            Self.honourAcknowledgements(of: node, in: world)
+        }
         return "\(lost.count) of \(candidates.count) disks are lost"
+    }
+
+    /// A node may drop a record that all new replicas have acknowledged, before it can know that all of them are gone.
+    private static func honourAcknowledgements(of node: ClusterNode, in world: ClusterWorld) {
+        world.checker.justDestroyed.append(node)
+        world.after(acknowledgementLifetime) { $0.checker.justDestroyed.removeAll { $0 === node } }
     }
 
     private func interrupt() -> String {
