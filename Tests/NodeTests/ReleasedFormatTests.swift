@@ -48,6 +48,8 @@ private final class Release {
 @Suite(.waitsForPrograms)
 struct ReleasedFormatTests {
     private static let releases = ["e3f4a74", "a85e940"]
+    /// The name that was recorded. A node with a keyring would otherwise listen on every interface.
+    private static let flags = ["--name", "fixture", "--listen", "127.0.0.1:0"]
 
     @Test(arguments: zip(["e3f4a74", "a85e940", "a85e940"], [6, 7, 8]))
     func `a ledger keeps its results, and its texts are found in every script`(name: String, schema: Int) throws {
@@ -59,7 +61,7 @@ struct ReleasedFormatTests {
                 "sqlite3", ledger, "ALTER TABLE batches DROP COLUMN reader; PRAGMA user_version = 7")
         }
         #expect(try release.output("sqlite3", ledger, "PRAGMA user_version") == "\(schema)\n")
-        let node = try RunningNode(workers: 1) { try release.restore(to: $0) }
+        let node = try RunningNode(workers: 1, flags: Self.flags) { try release.restore(to: $0) }
         #expect(node.command("search", "petition").output.contains("[Petition]"))
         try release.expect(node.command("export", "--batch", "letters"), matches: "letters.jsonl")
         if schema > 6 {
@@ -86,7 +88,7 @@ struct ReleasedFormatTests {
         _ = try release.output(
             "sh", "-c", #"sed -i "1s/BOOT/$(cat /proc/sys/kernel/random/boot_id)/" "$0""#,
             release.path + "/cut.partial.state")
-        let node = try RunningNode(workers: 1) { try release.restore("exporting", to: $0) }
+        let node = try RunningNode(workers: 1, flags: Self.flags) { try release.restore("exporting", to: $0) }
         let export = ["export", "--batch", "many", "--format", "text", "-o"]
         let resumed = node.command(export + [release.path + "/cut"])
         #expect(resumed.exitCode == 0 && resumed.errors.contains("resumes after 1,024 jobs"), "\(resumed.errors)")
