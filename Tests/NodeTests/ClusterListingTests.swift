@@ -70,7 +70,7 @@ struct ClusterListingTests {
             b.jobCount == PagedBucket.count && (b.status()["work"] as? [String: Any])?["complete"] as? Bool == true
         }
         #expect(Set(bucket.starts.withLock { $0 }) == [20, 30, 40])
-        #expect(submit(at: b).output == "batch b: 0 submitted (0 new, 0 changed), 45 known before, 0 skipped\n")
+        #expect(submit(at: b).output == "batch b: 0 submitted (0 new, 0 changed), 45 already submitted, 0 skipped\n")
     }
 
     @Test func `the client lists a bucket that only it may list`() async throws {

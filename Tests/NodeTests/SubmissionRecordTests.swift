@@ -79,8 +79,8 @@ struct SubmissionRecordTests {
     @Test func `a shorter list does not finish a submission, and accepting it needs confirmation`() throws {
         let node = try RunningNode()
         #expect(node.command("pause").exitCode == 0)
-        // The first entry is sent alone, then a full chunk.
-        let list = (0...1_000).map { "http://127.0.0.1:1/\($0).png" }
+        // The last entries do not fill a chunk, and count all the same.
+        let list = (0..<1_005).map { "http://127.0.0.1:1/\($0).png" }
         let command = try BackgroundCommand(
             ["submit", "-", "--batch", "b"], at: node, input: list.joined(separator: "\n") + "\n")
         try node.wait("all entries are jobs") { node.jobCount == list.count }
@@ -88,11 +88,11 @@ struct SubmissionRecordTests {
         try node.wait("it is interrupted") { node.command("batch", "accept", "b").exitCode == 3 }
         let shorter = node.command("submit", "-", "--batch", "b", input: list[0] + "\n")
         #expect(shorter.exitCode == 1)
-        #expect(shorter.errors.contains("named 1001 inputs, and this one only 1"), "\(shorter.errors)")
+        #expect(shorter.errors.contains("named 1005 inputs, and this one only 1"), "\(shorter.errors)")
         let unconfirmed = node.command("batch", "accept", "b")
-        #expect(unconfirmed.exitCode == 3 && unconfirmed.errors.contains("stopped after 1,001 inputs"))
+        #expect(unconfirmed.exitCode == 3 && unconfirmed.errors.contains("stopped after 1,005 inputs"))
         let accepted = node.command("batch", "accept", "b", "--yes", "--json").json
-        #expect((accepted["submissions"] as? [[String: Any]])?.map { $0["inputs"] as? Int } == [1_001])
+        #expect((accepted["submissions"] as? [[String: Any]])?.map { $0["inputs"] as? Int } == [1_005])
         #expect(node.command("batch", "accept", "b").output == "batch b: nothing to accept\n")
         #expect((node.status()["work"] as? [String: Any])?["complete"] as? Bool == true)
     }

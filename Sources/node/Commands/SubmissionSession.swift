@@ -89,7 +89,8 @@ struct SubmissionTally: Sendable {
     /// - Parameter advice: what to do about it.
     func requireFinished(advice: String) throws {
         if let brokenOff {
-            throw CommandFailure(brokenOff.message, hint: brokenOff.hint.isEmpty ? advice : brokenOff.hint)
+            throw CommandFailure(
+                brokenOff.message, hint: brokenOff.hint.isEmpty ? advice : "\(brokenOff.hint); \(advice)")
         }
         if unanswered > 0 {
             throw CommandFailure(
@@ -123,8 +124,6 @@ final class SubmissionSession: Sendable {
     private let header: Ocr_V1_SubmitHeader
     private let feed: SourceFeed
     private let showsProgress: Bool
-    /// Whether what was found is sent within a second although the chunk is not full.
-    private let isLive: Bool
     private let tally = Mutex(SubmissionTally())
     private let isStopped = Mutex(false)
     /// Whether the feed was read to its end.
@@ -132,13 +131,13 @@ final class SubmissionSession: Sendable {
     private let free = DispatchSemaphore(value: Limits.submissionFlightCount)
     private let isInteractive = Terminal.isInteractive(STDERR_FILENO)
 
+    /// - Parameter isLive: standard input has no planned end, so nobody waits for it.
     init(header: Ocr_V1_SubmitHeader, feed: SourceFeed, showsProgress: Bool, isLive: Bool = false) throws {
         var header = header
         header.recipe = try Self.recipe(of: feed, isLive: isLive)
         self.header = header
         self.feed = feed
         self.showsProgress = showsProgress
-        self.isLive = isLive
     }
 
     /// Sources that a header carries at most. A longer command line is treated like a list on standard input.
@@ -221,7 +220,8 @@ final class SubmissionSession: Sendable {
                 self.free.wait()
                 input.yield(chunk)
             }
-            let timer = isLive ? Self.sending(filling) : nil
+            // Entries that wait here for a slow producer would be unknown to the cluster if the command were killed.
+            let timer = header.recipe.readsInput ? Self.sending(filling) : nil
             defer { timer?.cancel() }
             // The first entry identifies a list. It is sent at once, so that even an early interruption is recorded.
             var isFirst = header.recipe.readsInput
