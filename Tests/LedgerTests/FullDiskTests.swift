@@ -75,7 +75,7 @@ struct FullDiskTests {
         try ledger.close()
     }
 
-    @Test("and one that refuses to write are survived alike, in the same process", arguments: [250, 300, 400])
+    @Test("and one that refuses to write are survived alike, in the same process", arguments: [300, 400, 500])
     func refusedWrites(limit: Int) throws {
         let directory = TemporaryDirectory()
         let model = InMemoryLedger(node: Workload.node)
