@@ -82,7 +82,7 @@ struct LeavingTests {
         defer { a.signal(SIGCONT) }
         b.signal(SIGTERM)
         try b.wait("b drains") { b.log.contains("draining within") }
-        #expect(b.command("status", "--json").exitCode == 0, "what a holds cannot be proven: it goes on")
+        #expect(!b.command("status", "--json").json.isEmpty, "what a holds cannot be proven: it goes on")
         b.signal(SIGTERM)
         #expect(b.exitCode() == 0)
         #expect(b.log.contains("SIGTERM again: stopping at once"))

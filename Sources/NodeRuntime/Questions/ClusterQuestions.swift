@@ -50,7 +50,10 @@ extension ClusterQuestions {
                 "node \(name) \(member.status == .left ? "has left the cluster" : "is dead"). Keep its disk: \(cause)"
         }
         guard member.status != .left else {
-            return "node \(name) has left the cluster. Its data is on other nodes, and its machine can be terminated"
+            return """
+                node \(name) has left the cluster, and the other nodes account for every job. Its machine can be \
+                terminated, unless the node exited with status 2: then its disk has results or files that they lack
+                """
         }
         return """
             node \(name) is dead. All replicated jobs and results are on other nodes, so its machine can be \
