@@ -286,7 +286,7 @@ def lost_machines(fleet: Fleet, _options: argparse.Namespace) -> None:
 
 
 class Store:
-    """SeaweedFS with its S3 gateway on loopback, without authentication."""
+    """SeaweedFS with its S3 gateway on loopback. Nodes sign their requests; this script makes anonymous ones."""
 
     def __init__(self, weed: Path, folder: Path) -> None:
         folder.mkdir()
@@ -297,12 +297,19 @@ class Store:
         flags = [f"-{part}.port{kind}" for part in ("s3", "master", "volume", "filer") for kind in ("", ".grpc")]
         self.url = f"http://127.0.0.1:{ports[0]}"
         self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        actions = ["Admin", "Read", "Write", "List"]
+        identities = [
+            {"name": "anonymous", "actions": actions},
+            {"name": "nodes", "credentials": [{"accessKey": "test", "secretKey": "test"}], "actions": actions},
+        ]
+        (folder / "s3.json").write_text(json.dumps({"identities": identities}))
         with (folder / "weed.log").open("wb") as log:
             self.process = subprocess.Popen(
                 [
                     weed,
                     "server",
                     "-s3",
+                    f"-s3.config={folder / 's3.json'}",
                     "-ip=127.0.0.1",
                     "-ip.bind=127.0.0.1",
                     f"-dir={folder}",
