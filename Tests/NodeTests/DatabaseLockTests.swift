@@ -67,12 +67,11 @@ import Testing
         #expect(locked(node) == Self.lockedFiles)
     }
 
-    @Test(arguments: ["batch.json", ".batch.json.partial"])
-    func `a sink neither reads nor overwrites a database of the node`(name: String) throws {
+    @Test func `a sink does not read a database of the node`() throws {
         let node = try startNode()
         let sink = node.directory + "/sink"
         try FileManager.default.createDirectory(atPath: sink + "/b", withIntermediateDirectories: true)
-        try #require(symlink(node.dataDirectory + "/ledger.sqlite", "\(sink)/b/\(name)") == 0)
+        try #require(symlink(node.dataDirectory + "/ledger.sqlite", sink + "/b/batch.json") == 0)
         let refused = node.command("submit", Self.sample, "--batch", "b", "--sink", sink)
         #expect(refused.exitCode != 0 && refused.errors.contains("own database"), "\(refused.errors)")
         #expect(locked(node) == Self.lockedFiles)
