@@ -87,7 +87,9 @@ extension ExportCommand {
             )
         case .unknown:
             let command = proof.unfinished.map(\.command).first { !$0.isEmpty }
-            let again = command.map { "`\(HumanText.printable($0))`" } ?? "the same `node submit`"
+            let again =
+                command.map { "`\(HumanText.printable($0))` and the same --sink and options" }
+                ?? "the same `node submit`"
             return (
                 "\(place) has \(found) jobs, and its batch is not known to have finished",
                 "stop its watches and run `node wait`; if the cluster is gone, resume with \(again); or \(accept)"
