@@ -151,7 +151,8 @@ struct SubmissionRecordTests {
         // The mistakes count again when they come back.
         #expect(try submit(broken).exitCode == 1)
         #expect(node.command("wait", "--timeout", "300s").exitCode == 1)
-        #expect(node.command("cancel", "--batch", "b", "--json").json["cancelled"] as? Int == 2)
+        let cancelled = node.command("cancel", "--json", node.directory + "/tpyo.tif", manifest + " line 7")
+        #expect(cancelled.json["cancelled"] as? Int == 2)
         #expect(node.command("wait", "--timeout", "300s").exitCode == 0)
     }
 
