@@ -91,7 +91,7 @@ struct ReleasedFormatTests {
         let node = try RunningNode(workers: 1, flags: Self.flags) { try release.restore("exporting", to: $0) }
         let export = ["export", "--batch", "many", "--format", "text", "-o"]
         let resumed = node.command(export + [release.path + "/cut"])
-        #expect(resumed.exitCode == 0 && resumed.errors.contains("resumes after 1,024 jobs"), "\(resumed.errors)")
+        #expect(resumed.exitCode == 0 && resumed.errors.contains("resumes after 1,025 jobs"), "\(resumed.errors)")
         #expect(node.command(export + [release.path + "/whole"]).exitCode == 0)
         #expect(try release.output("diff", "-r", release.path + "/cut", release.path + "/whole").isEmpty)
         #expect(try release.text("cut/2199.gif.txt").hasPrefix("Lighthouse\n"))

@@ -131,7 +131,7 @@ struct OutputTests {
 
     @Test("of words have boxes inside of the page, confidences, lines and blocks that rise")
     func words() throws {
-        let data = try Data(contentsOf: Samples.root.appendingPathComponent("Samples/eng_letter.png"))
+        let data = try Data(contentsOf: Samples.root.appendingPathComponent("Samples/eng_notice.webp"))
         let (recognition, bodies) = try bodies(data, language: "eng")
         let page = try #require(recognition.pages.first)
         let words = try #require(try OutputReader(bodies).wordPages().first)
