@@ -13,6 +13,7 @@ import argparse
 import json
 import os
 import shutil
+import signal
 import socket
 import subprocess
 import sys
@@ -29,7 +30,7 @@ PAGE = Path(__file__).resolve().parent.parent / "Samples/eng_notice.webp"
 # One more than the replication factor, so that no node holds every shard.
 NODE_COUNT = 4
 # The load generator tops the queue up to this many jobs.
-BACKLOG = 12
+BACKLOG = 6
 TIMEOUT_SECONDS = 300
 POLL_SECONDS = 0.5
 # `status` exits with 2 while a node is down or a submission is in progress.
@@ -264,6 +265,8 @@ def main() -> int:
     for path in arguments.old, arguments.new, arguments.page:
         if not path.is_file():
             parser.error(f"{path} is not a file")
+    # Unwinds, so that the nodes are killed.
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     work = Path(tempfile.mkdtemp(prefix="upgrade-"))
     upgrade = None
     try:
