@@ -34,12 +34,13 @@ struct ObjectStoreTests {
         let moto = try MotoServer(checksSignatures: true)
         try moto.aws("s3", "mb", "s3://scans")
         try moto.aws("s3", "cp", "--recursive", "--quiet", Self.images, "s3://scans/in/")
+        try moto.aws("s3", "cp", "--quiet", Places.repository + "/Tests/Fixtures/README.md", "s3://scans/in/")
         let node = try node(moto)
         // Without a slash: moto computes another signature than botocore does for a query with an encoded one.
         let result = submit(node, "--batch", "cloud", "s3://scans/in")
         #expect(result.exitCode == 0, "\(result.errors)")
-        #expect(result.output == "batch cloud: 5 submitted (5 new, 0 changed), 0 already submitted, 1 skipped\n")
-        #expect(result.errors.contains("skipped s3://scans/in/LICENSES.md: not named like an image\n"))
+        #expect(result.output == "batch cloud: 6 submitted (6 new, 0 changed), 0 already submitted, 1 skipped\n")
+        #expect(result.errors.contains("skipped s3://scans/in/README.md: not named like an image\n"))
         #expect(submit(node, "--batch", "disk", Self.images).exitCode == 0)
         #expect(node.command("wait").exitCode == 0, "\(node.log)")
         func texts(_ batch: String) -> [String: String] {
@@ -49,15 +50,15 @@ struct ObjectStoreTests {
                     return (name, row["text"] as? String ?? "no text: \(row)")
                 })
         }
-        #expect(texts("cloud").count == 5 && texts("cloud") == texts("disk"))
+        #expect(texts("cloud").count == 6 && texts("cloud") == texts("disk"))
         let gets = moto.requests.filter { $0.hasPrefix("GET /scans/in/") }
-        #expect(gets.count == 5 && Set(gets).count == 5, "\(gets)")
+        #expect(gets.count == 6 && Set(gets).count == 6, "\(gets)")
         // Nothing is new, and nothing is asked for but the listing.
         #expect(
             submit(node, "--batch", "cloud", "s3://scans/in").output.contains(
-                "0 submitted (0 new, 0 changed), 5 already submitted")
+                "0 submitted (0 new, 0 changed), 6 already submitted")
         )
-        #expect(moto.requests.filter { $0.hasPrefix("GET /scans/in/") }.count == 5)
+        #expect(moto.requests.filter { $0.hasPrefix("GET /scans/in/") }.count == 6)
     }
 
     @Test("with wrong credentials cannot be listed, and jobs wait, with what to do")
@@ -198,7 +199,8 @@ struct ObjectStoreTests {
         #expect(piped.output.hasPrefix("batch stdin: 1 submitted (1 new"))
         #expect(piped.errors.contains("skipped http:///x: no host: expected http://host/path"))
         #expect(node.command("resume").exitCode == 0)
-        #expect(node.command("wait").exitCode == 0, "\(node.log)")
+        #expect(node.command("wait").exitCode == 1, "an input that was refused is a failed job: \(node.log)")
+        #expect(node.rows("stdin").count { $0["outcome"] as? String == "failed" } == 1)
         #expect(Set(node.rows("csv").compactMap { $0["language"] as? String }) == ["deu", "eng"])
         for (batch, count) in [("inventory", 2), ("csv", 2), ("stdin", 1)] {
             #expect(node.rows(batch).count { $0["outcome"] as? String == "done" } == count, "\(batch)")
@@ -261,6 +263,6 @@ struct ObjectStoreTests {
         let digits = result.output.filter { $0 != "," }
         #expect(digits.contains("\(count) submitted (\(count) new"), "\(result.output)\(result.errors)")
         let pages = moto.requests.filter { $0.hasPrefix("GET /scans?") }
-        #expect(pages.count == (count + 999) / 1_000)
+        #expect(pages.count == 1 + (count + 999) / 1_000, "one more asks whether the node can list the bucket")
     }
 }
