@@ -81,7 +81,7 @@ struct OperatorTests {
             RunningCluster.states(original) == ["original": "alive", "clone": "alive"]
                 && work(original)["complete"] as? Bool == true && work(original)["done"] as? Int == 1
         }
-        #expect(original.command("export", "--batch", "alone", "--format", "jsonl").output.contains("RUSSIAN"))
+        #expect(original.command("export", "--batch", "alone", "--format", "jsonl").output.contains("Harbour"))
     }
 
     @Test func `a disk that was moved makes the same node`() throws {
