@@ -37,9 +37,11 @@ extension Coordinator {
     /// would be compared and sent a second time, so there are none while such a member is alive.
     func cohorts(in cell: InventoryCell, by choice: inout CohortChoice) -> CohortRange {
         guard !members.hasLegacyPeers, !isBroken(by: .admitWithoutCohorts) else { return .any }
-        let process = configuration.seed ^ node.bits.low ^ boot.rawValue
-        return choice.cohorts(in: cell, tenure: inventories.tenure(of: cell.shard, process: process))
+        return choice.cohorts(in: cell, tenure: inventories.tenure(of: cell.shard, process: processIdentity))
     }
+
+    /// Distinguishes this boot of this node from all others. The seed cannot: it may be derived from the same values.
+    var processIdentity: UInt64 { InventoryHash.of(InventoryHash.of(node.bits.high, node.bits.low), boot.rawValue) }
 
     /// The highest `CellMarks.floor` among the cells of some jobs.
     func floor(of entries: [Submission], in batch: BatchID, ledger: some Ledger) throws(LedgerError) -> UInt32 {

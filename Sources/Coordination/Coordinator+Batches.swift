@@ -21,7 +21,7 @@ extension Coordinator {
         try beginLineage(ledger: step.ledger)
         // Every node may create the pass of a reader on its own. They must all mean the same creation, or one that is late
         // would bring back a pass that was removed.
-        let nonce = InventoryHash.of(configuration.seed ^ node.bits.low, takeNumber()) | 1
+        let nonce = InventoryHash.of(processIdentity, takeNumber()) | 1
         let creations = draft.improves == nil ? [BatchCreation(seconds: draft.createdSeconds, nonce: nonce)] : []
         let batch = Batch(
             id: BatchID(name: draft.name, generation: Self.generation(for: draft, after: known.last?.id.generation)),

@@ -25,6 +25,18 @@ import Testing
         try cluster.settle()
     }
 
+    @Test func `two nodes that do the same apart make different creations and cohorts`() throws {
+        let (cluster, stranger) = (try MiniCluster(1), try MiniCluster(0))
+        let (first, second) = (cluster.members[0], stranger.addMember(1))
+        try stranger.tellMembers()
+        for (side, member) in [(cluster, first), (stranger, second)] {
+            try side.open(at: member)
+            try side.submit([1], at: member)
+        }
+        #expect(try first.ledger.batches().map(\.creations) != second.ledger.batches().map(\.creations))
+        #expect(try cluster.record(1, at: first)?.cohorts != stranger.record(1, at: second)?.cohorts)
+    }
+
     @Test(arguments: [false, true])
     func `a removal spares the other side's batch of the same name`(_ isRemovedInCluster: Bool) throws {
         let (cluster, stranger) = try apart()

@@ -87,7 +87,7 @@ final class MiniCluster {
     private func makeCore(_ id: NodeID, boot: UInt64, isReadOnly: Bool = false) -> Coordinator {
         var configuration = CoordinatorConfiguration(
             node: id, boot: Boot(boot), slotCount: slotCount, layout: Self.layout, replicas: replicas, isAlone: false,
-            seed: id.bits.low + boot)
+            seed: id.bits.low ^ boot)
         configuration.isReadOnly = isReadOnly
         configuration.timing = timing
         edit(Int(id.bits.low), &configuration)
