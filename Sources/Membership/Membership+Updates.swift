@@ -23,6 +23,7 @@ extension Membership {
         if let standing = table[member.id]?.facts.standing, standing != member.facts.standing {
             effects.append(.event(.standingChanged(member.id, standing)))
         }
+        noticeMove(of: member, into: &effects)
     }
 
     private mutating func mergeAboutOther(
@@ -201,7 +202,7 @@ extension Membership {
     /// Tells everybody that this node is alive, with the incarnation after the one that was said. Returns whether there was
     /// one; otherwise this node took a new boot, which beats them all.
     @discardableResult
-    private mutating func announce(
+    mutating func announce(
         above incarnation: UInt32, at now: Instant, into effects: inout [MembershipEffect]
     ) -> Bool {
         let (next, overflow) = incarnation.addingReportingOverflow(1)

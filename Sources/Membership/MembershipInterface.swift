@@ -45,6 +45,8 @@ package enum MembershipInput: Hashable, Sendable {
     case probed(StreamID, GossipPacket?)
     /// This node's own standing, whenever it changes; told at once to others. Ignored once it is leaving.
     case standing(MemberStanding)
+    /// The address at which the others reach this node, whenever it changes; announced at once. Ignored once it is leaving.
+    case address(Endpoint)
     /// Say good-bye; `.left` follows.
     case leave
     /// Say that this process ends and will come back with a greater boot; `.left` follows. The others hold this node for
@@ -123,6 +125,8 @@ package enum MembershipEvent: Hashable, Sendable {
     case departed(NodeID)
     /// A known member, this node included, has another standing. Not told for one that is new: `appeared` has its facts.
     case standingChanged(NodeID, MemberStanding)
+    /// A running member, this node included, advertises another address than before.
+    case moved(NodeID, from: Endpoint)
     /// Nothing has been heard of it for so long that it is no longer kept.
     case forgotten(NodeID)
     /// This node was suspected or declared dead and has said otherwise.

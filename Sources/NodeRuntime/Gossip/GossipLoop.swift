@@ -32,6 +32,8 @@ struct GossipHooks: Sendable {
     /// After a turn in which a member has come, gone or changed.
     var onMembers: @Sendable ([MemberView]) -> Void
     var onRefusal: @Sendable (DuplicateIdentity) -> Void
+    /// Whether a datagram may be sent to an address.
+    var maySend: @Sendable (GossipPacket, Endpoint) -> Bool = { _, _ in true }
 }
 
 /// Names of members for the log, read on the loop's thread.
@@ -246,7 +248,7 @@ final class GossipLoop: Sendable {
         switch effect {
         case .send(let packet, let endpoint):
             let bytes = sealer.seal(packet, with: lagging[endpoint])
-            if socket.send(bytes, to: endpoint) {
+            if hooks.maySend(packet, endpoint), socket.send(bytes, to: endpoint) {
                 counts.sent += 1
                 counts.sentBytes += bytes.count
             } else {
@@ -293,7 +295,7 @@ extension MembershipEvent {
     /// Whether the view of members is another one than before: identity, presence or standing of any.
     var changesMembers: Bool {
         switch self {
-        case .appeared, .restarted, .died, .departed, .forgotten, .standingChanged, .joined: true
+        case .appeared, .restarted, .died, .departed, .forgotten, .standingChanged, .moved, .joined: true
         case .suspected, .cleared, .refuted, .paused, .refreshed, .datagramsBlocked, .datagramsFlow, .joinFailed,
             .joinRefused, .rejected, .identityDoubted, .tableFull:
             false

@@ -26,6 +26,8 @@ enum MembershipLog {
         case .standingChanged(let id, .draining): logger.info("member \(names.text(id)) is draining")
         case .standingChanged(let id, .failing):
             logger.warning("member \(names.text(id)) cannot write its ledger: other nodes take over its shards")
+        case .moved(let id, let previous):
+            logger.notice("member \(names.text(id)) has changed its address from \(previous)")
         case .forgotten(let id): logger.info("member \(id) is forgotten: gone for too long")
         case .refuted(let incarnation, let accuser):
             logger.notice(
