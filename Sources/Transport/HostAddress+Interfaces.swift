@@ -1,5 +1,6 @@
 // Which of this machine's addresses other nodes are told.
 
+internal import struct ClusterModel.Bits128
 package import struct ClusterModel.Endpoint
 internal import Glibc
 
@@ -17,6 +18,11 @@ extension HostAddress {
         /// With port 0.
         package let endpoint: Endpoint
         package var description: String { "\(name) \(endpoint.host)" }
+
+        package init(name: String, endpoint: Endpoint) {
+            self.name = name
+            self.endpoint = endpoint
+        }
     }
 
     /// Addresses that stand for "anywhere else" when the default route is asked for (RFC 5737, RFC 3849). Nothing is sent.
@@ -51,6 +57,14 @@ extension HostAddress {
             if !found.contains(interface) { found.append(interface) }
         }
         return found
+    }
+
+    /// The address that stands for every interface: 0.0.0.0, or :: where only IPv6 leads to other nodes.
+    package static func everyInterface(
+        port: UInt16, seeds: [Endpoint], interfaces: [Interface] = interfaces()
+    ) -> Endpoint {
+        let isIPv6 = [seeds, interfaces.map(\.endpoint)].contains { !$0.isEmpty && !$0.contains(where: \.isIPv4) }
+        return isIPv6 ? Endpoint(address: Bits128(high: 0, low: 0), port: port) : Endpoint(ipv4: 0, port: port)
     }
 
     /// The address that other nodes are told, with the port of `listen`.

@@ -6,6 +6,7 @@ import Foundation
 import Glibc
 internal import NodeRuntime
 internal import Results
+internal import Transport
 internal import Wire
 
 /// How a seed answered one question.
@@ -39,7 +40,7 @@ enum ClusterChecks {
     typealias Finding = DoctorCommand.Finding
 
     private static let keyModes: mode_t = 0o077
-    private static let defaultAddress = (withKey: "0.0.0.0:7400", without: "127.0.0.1:7400")
+    private static let defaultPort: UInt16 = 7_400
 
     // MARK: Key
 
@@ -92,15 +93,26 @@ enum ClusterChecks {
         probe: (String) -> PortState
     ) -> Finding {
         if let running {
+            guard running.addressTrouble.isEmpty else {
+                // Without datagrams a node is slower to notice failures, but works.
+                return Finding(
+                    "listen", running.addressTrouble.hasPrefix("datagrams") ? .warn : .fail,
+                    HumanText.printable(running.addressTrouble),
+                    cure: "compare [listen] address and advertise with `ip -brief address`, and check the firewall")
+            }
             return Finding("listen", .ok, "held by the running node: \(HumanText.printable(running.address))")
         }
         let hasKey =
             !configuration.cluster.keyFile.isEmpty || access(directory + "/cluster.key", F_OK) == 0
             || hasKeyring(directory)
         let configured = configuration.listen.address
-        let address =
-            configured.isEmpty ? (hasKey ? defaultAddress.withKey : defaultAddress.without) : configured
+        let everywhere = HostAddress.everyInterface(port: defaultPort, seeds: [])
+        let address = configured.isEmpty ? (hasKey ? everywhere.description : "127.0.0.1:\(defaultPort)") : configured
         switch probe(address) {
+        case .free where address.hasPrefix("0.0.0.0") && !everywhere.isIPv4:
+            return Finding(
+                "listen", .warn, "\(address) is IPv4, but this machine has only IPv6 addresses",
+                cure: "set [listen] address or --listen to \(everywhere)")
         case .free: return Finding("listen", .ok, "\(address) is free, TCP and UDP")
         case .taken(let kind):
             return Finding(

@@ -1,5 +1,6 @@
 // What call-backs prove about the address that a node advertises.
 
+import NodeCore
 import Testing
 
 @testable import NodeRuntime
@@ -7,27 +8,27 @@ import Testing
 @Suite struct AddressEvidenceTests {
     private let timeout = AddressTrouble(tcp: "nobody answers there", udp: nil)
 
-    private func evidence(_ outcomes: [CallBack.Outcome]) -> AddressEvidence {
+    private func evidence(_ outcomes: [CallBackOutcome]) -> AddressEvidence {
         outcomes.reduce(into: AddressEvidence()) { $0.note($1) }
     }
 
     @Test func `a refusal is proof at once, and a success withdraws it`() {
         let refusal = AddressTrouble(tcp: "connection refused", udp: AddressTrouble.timeoutText)
-        let refused = CallBack.Outcome(refusal, after: .seconds(9))
+        let refused = CallBackOutcome(refusal, after: .seconds(9))
         #expect(evidence([refused]).trouble == refusal)
         let cleared = evidence([refused, .inconclusive, .reported(AddressTrouble())])
         #expect(cleared.trouble == nil && !cleared.isOpen)
     }
 
     @Test func `a timeout is proof only when it repeats`() {
-        let prompt = CallBack.Outcome(timeout, after: .seconds(3))
+        let prompt = CallBackOutcome(timeout, after: .seconds(3))
         #expect(evidence([prompt, prompt]).trouble == nil && evidence([prompt, prompt]).isOpen)
         #expect(evidence([prompt, prompt, prompt]).trouble == timeout)
         #expect(evidence([prompt, prompt, .reported(AddressTrouble()), prompt]).trouble == nil)
     }
 
     @Test func `timeouts between overloaded nodes prove nothing, and the node stops asking`() {
-        let late = CallBack.Outcome(timeout, after: .seconds(6))
+        let late = CallBackOutcome(timeout, after: .seconds(6))
         #expect(evidence([late, late, late]).isOpen)
         let many = evidence(Array(repeating: late, count: AddressEvidence.inconclusiveCount))
         #expect(many.trouble == nil && !many.isOpen)

@@ -21,7 +21,8 @@ import Testing
         ("Sources/Readers/AnswerShelf.swift", "Date(timeIntervalSinceNow", "compared with the times of files"),
         ("Sources/node/StartCommand.swift", "Task.sleep", "polls for the socket of a process that was just started"),
         ("Sources/node/Commands/StatusCommand.swift", "Task.sleep", "rate of the refreshed screen"),
-        ("Sources/NodeRuntime/Peers/ReachedAddress.swift", "Task.sleep", "rate of calls while a node is not reached"),
+        ("Sources/NodeRuntime/Cluster/AddressWatch.swift", "Task.sleep", "rate of polls of the network interfaces"),
+        ("Sources/NodeRuntime/Cluster/SeedCheck.swift", "Task.sleep", "rate of calls while a seed is not reached"),
         (
             "Sources/NodeRuntime/Machine/FormerSelf.swift", "Task.sleep",
             "rate of questions while others take a node that has ended for alive"

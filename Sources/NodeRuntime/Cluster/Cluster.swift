@@ -34,7 +34,7 @@ final class Cluster: Sendable {
     let identity: MemberIdentity
     let clusterIdentity: ClusterIdentity
     /// Where other nodes reach this one.
-    let endpoint: Endpoint
+    var endpoint: Endpoint { address.endpoint }
     let loop: GossipLoop
     let clients: PeerClients
     let keys: KeyringStore
@@ -48,7 +48,7 @@ final class Cluster: Sendable {
     private let logger: Logger
     private let joinState: JoinState
     private let search: SeedSearch
-    private let reached: ReachedAddress
+    private let address: AddressWatch
     private let keyless = KeylessMembers()
 
     // MARK: Start
@@ -64,14 +64,16 @@ final class Cluster: Sendable {
         onFatal: @escaping @Sendable (NodeFailure) -> Void
     ) async throws -> Cluster {
         let options = settings.options
-        let listening = try await ListenAddress.choose(options)
+        let seeds = try await SeedSearch.Seeds(options, logger)
+        let remembered = ClusterFiles.members(directory: options.dataDirectory)
+        let expected = seeds.addresses + remembered.map(\.endpoint).filter { !$0.isLoopback }
+        let listening = try await ListenAddress.choose(options, seeds: expected)
         let (keyring, warning) = try ClusterFiles.keyring(
             directory: options.dataDirectory, file: options.keyFile, makesKey: listening.endpoint.isLoopback)
         if let warning { logger.warning("\(warning)") }
         if let exposure = ClusterFiles.exposure(directory: options.dataDirectory, file: options.keyFile) {
             logger.warning("\(exposure)")
         }
-        let seeds = try await SeedSearch.Seeds(options, logger)
         let clusterIdentity = ClusterIdentity(
             name: options.clusterName, shardCount: options.layout.count, protocolVersions: protocolVersions)
         let clients: PeerClients
@@ -103,28 +105,38 @@ final class Cluster: Sendable {
                 settings.listening(at: "\(listening.endpoint.host):0"), logger: logger, parts: parts, onFatal: onFatal
             )
         }
-        let advertised = try await advertisedEndpoint(options, bound, seeds.addresses, logger)
+        let address = try await AddressWatch(
+            listen: bound, configured: options.advertise, seeds: expected, node: settings.identity.id, logger)
+        let advertised = address.endpoint
         let joinState = JoinState(isJoining: options.isJoining, onFatal: onFatal)
         let calls = PeerCalls(
             clients: clients, cluster: clusterIdentity, directory: options.dataDirectory, logger: logger)
         let posting = PostBox()
-        let reached = ReachedAddress()
-        let remembered = ClusterFiles.members(directory: options.dataDirectory)
         let work = parts.loop
         let feed = MemberFeed(
             isAlone: options.seeds.isEmpty && remembered.isEmpty, costs: parts.commands.own.costs,
             departure: parts.commands.departure,
             now: { posting.loop?.now ?? .origin }, tell: { work.post($0) })
+        let seedCheck = SeedCheck(clients: clients, cluster: clusterIdentity, identity: settings.identity, feed: feed)
         let loop = GossipLoop(
             socket: socket,
             hooks: GossipHooks(
-                carryOut: { effect in calls.carryOut(effect) { posting.loop?.post($0) } },
+                carryOut: { effect in
+                    guard let refusal = address.refusal(of: effect) else {
+                        return calls.carryOut(effect) { posting.loop?.post($0) }
+                    }
+                    posting.loop?.post(refusal)
+                },
                 onEvent: { event, names in
                     MembershipLog.note(event, names, to: logger)
+                    address.note(event)
                     joinState.note(event)
                     if case .joined(let endpoint, _) = event {
                         feed.open()
-                        reached.hear(of: endpoint)
+                        Task {
+                            let problem = await seedCheck.problem(of: endpoint, until: .now + SeedCheck.patience)
+                            if let problem { logger.error("\(problem). Restart it with --advertise \(endpoint)") }
+                        }
                         calls.dropSeeds()
                     }
                 },
@@ -136,7 +148,7 @@ final class Cluster: Sendable {
                         logger.warning("\(error.message)")
                     }
                     onFatal(Self.failure(duplicate, options.dataDirectory))
-                }))
+                }, maySend: { address.maySend($0, to: $1) }))
         posting.set(loop)
         let keys = KeyringStore(keyring, directory: options.dataDirectory) { ring in
             loop.replace(keyring: ring)
@@ -149,48 +161,47 @@ final class Cluster: Sendable {
         }
         let service = PeerService(
             cluster: clusterIdentity, loop: loop, keys: keys, own: parts.commands.own, commands: parts.commands,
-            work: parts.loop, feed: feed,
+            work: parts.loop, feed: feed, address: address,
             sources: parts.sources.answers, reuse: parts.sources.reuse)
+        let identity = settings.identity
+        address.start(
+            AddressWatch.Parts(
+                gossip: loop,
+                callBack: {
+                    await CallBack.ask($0, clients: clients, cluster: clusterIdentity, identity: identity, at: $1)
+                },
+                reconnect: { await keys.withCurrent { try? clients.replace(keyring: $0) } }))
         reception.open(service)
         let configuration = options.membership
         let facts = MemberFacts(
             name: settings.facts.name, endpoint: advertised, zone: options.zone, version: NodeFacts.version)
-        let identity = settings.identity
         loop.start(keyring: keyring, cluster: clusterIdentity) { now in
             Membership(
                 configuration: configuration, cluster: clusterIdentity, identity: identity, facts: facts,
                 seed: identity.session ^ identity.id.bits.low, at: now)
         }
         if options.isJoining { await calls.keep(seeds: options.seeds) }
-        reached.set { member in
-            await CallBack.ask(
-                member, clients: clients, cluster: clusterIdentity, identity: identity, at: advertised)
-        } onTrouble: { trouble in
-            if let text = trouble.text(advertised) {
-                logger.error("\(text). Set an address that other nodes can reach: --advertise, or [listen] advertise")
-            }
-        }
         let cluster = Cluster(
-            identity: identity, clusterIdentity: clusterIdentity, endpoint: advertised, loop: loop, clients: clients,
+            identity: identity, clusterIdentity: clusterIdentity, loop: loop, clients: clients,
             keys: keys, feed: feed, spooling: parts.sources.spooling, server: server,
             service: service, calls: calls, options: options, logger: logger, joinState: joinState,
-            search: SeedSearch(seeds, cluster: options.clusterName, identity: identity, endpoint: advertised, logger),
-            reached: reached)
+            search: SeedSearch(
+                seeds, cluster: options.clusterName, identity: identity, endpoint: { address.endpoint }, logger),
+            address: address)
         cluster.begin(remembering: remembered)
         logger.info("listening at \(bound) (UDP and TCP), advertised as \(advertised)")
         return cluster
     }
 
     private init(
-        identity: MemberIdentity, clusterIdentity: ClusterIdentity, endpoint: Endpoint, loop: GossipLoop,
+        identity: MemberIdentity, clusterIdentity: ClusterIdentity, loop: GossipLoop,
         clients: PeerClients, keys: KeyringStore, feed: MemberFeed, spooling: any DrainSpooling, server: PeerServer,
         service: PeerService, calls: PeerCalls, options: NodeOptions,
-        logger: Logger, joinState: JoinState, search: SeedSearch, reached: ReachedAddress
+        logger: Logger, joinState: JoinState, search: SeedSearch, address: AddressWatch
     ) {
-        self.reached = reached
+        self.address = address
         self.identity = identity
         self.clusterIdentity = clusterIdentity
-        self.endpoint = endpoint
         self.loop = loop
         self.clients = clients
         self.keys = keys
@@ -243,7 +254,7 @@ final class Cluster: Sendable {
     /// Why this node is alone although it was told to join others; nil when it is not.
     var joinTrouble: String? { joinState.trouble ?? search.trouble }
     /// Why the others do not reach it at the address that it tells them; nil when they do, or nobody has tried.
-    var addressTrouble: String? { reached.trouble.flatMap { $0.text(endpoint) } }
+    var addressTrouble: String? { address.problem }
     /// Members with which it has no key in common.
     var keylessMembers: [String] { keyless.members.map { feed.name(of: $0) }.sorted() }
 
@@ -266,6 +277,7 @@ final class Cluster: Sendable {
     /// - Parameter comesBack: the node keeps its data and will be started again.
     func leave(comesBack: Bool) async {
         async let withdrawal: Void = search.stop()
+        address.stop()
         feed.stop()
         await loop.leave(comesBack: comesBack)
         await withdrawal
@@ -280,19 +292,33 @@ final class Cluster: Sendable {
 
     // MARK: Join
 
+    private static let addressHint =
+        "start the node with an address that other nodes can reach: --listen or --advertise HOST:PORT"
+
     /// Joins through any of the seeds while running; returns when one has answered.
     func join(_ seeds: [String], within timeout: Duration) async throws -> (through: Endpoint, members: Int) {
         let endpoints = try await Self.resolve(seeds, logger)
         guard !endpoints.isEmpty else {
             throw AdminError.badUsage("none of the seeds can be resolved: \(seeds.joined(separator: ", "))")
         }
+        if endpoints.allSatisfy({ address.obstacle(toward: $0, isOutgoing: true) != nil }),
+            let problem = address.problem
+        {
+            throw AdminError(code: "address", message: problem, hint: Self.addressHint, exitCode: 2)
+        }
         let deadline = ContinuousClock.now + timeout
         let joined = try await joinState.join(within: timeout) { [loop] in loop.post(.join(endpoints)) }
         await calls.finishWriting()
-        if let trouble = await reached.verify(until: deadline).flatMap({ $0.text(endpoint) }) {
+        if let problem = await address.verify(until: deadline) {
             throw AdminError(
-                code: "address", message: "joined through \(joined.through), but \(trouble)",
-                hint: "start the node with an address that other nodes can reach: --advertise HOST:PORT", exitCode: 2)
+                code: "address", message: "joined through \(joined.through), but \(problem)", hint: Self.addressHint,
+                exitCode: 2)
+        }
+        let seedCheck = SeedCheck(clients: clients, cluster: clusterIdentity, identity: identity, feed: feed)
+        if let problem = await seedCheck.problem(of: joined.through, until: min(deadline, .now + SeedCheck.patience)) {
+            throw AdminError(
+                code: "address", message: "joined through \(joined.through), but \(problem)",
+                hint: "restart that node with --advertise \(joined.through)", exitCode: 2)
         }
         return joined
     }
@@ -310,27 +336,6 @@ final class Cluster: Sendable {
             }
         }
         return Array(endpoints.prefix(Limits.seedCount))
-    }
-
-    private static func advertisedEndpoint(
-        _ options: NodeOptions, _ bound: Endpoint, _ seeds: [Endpoint], _ logger: Logger
-    ) async throws -> Endpoint {
-        if let text = options.advertise {
-            do throws(TransportFailure) {
-                let found = try await HostAddress(text, defaultPort: bound.port).resolve().get()
-                if let endpoint = found.first { return endpoint }
-            } catch {
-                throw NodeFailure("--advertise \(text): \(error.message)", hint: error.hint, exitCode: 78)
-            }
-        }
-        let choice = HostAddress.advertised(listen: bound, toward: seeds)
-        if !choice.alternatives.isEmpty {
-            let others = choice.alternatives.joined(separator: ", ")
-            logger.info(
-                "advertising \(choice.endpoint.host) (other addresses: \(others)); use --advertise to choose another"
-            )
-        }
-        return choice.endpoint
     }
 
     private static func failure(_ duplicate: DuplicateIdentity, _ directory: String) -> NodeFailure {
@@ -363,7 +368,7 @@ private struct ListenAddress {
     /// A node alone on its machine takes another port when the usual one is taken: nobody has to find it.
     let mayChoosePort: Bool
 
-    static func choose(_ options: NodeOptions) async throws -> ListenAddress {
+    static func choose(_ options: NodeOptions, seeds: [Endpoint]) async throws -> ListenAddress {
         if let text = options.listen {
             do throws(TransportFailure) {
                 // Port 0, "any free one", is no address of a node, only one to listen at.
@@ -382,10 +387,11 @@ private struct ListenAddress {
         let keyPath = options.keyFile ?? ClusterFiles.defaultKeyPath(in: options.dataDirectory)
         let hasKey =
             access(keyPath, F_OK) == 0 || access(ClusterFiles.keyringPath(in: options.dataDirectory), F_OK) == 0
-        let address: UInt32 = hasKey || !options.seeds.isEmpty ? 0 : 0x7F00_0001
+        guard hasKey || !options.seeds.isEmpty else {
+            return ListenAddress(endpoint: Endpoint(ipv4: 0x7F00_0001, port: Cluster.defaultPort), mayChoosePort: true)
+        }
         return ListenAddress(
-            endpoint: Endpoint(ipv4: address, port: Cluster.defaultPort),
-            mayChoosePort: address != 0)
+            endpoint: HostAddress.everyInterface(port: Cluster.defaultPort, seeds: seeds), mayChoosePort: false)
     }
 }
 

@@ -21,6 +21,9 @@ actor KeyringStore {
     var current: Keyring { ring }
     var digests: [String] { ring.keys.map(\.digest) }
 
+    /// Runs `body` with the keyring, which cannot change meanwhile.
+    func withCurrent(_ body: @Sendable (Keyring) -> Void) { body(ring) }
+
     /// Does what is asked, by the operator or by a peer that passes an operator's wish on.
     func answer(_ request: Ocr_V1_KeyringRequest) async -> Ocr_V1_KeyringResponse {
         var response = Ocr_V1_KeyringResponse()

@@ -31,7 +31,7 @@ final class RegistryVisitor: Sendable {
     private let registry: any SeedRegistry
     private let cluster: String
     private let member: NodeID
-    private let endpoint: Endpoint
+    private let endpoint: @Sendable () -> Endpoint
     private let logger: Logger
     private let state: Mutex<State>
 
@@ -39,7 +39,8 @@ final class RegistryVisitor: Sendable {
     ///   - seed: the registry as it is configured.
     ///   - endpoint: where other nodes reach this one.
     init(
-        seed: String, registry: any SeedRegistry, cluster: String, identity: MemberIdentity, endpoint: Endpoint,
+        seed: String, registry: any SeedRegistry, cluster: String, identity: MemberIdentity,
+        endpoint: @escaping @Sendable () -> Endpoint,
         logger: Logger
     ) {
         self.seed = seed
@@ -81,7 +82,7 @@ final class RegistryVisitor: Sendable {
 
     /// One visit: registers if this node should, lists, and deletes what is obsolete.
     func visit(keyring: Keyring, statuses: [NodeID: MemberStatus], found: ([SeedContact]) -> Void) async {
-        let name = SeedEntryName.make(cluster: cluster, member: member, endpoint: endpoint, key: keyring.primary)
+        let name = SeedEntryName.make(cluster: cluster, member: member, endpoint: endpoint(), key: keyring.primary)
         var failure: String?
         let (isRegistered, previous) = state.withLock { state in
             defer { if state.registration.isRegistered { state.written = name } }
@@ -93,7 +94,7 @@ final class RegistryVisitor: Sendable {
             let files = try await registry.list(prefix: SeedEntryName.prefix(cluster: cluster))
             let review = take(files, ownName: name, keyring: keyring, statuses: statuses)
             found(review.contacts)
-            // After a key rotation the previous entry no longer authenticates, so nobody else would delete it.
+            // After a key rotation or a change of address, nobody else would delete the previous entry.
             if let previous, previous != name, isRegistered { try await registry.delete(previous) }
             for obsolete in review.obsolete { try await registry.delete(obsolete) }
             if review.obsolete.contains(name) { state.withLock { $0.written = nil } }

@@ -45,7 +45,10 @@ final class SeedSearch: Sendable {
     private let found = Mutex<[Int: Set<Endpoint>]>([:])
 
     /// - Parameter endpoint: where other nodes reach this one.
-    init(_ seeds: Seeds, cluster: String, identity: MemberIdentity, endpoint: Endpoint, _ logger: Logger) {
+    init(
+        _ seeds: Seeds, cluster: String, identity: MemberIdentity, endpoint: @escaping @Sendable () -> Endpoint,
+        _ logger: Logger
+    ) {
         self.seeds = seeds
         names = SeedNames(seeds.names, addresses: seeds.addresses)
         visitors = seeds.registries.map {

@@ -2,45 +2,18 @@
 // answers, whatever it says of itself. So somebody else calls it, and tells it the outcome.
 
 internal import ClusterModel
+internal import NodeCore
 internal import Transport
 internal import Wire
 
-/// Why the others do not reach a node; nil where they do.
-struct AddressTrouble: Hashable, Sendable {
-    var tcp: String?
-    var udp: String?
-
-    /// What a member reports for a call that timed out. Nodes of all releases send this text: do not change it.
-    static let timeoutText: String = "nobody answers there"
-
-    /// Whether something failed, and nothing failed in another way than by a timeout.
-    var isTimeout: Bool { Set([tcp, udp].compactMap(\.self)) == [Self.timeoutText] }
-
-    /// Nil when both ways lead back.
-    func text(_ endpoint: Endpoint) -> String? {
-        switch (tcp, udp) {
-        case (nil, nil): nil
-        case (let tcp?, _): "other nodes cannot reach this node at \(endpoint): \(tcp)"
-        case (nil, let udp?): "datagrams (UDP) do not reach this node at \(endpoint): \(udp)"
-        }
+extension CallBackOutcome {
+    /// Judges a member's report by how long it took to arrive.
+    init(_ trouble: AddressTrouble, after duration: Duration) {
+        self = trouble.isTimeout && duration > CallBack.promptReport ? .inconclusive : .reported(trouble)
     }
 }
 
 enum CallBack {
-    /// The result of asking a member for a call-back.
-    enum Outcome: Hashable, Sendable {
-        case reported(AddressTrouble)
-        /// One of the two nodes was too slow for a timeout to mean anything.
-        case inconclusive
-        /// The member is gone, or too old to know call-backs.
-        case unavailable
-
-        /// Judges a member's report by how long it took to arrive.
-        init(_ trouble: AddressTrouble, after duration: Duration) {
-            self = trouble.isTimeout && duration > CallBack.promptReport ? .inconclusive : .reported(trouble)
-        }
-    }
-
     private static let patience = Duration.seconds(10)
     /// Two nodes that are not overloaded exchange the report of a timeout within this time.
     static let promptReport: Duration = ClusterProbe.timeout + .seconds(1)
@@ -48,7 +21,7 @@ enum CallBack {
     /// Asks a member to call this node back.
     static func ask(
         _ member: Endpoint, clients: PeerClients, cluster: ClusterIdentity, identity: MemberIdentity, at own: Endpoint
-    ) async -> Outcome {
+    ) async -> CallBackOutcome {
         // Nobody answers this ping but the one who is asked: it names no target.
         let ping = GossipPacket(sender: identity, kind: .gossip)
         var request = GossipCodec.probeRequest(packet: ping, cluster: cluster)
@@ -62,12 +35,12 @@ enum CallBack {
         let trouble = AddressTrouble(
             tcp: response.tcpTrouble.isEmpty ? nil : response.tcpTrouble,
             udp: response.udpTrouble.isEmpty ? nil : response.udpTrouble)
-        return Outcome(trouble, after: ContinuousClock.now - start)
+        return CallBackOutcome(trouble, after: ContinuousClock.now - start)
     }
 
-    /// Calls a member that has asked for it.
+    /// Calls a member that has asked for it. Another node that answers at its address does not count.
     static func carryOut(
-        _ message: Ocr_V1_EndpointMessage, _ keyring: Keyring, _ cluster: ClusterIdentity,
+        _ message: Ocr_V1_EndpointMessage, of member: NodeID, _ keyring: Keyring, _ cluster: ClusterIdentity,
         into response: inout Ocr_V1_ProbeResponse
     ) async {
         guard let endpoint = try? GossipCodec.decode(message) else {
@@ -76,7 +49,7 @@ enum CallBack {
             return
         }
         let probe = ClusterProbe(keyring: keyring, cluster: cluster)
-        async let stream = probe.stream(to: endpoint)
+        async let stream = probe.stream(to: endpoint, member: member)
         async let datagram = probe.datagram(to: endpoint)
         response.tcpTrouble = trouble(await stream)
         response.udpTrouble = trouble(await datagram)

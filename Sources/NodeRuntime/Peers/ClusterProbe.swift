@@ -92,8 +92,9 @@ package struct ClusterProbe: Sendable {
             }
             while ContinuousClock.now - sent < Self.patience {
                 socket.wait(timeout: Self.patience - (ContinuousClock.now - sent))
-                while let (count, source) = socket.receive(into: buffer) {
-                    guard source == endpoint, count <= Limits.datagramByteCount else { continue }
+                while let (count, _) = socket.receive(into: buffer) {
+                    // A machine with several addresses may answer from another one; the seal proves enough.
+                    guard count <= Limits.datagramByteCount else { continue }
                     do throws(DroppedDatagram) {
                         let packet = try opener.open(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
                         if case .ack(1) = packet.kind { return .answered(ContinuousClock.now - sent) }
@@ -107,7 +108,9 @@ package struct ClusterProbe: Sendable {
     }
 
     /// One probe over TCP, under mutual TLS.
-    package func stream(to endpoint: Endpoint) async -> ProbeOutcome {
+    ///
+    /// - Parameter member: the node that has to answer; nil accepts any.
+    package func stream(to endpoint: Endpoint, member: NodeID? = nil) async -> ProbeOutcome {
         let clients: PeerClients
         do throws(TransportFailure) {
             clients = try PeerClients(node: identity.id, keyring: keyring)
@@ -116,7 +119,8 @@ package struct ClusterProbe: Sendable {
         }
         let sent = ContinuousClock.now
         let result = await clients.ask(
-            PeerMethod.Probe.self, GossipCodec.probeRequest(packet: ping, cluster: cluster), at: endpoint, member: nil,
+            PeerMethod.Probe.self, GossipCodec.probeRequest(packet: ping, cluster: cluster), at: endpoint,
+            member: member,
             timeout: Self.timeout)
         let took = ContinuousClock.now - sent
         await clients.close()

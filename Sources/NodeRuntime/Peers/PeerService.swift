@@ -19,6 +19,7 @@ struct PeerService: Sendable {
     let commands: AdminService
     let work: StepLoop
     let feed: MemberFeed
+    let address: AddressWatch
     let sources: SourcePeerAnswers
     let reuse: ResultReuse?
     /// Requests and messages that could not be decoded.
@@ -64,6 +65,11 @@ final class PeerReception: Sendable {
                 present.malformed.add(1)
                 return GossipCodec.encode(.refused(.unavailable))
             }
+            if let asker = state.sender.facts?.endpoint,
+                present.address.obstacle(toward: asker, isOutgoing: false) != nil
+            {
+                return GossipCodec.encode(.refused(.unavailable))
+            }
             return GossipCodec.encode(await present.loop.answer(state))
         }
         answers.answer(PeerMethod.Probe.self) { [self] request, peer in
@@ -75,7 +81,8 @@ final class PeerReception: Sendable {
             }
             var response = GossipCodec.probeResponse(packet: await present.loop.answer(packet), cluster: cluster)
             if request.hasCallBack {
-                await CallBack.carryOut(request.callBack, await present.keys.current, cluster, into: &response)
+                await CallBack.carryOut(
+                    request.callBack, of: peer, await present.keys.current, cluster, into: &response)
             }
             return response
         }
