@@ -48,7 +48,12 @@ package struct Node: Sendable {
     }
 
     /// Runs the node. Throws `NodeFailure` when it could not start or had to end.
-    package func run() async throws -> End {
+    ///
+    /// - Parameter abort: called on another thread when the shutdown hangs beyond its deadline; ends the process without waiting
+    ///   for anything, with the failure's exit status or with 0.
+    package func run(abort: @escaping @Sendable (NodeFailure?) -> Void = { _exit($0?.exitCode ?? 0) }) async throws
+        -> End
+    {
         // glibc gives threads heaps of their own, each of which keeps what it had at its fullest. A node's threads seldom
         // allocate at the same time: with one heap it has 30 MB less after 100,000 jobs, at the same rate.
         use_one_heap()
@@ -62,7 +67,7 @@ package struct Node: Sendable {
             }
             try await DirectoryCheck.run(options, logger)
         }
-        return try await runOnce()
+        return try await runOnce(abort)
     }
 
     /// The owner of a data directory commands its node; its group does, too, where the directory says so by its setgid bit
@@ -73,7 +78,7 @@ package struct Node: Sendable {
     }
 
     /// Runs until the stop.
-    private func runOnce() async throws -> End {
+    private func runOnce(_ abort: @escaping @Sendable (NodeFailure?) -> Void) async throws -> End {
         let socketPath = options.dataDirectory + "/node.sock"
         guard socketPath.utf8.count < Self.socketPathByteCount else {
             throw NodeFailure(
@@ -86,7 +91,9 @@ package struct Node: Sendable {
         // The ledger's lock is held: a socket that is there belongs to a node that has died.
         unlink(socketPath)
         let server = GRPCServer(transport: LocalServer.transport(at: socketPath), services: [parts.service])
-        let signals = parts.watchSignals(options, logger)
+        let watchdog = ExitWatchdog(parts, exit: abort)
+        defer { watchdog.disarm() }
+        let signals = parts.watchSignals(options, watchdog, logger)
         let verdict = try await withThrowingTaskGroup(of: Void.self, returning: ExitVerdict.self) { group in
             group.addTask { try await server.serve() }
             guard try await server.listeningAddress != nil else { throw NodeFailure("the admin socket does not exist") }
@@ -97,6 +104,8 @@ package struct Node: Sendable {
             let background = parts.background(options, logger)
             background.start()
             await departure.requested()
+            let flushTime = min(.seconds(departure.remainingSeconds ?? 0), SinkWriter.flushTime.upperBound)
+            watchdog.expect(within: max(departure.finishingTime, flushTime))
             try await background.stop()
             await parts.cluster.leave(comesBack: departure.mode == .restart || ending.startsAgain)
             let verdict = await ExitVerdict(parts.drainControl, parts.service.own)
@@ -104,6 +113,7 @@ package struct Node: Sendable {
             unlink(socketPath)
             parts.engine.directory.unlock()
             // Those who follow the stop, here or at another node, hear of its end before anything closes.
+            watchdog.settle(within: parts.drainControl.relayTime) { conclusion(verdict, parts) }
             departure.advance(to: .left)
             await departure.followersAreTold(within: max(Self.streamPatience, parts.drainControl.relayTime))
             await parts.cluster.close()
@@ -125,5 +135,19 @@ package struct Node: Sendable {
             return .startAgain
         }
         return try verdict.conclude(node: facts.name, directory: options.dataDirectory, logger)
+    }
+
+    /// How a node ends that has left in order and then hangs; nil for exit status 0.
+    private func conclusion(_ verdict: ExitVerdict, _ parts: NodeParts) -> NodeFailure? {
+        let name = parts.engine.facts.name
+        do throws(NodeFailure) {
+            let startsAgain = try parts.ending.outcome() != nil
+            if !startsAgain, try verdict.conclude(node: name, directory: options.dataDirectory, logger) == .stopped {
+                return nil
+            }
+            return NodeFailure("node \(name) has stopped, but its shutdown did not finish in time")
+        } catch {
+            return error
+        }
     }
 }

@@ -155,19 +155,4 @@ struct NodeParts: Sendable {
                     start: { parts.drainControl.idle.start(parts.service) }, stop: { parts.drainControl.idle.stop() }),
             ]
     }
-
-    /// The first signal drains the node, as `node drain` does; another one ends it at once.
-    func watchSignals(_ options: NodeOptions, _ logger: Logger) -> SignalWatch {
-        let (departure, drainControl, executor, sinks) = (ending.departure, drainControl, engine.executor, sinks)
-        return SignalWatch { name, isFirst in
-            guard isFirst else {
-                logger.notice("\(name) again: stopping at once")
-                departure.request(within: .zero)
-                sinks.hasten()
-                return executor.hasten()
-            }
-            let wish = DrainWish(deadline: options.stopDeadline, endsAtDeadline: true, reason: name)
-            Task { await drainControl.begin(wish) }
-        }
-    }
 }

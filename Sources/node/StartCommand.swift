@@ -64,23 +64,55 @@ package struct StartCommand: AsyncParsableCommand {
         let idleCommand = try IdleCommand(options.exitWhenIdle == nil ? [] : configuration.work.idleCommand)
         try makeDirectory(options.dataDirectory)
         umask(0o077)
-        if let file = options.logFile { try appendErrors(to: file) }
-        var logger = Logger(label: "node") { StreamLogHandler.standardError(label: $0) }
+        let log = NodeLog(try starting { try LogOutput(file: options.logFile, inherited: logPath(of: options)) })
+        var logger = log.logger
         logger.logLevel = RunOptions.logLevel(configuration)
         do {
-            switch try await Node(options, logger: logger).run() {
+            switch try await Node(options, logger: logger).run(abort: { abort($0, log, keeping: inherited) }) {
             case .stopped: break
-            case .idle: try await idleCommand?.run(logger)
-            case .startAgain: try startAgain(keeping: inherited)
+            case .idle:
+                await flush(log)
+                try await idleCommand?.run(logger)
+            case .startAgain:
+                await flush(log)
+                try startAgain(keeping: inherited)
             }
-        } catch let failure as NodeFailure {
-            throw CommandFailure(failure.message, hint: failure.hint, exitCode: failure.exitCode)
+        } catch {
+            // Through the log: writing to standard error here could block for ever.
+            let failure = commandFailure(error)
+            await flush(log, lastWords: ProgramName.spelled(Output.text(of: failure)))
+            throw ExitCode(failure.exitCode)
         }
+        await flush(log)
+    }
+
+    private static func flush(_ log: NodeLog, lastWords: String? = nil) async {
+        try? await BlockingQueue("flush-log").run { log.flush(lastWords: lastWords) }
+    }
+
+    /// Ends a process whose shutdown hangs.
+    private static func abort(_ failure: NodeFailure?, _ log: NodeLog, keeping inherited: Set<CInt>) {
+        log.flush(lastWords: failure.map { ProgramName.spelled(Output.text(of: commandFailure($0))) })
+        // A thread that waits in the kernel for a disk keeps all descriptors open even after the exit. Peers, commands and
+        // workers must not wait for it; the data directory stays locked until its write has ended.
+        for file in openFiles().subtracting(inherited) where file > 2 { shutdown(file, CInt(SHUT_RDWR)) }
+        _exit(failure?.exitCode ?? 0)
+    }
+
+    private static func commandFailure(_ error: any Error) -> CommandFailure {
+        guard let failure = error as? NodeFailure else { return CommandFailure(error) }
+        return CommandFailure(failure.message, hint: failure.hint, exitCode: failure.exitCode)
+    }
+
+    /// Runs a step of the start; its `NodeFailure` becomes the command's.
+    private static func starting<Value>(_ step: () throws -> Value) throws -> Value {
+        do { return try step() } catch { throw commandFailure(error) }
     }
 
     private static func openFiles() -> Set<CInt> {
         let names = (try? FileManager.default.contentsOfDirectory(atPath: "/proc/self/fd")) ?? []
-        return Set(names.compactMap { CInt($0) })
+        // The listing itself had a descriptor, whose number will be used again.
+        return Set(names.compactMap { CInt($0) }.filter { fcntl($0, F_GETFD) >= 0 })
     }
 
     /// Becomes this program anew, with the same arguments and the same process id: whoever watches the node sees no end.
@@ -96,25 +128,6 @@ package struct StartCommand: AsyncParsableCommand {
         execv("/proc/self/exe", &arguments)
         throw CommandFailure(
             "the node could not restart itself: \(String(cString: strerror(errno)))", hint: "start it manually")
-    }
-
-    /// Makes standard error of this process, and so of its workers, end in a file.
-    private static func appendErrors(to path: String) throws {
-        let file = try openLog(path)
-        defer { close(file) }
-        guard dup2(file, STDERR_FILENO) >= 0 else {
-            throw CommandFailure("cannot write the log to \(path): \(String(cString: strerror(errno)))", exitCode: 78)
-        }
-    }
-
-    private static func openLog(_ path: String) throws -> CInt {
-        let log = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
-        guard log >= 0 else {
-            throw CommandFailure(
-                "the log file \(path) cannot be opened: \(String(cString: strerror(errno)))",
-                hint: "its directory must exist and be writable by this user", exitCode: 78)
-        }
-        return log
     }
 
     static func absolute(_ path: String) -> String {
@@ -158,7 +171,7 @@ package struct StartCommand: AsyncParsableCommand {
         if let warning = NetworkFileSystem.warning(about: dataDirectory) {
             Output.message("warning: \(warning): \(NetworkFileSystem.advice)")
         }
-        let log = try openLog(logPath)
+        let log = try starting { try LogOutput.open(logPath) }
         defer { close(log) }
         let logEnd = lseek(log, 0, SEEK_END)
         var argv = ([CommandLine.arguments[0]] + arguments).map { strdup($0) } + [nil]

@@ -131,6 +131,7 @@ extension Exposition {
     private mutating func addMachine(_ node: NodeFigures) {
         add("ocr_ledger_commits_total", .counter, "Ledger transactions since startup.", node.commits)
         add("ocr_ledger_writable", .gauge, "0 while the ledger cannot be written.", node.isLedgerWritable ? 1.0 : 0)
+        add("ocr_log_dropped_lines_total", .counter, "Log lines dropped since startup.", node.droppedLogLines)
         add("ocr_disk_free_bytes", .gauge, "Free space on the data directory's disk.", node.diskFreeBytes)
         add("ocr_disk_size_bytes", .gauge, "Size of the data directory's disk.", node.diskBytes)
         add("ocr_resident_bytes", .gauge, "Resident memory of the node, excluding workers.", node.residentBytes)

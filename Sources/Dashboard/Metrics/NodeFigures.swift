@@ -54,6 +54,7 @@ package struct NodeFigures: Sendable {
     /// From the start of a job in a worker to its end.
     package var recognition: Histogram?
     package var commits: UInt64?
+    package var droppedLogLines: UInt64?
 
     package init(version: String, engine: String) {
         self.version = version

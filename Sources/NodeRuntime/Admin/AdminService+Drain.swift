@@ -43,7 +43,7 @@ extension AdminService {
                     isUsualDeadline: !request.hasDeadlineMs, reason: request.reason),
                 purpose: DeparturePurpose(stopsCluster: request.wholeCluster, isIdle: request.idle))
         }
-        var first = try await drainProgress()
+        var first = try await drainProgress(within: Self.progressPatience)
         first.phase = request.monitor ? first.phase : "announcing"
         try await write(first)
         if request.detach { return }
@@ -60,6 +60,22 @@ extension AdminService {
     /// The shortest time between two messages of a drain, and the longest: the time that is left changes by itself.
     private static let messagePause = Duration.milliseconds(100)
     private static let messageInterval = Duration.seconds(1)
+    /// How long a progress message waits for the ledger, whose disk may hang, and how long a decision does.
+    private static let progressPatience = Duration.seconds(3)
+    private static let readPatience = Duration.seconds(20)
+    /// The message of a progress whose counts are unknown.
+    private static let uncounted = "the ledger does not respond, so what exists only on this node is unknown"
+
+    /// A read of the ledger that a decision depends on.
+    private func readLedger<Value: Sendable>(_ read: @escaping @Sendable () async throws -> Value) async throws -> Value
+    {
+        guard let value = try await withPatience(Self.readPatience, read) else {
+            throw AdminError(
+                code: "ledger-timeout", message: Self.uncounted, hint: "check the disk of \(facts.dataDirectory)",
+                exitCode: 2)
+        }
+        return value
+    }
 
     private func follow(
         _ first: Ocr_V1_DrainProgress, _ write: @Sendable (Ocr_V1_DrainProgress) async throws -> Void
@@ -69,7 +85,7 @@ extension AdminService {
         while true {
             let version = departure.version
             if let end = try await end() { return try await write(end) }
-            let now = try await drainProgress()
+            let now = try await drainProgress(within: Self.progressPatience)
             if now != last { try await write(now) }
             last = now
             if departure.stage < .leaving { try await Task.sleep(for: Self.messagePause) }
@@ -80,6 +96,7 @@ extension AdminService {
 
     /// The last message to whoever follows; nil while there is something to follow.
     private func end() async throws -> Ocr_V1_DrainProgress? {
+        if let failure = departure.abandonment { return Self.lastWords(abandoned: failure) }
         if departure.wasCancelled { return try await cancelled(exitCode: 2) }
         let isOver =
             switch departure.end {
@@ -102,7 +119,7 @@ extension AdminService {
     }
 
     private func cancelled(exitCode: UInt32) async throws -> Ocr_V1_DrainProgress {
-        var progress = try await drainProgress()
+        var progress = try await drainProgress(within: Self.progressPatience)
         progress.phase = "cancelled"
         progress.finished = true
         progress.message = "the drain was cancelled; the node has resumed work"
@@ -129,7 +146,7 @@ extension AdminService {
         guard !request.restart, !request.force else { return nil }
         let remaining = await drainControl.remainingNodes()
         if remaining == 0 {
-            let left = try await own.ownRecords()
+            let left = try await readLedger { try await own.ownRecords() }
             guard left.total > 0 else { return nil }
             return AdminError.refused(
                 "last-node",
@@ -154,7 +171,7 @@ extension AdminService {
             throw AdminError.refused("not-idle", "[work] exit_when_idle is not set on this node")
         }
         guard request.wholeCluster else { return }
-        let holdings = try await own.holdings()
+        let holdings = try await readLedger { try await own.holdings() }
         guard holdings.isEmpty else { throw AdminError.refused("not-idle", "it holds \(holdings.text)") }
     }
 
@@ -163,7 +180,7 @@ extension AdminService {
         if let checker = Bits128(hex: request.idleChecker) { drainControl.idle.noteCheck(by: NodeID(checker)) }
         var progress = Ocr_V1_DrainProgress()
         progress.finished = true
-        progress.holdings = try await own.holdings().message
+        progress.holdings = try await readLedger { try await own.holdings() }.message
         if let seconds = departure.remainingSeconds { progress.remainingSeconds = seconds }
         if let policy = drainControl.idle.policy {
             progress.exitWhenIdleMs = policy.idleTime.nanoseconds / 1_000_000
@@ -188,14 +205,15 @@ extension AdminService {
     private func forecast(
         _ request: Ocr_V1_DrainRequest, _ refusal: AdminError?
     ) async throws -> Ocr_V1_DrainProgress {
-        var progress = try await drainProgress()
+        var progress = try await drainProgress(within: Self.progressPatience)
         progress.phase = "announcing"
         progress.finished = true
+        progress.message = ""
         let remaining = await drainControl.remainingNodes()
         progress.remainingNodes = UInt64(remaining)
         var silent: [NodeID] = []
         if remaining == 0 {
-            let left = try await own.ownRecords()
+            let left = try await readLedger { try await own.ownRecords() }
             progress.jobsLeft = UInt64(left.pending)
             progress.resultsLeft = UInt64(left.total - left.pending)
         } else {
@@ -263,7 +281,7 @@ extension AdminService {
     // MARK: Messages
 
     /// How the drain stands now.
-    private func drainProgress() async throws -> Ocr_V1_DrainProgress {
+    private func drainProgress(within patience: Duration) async throws -> Ocr_V1_DrainProgress {
         var progress = Ocr_V1_DrainProgress()
         progress.phase = "finishing"
         progress.running = UInt64(loop.snapshot?.runningCount ?? 0)
@@ -272,9 +290,12 @@ extension AdminService {
         progress.filesLeft = UInt64(spooling.filesLeft)
         progress.files = spooling.examples.map { Data($0.bytes) }
         guard let core = departure.progress else {
-            let left = try await own.ownRecords()
-            progress.jobsLeft = UInt64(left.pending)
-            progress.resultsLeft = UInt64(left.total - left.pending)
+            if let left = try await withPatience(patience, { try await own.ownRecords() }) {
+                progress.jobsLeft = UInt64(left.pending)
+                progress.resultsLeft = UInt64(left.total - left.pending)
+            } else {
+                progress.message = Self.uncounted
+            }
             progress.outboxLeft = UInt64(loop.snapshot?.outboxCount ?? 0)
             return progress
         }
@@ -295,25 +316,38 @@ extension AdminService {
     }
 
     private func lastWords() async throws -> Ocr_V1_DrainProgress {
-        var last = try await drainProgress()
+        var last = try await drainProgress(within: Self.readPatience)
+        let isCounted = last.message != Self.uncounted
         last.phase = "done"
         last.finished = true
-        if drainControl.purpose.stopsCluster { last.holdings = try await own.holdings().message }
+        if drainControl.purpose.stopsCluster {
+            last.holdings = try await readLedger { try await own.holdings() }.message
+        }
         if departure.mode == .restart {
             last.message = "stopped; everything is in \(facts.dataDirectory) for the next start"
             last.exitCode = 0
-            last.safe = last.jobsLeft == 0 && last.resultsLeft == 0
+            last.safe = last.jobsLeft == 0 && last.resultsLeft == 0 && isCounted
             return last
         }
-        let isProven = departure.end.map { $0 != .forced } ?? false
+        let isProven = isCounted && (departure.end.map { $0 != .forced } ?? false)
         last.safe = last.jobsLeft == 0 && last.resultsLeft == 0 && last.filesLeft == 0 && isProven
         last.message = Self.summary(last, "exist")
         last.exitCode = last.safe ? 0 : 2
         return last
     }
 
+    private static func lastWords(abandoned failure: NodeFailure) -> Ocr_V1_DrainProgress {
+        var last = Ocr_V1_DrainProgress()
+        last.phase = "done"
+        last.finished = true
+        last.safe = failure.exitCode == 0
+        last.exitCode = last.safe ? 0 : 2
+        last.message = "\(failure.message); \(last.safe ? "safe to terminate" : "NOT safe to terminate")"
+        return last
+    }
+
     private func overdue() async throws -> Ocr_V1_DrainProgress {
-        var late = try await drainProgress()
+        var late = try await drainProgress(within: Self.progressPatience)
         late.finished = true
         late.safe = false
         // Jobs and results will go; files for which nobody has room may never do.
@@ -330,6 +364,7 @@ extension AdminService {
     private static let namedFileCount = 5
 
     private static func summary(_ progress: Ocr_V1_DrainProgress, _ verb: String) -> String {
+        guard progress.message != uncounted else { return "\(uncounted); NOT safe to terminate" }
         var left = "\(progress.jobsLeft) jobs and \(progress.resultsLeft) results \(verb) only on this node"
         if progress.filesLeft > 0 {
             left += ", \(progress.filesLeft) files are readable only on this node"

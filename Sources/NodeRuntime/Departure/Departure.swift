@@ -82,6 +82,9 @@ final class Departure: Sendable {
         var loneSince: ContinuousClock.Instant?
         /// Until when the slots may finish.
         var stopDeadline: ContinuousClock.Instant?
+        var cancelCount = 0
+        /// Why the process exits without an orderly shutdown.
+        var abandonment: NodeFailure?
 
         var version: UInt64 = 0
         var watchers: [CheckedContinuation<Void, Never>] = []
@@ -154,6 +157,7 @@ final class Departure: Sendable {
             state.deadline = nil
             state.core = nil
             state.wasCancelled = true
+            state.cancelCount += 1
             state.number += 1
             return true
         }
@@ -247,6 +251,18 @@ final class Departure: Sendable {
         return isFirst
     }
 
+    /// Asks for the end at once, whatever a drain has left to do.
+    func force() {
+        state.withLock { if $0.stage == .draining, $0.end == nil { $0.end = .forced } }
+        request(within: .zero)
+    }
+
+    /// The shutdown hangs, and the process is about to exit.
+    func abandon(_ failure: NodeFailure) {
+        state.withLock { $0.abandonment = failure }
+        tell()
+    }
+
     func advance(to stage: Stage) {
         state.withLock { $0.stage = stage }
         tell()
@@ -323,6 +339,10 @@ extension Departure {
     var stage: Stage { state.withLock { $0.stage } }
     var isUnderWay: Bool { state.withLock { $0.wish != nil } }
     var wasCancelled: Bool { state.withLock { $0.wasCancelled } }
+    /// Drains that were called off so far.
+    var cancelCount: Int { state.withLock { $0.cancelCount } }
+    /// Set when the shutdown hangs and the process exits without it.
+    var abandonment: NodeFailure? { state.withLock { $0.abandonment } }
     /// How the drain ended; nil while it goes on.
     var end: End? { state.withLock { $0.end } }
     var reason: String { state.withLock { $0.wish?.reason ?? "" } }

@@ -43,6 +43,23 @@ enum ExitVerdict: Hashable, Sendable {
         }
     }
 
+    /// The last words of a node whose shutdown hangs, from what is in memory. The status is 0 only after a complete drain.
+    static func failure(abandoning departure: Departure, isIdle: Bool, node name: String, directory: String)
+        -> NodeFailure
+    {
+        let step = departure.stage < .leaving ? "before its ledger was closed" : "after its ledger was closed"
+        let lead = "node \(name) did not shut down by its deadline and exits \(step)"
+        let check = "check the disk of \(directory) (`dmesg`)"
+        if departure.mode == .leave, departure.end == .safe {
+            return NodeFailure("\(lead); other nodes have all its data", hint: check, exitCode: isIdle ? 1 : 0)
+        }
+        let left = departure.leftBehind.map { "no other node has confirmed \($0)" } ?? "it may hold unreplicated data"
+        // Status 2 keeps a service manager from undoing an order to stop; a node that failed by itself is restarted.
+        return NodeFailure(
+            "\(lead); \(left)", hint: "\(check), keep the directory and restart the node there",
+            exitCode: departure.isUnderWay ? 2 : 1)
+    }
+
     /// Logs the node's last line. Throws where the exit status must not be 0.
     func conclude(node name: String, directory: String, _ logger: Logger) throws(NodeFailure) -> Node.End {
         switch self {

@@ -16,7 +16,11 @@ package final class SignalWatch: @unchecked Sendable {
     /// Whether the process was asked to end.
     package var hasCome: Bool { flag.value.withLock { $0 } }
 
-    package init(_ onSignal: @escaping @Sendable (_ name: String, _ isFirst: Bool) -> Void) {
+    /// - Parameter onHangUp: takes SIGHUP, which then does not ask for the end.
+    package init(
+        _ onSignal: @escaping @Sendable (_ name: String, _ isFirst: Bool) -> Void,
+        onHangUp: (@Sendable () -> Void)? = nil
+    ) {
         let flag = Flag()
         self.flag = flag
         sources = [(SIGTERM, "SIGTERM"), (SIGINT, "SIGINT"), (SIGHUP, "SIGHUP")].compactMap { number, name in
@@ -27,6 +31,7 @@ package final class SignalWatch: @unchecked Sendable {
             }
             let source = DispatchSource.makeSignalSource(signal: number, queue: .global())
             source.setEventHandler {
+                if number == SIGHUP, let onHangUp { return onHangUp() }
                 let isFirst = flag.value.withLock { hasCome in
                     defer { hasCome = true }
                     return !hasCome

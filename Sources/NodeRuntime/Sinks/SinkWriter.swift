@@ -66,7 +66,7 @@ final class SinkWriter: Sendable {
     /// Between two segments of a batch while the node drains.
     private static let drainRest = Duration.seconds(1)
     /// How long a node that ends waits for its sinks: what is left of its deadline, within these bounds.
-    private static let flushTime = Duration.seconds(3)...Duration.seconds(30)
+    static let flushTime = Duration.seconds(3)...Duration.seconds(30)
     private static let retryBase = Duration.seconds(1)
     private static let retryCeiling = Duration.seconds(120)
 

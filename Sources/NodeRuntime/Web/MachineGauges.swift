@@ -95,5 +95,6 @@ extension NodeFigures {
         recognition = machine.recognition
         pages = machine.pageCount
         commits = machine.commitCount
+        droppedLogLines = NodeLog.droppedLines.value
     }
 }

@@ -89,9 +89,11 @@ enum Output {
         }
     }
 
-    static func failure(_ failure: CommandFailure) {
+    static func failure(_ failure: CommandFailure) { message(text(of: failure)) }
+
+    static func text(of failure: CommandFailure) -> String {
         let word = Terminal.usesColor(STDERR_FILENO) ? "\u{1B}[31merror:\u{1B}[0m" : "error:"
-        message("\(word) \(failure.message)" + (failure.hint.isEmpty ? "" : "\n  hint: \(failure.hint)"))
+        return "\(word) \(failure.message)" + (failure.hint.isEmpty ? "" : "\n  hint: \(failure.hint)")
     }
 
     private static func write(_ bytes: [UInt8], to descriptor: CInt) {

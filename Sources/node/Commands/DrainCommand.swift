@@ -93,17 +93,29 @@ struct DrainCall: Sendable {
 
     private var isGroup: Bool { isCluster || nodes.count > 1 }
 
+    /// Beyond its deadline, a node that runs at all reports within this time.
+    private static let answerMargin = Duration.seconds(60)
+
+    /// With a deadline, the command returns even if the node never answers.
+    private var callOptions: CallOptions {
+        var options = CallOptions.defaults
+        guard order.hasDeadlineMs, !order.monitor else { return options }
+        // A whole cluster first waits that long for its sinks.
+        options.timeout = .milliseconds(order.deadlineMs) * (isCluster ? 2 : 1) + Self.answerMargin
+        return options
+    }
+
     /// Returns the command's exit status.
     func run(_ client: ClientOptions) async throws -> Int32 {
         let last = try await client.withNode { admin in
             guard isGroup else {
                 var request = order
                 if let node = nodes.first { request.node = node }
-                return try await admin.drain(request) { try await follow($0) }
+                return try await admin.drain(request, options: callOptions) { try await follow($0) }
             }
             var request = Ocr_V1_DrainGroupRequest()
             (request.nodes, request.cluster, request.order) = (nodes, isCluster, order)
-            return try await admin.drainGroup(request) { try await follow($0) }
+            return try await admin.drainGroup(request, options: callOptions) { try await follow($0) }
         }
         Output.endProgress()
         guard let last else { throw CommandFailure("the node did not report on its drain") }
@@ -122,9 +134,13 @@ struct DrainCall: Sendable {
     ) async throws -> Ocr_V1_DrainProgress? {
         var last: Ocr_V1_DrainProgress?
         var news = DrainNews()
-        for try await progress in response.messages {
-            if progress.node.isEmpty { last = progress }
-            show(progress, isNews: news.isNews(progress))
+        do {
+            for try await progress in response.messages {
+                if progress.node.isEmpty { last = progress }
+                show(progress, isNews: news.isNews(progress))
+            }
+        } catch  where last?.finished == true {
+            // A node whose shutdown hangs exits right after its verdict.
         }
         return last
     }
