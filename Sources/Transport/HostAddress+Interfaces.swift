@@ -1,6 +1,6 @@
 // Which of this machine's addresses other nodes are told.
 
-internal import struct ClusterModel.Bits128
+package import struct ClusterModel.Bits128
 package import struct ClusterModel.Endpoint
 internal import Glibc
 

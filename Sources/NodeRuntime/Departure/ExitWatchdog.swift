@@ -4,6 +4,7 @@
 // as a crash: everything that was acknowledged is committed.
 
 internal import ClusterModel
+internal import Coordination
 import Foundation
 internal import Logging
 internal import SystemSupport
