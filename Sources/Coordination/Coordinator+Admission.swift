@@ -61,7 +61,7 @@ extension Coordinator {
     ) -> (own: [Submission], others: [(key: NodeID, value: [Submission])]) {
         var byPrimary: [NodeID: [Submission]] = [:]
         for entry in entries {
-            byPrimary[placement.primary(of: entry.key) ?? node, default: []].append(entry)
+            byPrimary[admitter(of: entry.key) ?? node, default: []].append(entry)
         }
         let own = byPrimary.removeValue(forKey: node) ?? []
         return (own, byPrimary.inOrder)

@@ -27,7 +27,7 @@ extension Coordinator {
         guard !parkedSteals.isEmpty else { return }
         var parked: [ParkedSteal] = []
         for steal in parkedSteals {
-            guard members.isAlive(steal.thief), members[steal.thief]?.boot == steal.request.boot else {
+            guard mayHoldJobs(steal.thief), members[steal.thief]?.boot == steal.request.boot else {
                 continue
             }
             if backlog == 0 { freeFetches(for: steal.request, in: &step) }
@@ -126,7 +126,7 @@ extension Coordinator {
     /// Those who had most to do when they were last heard of.
     private func busiest(without thief: NodeID, at now: Instant) -> [NodeID] {
         var found: [(backlog: UInt64, id: NodeID)] = []
-        for (id, load) in loads where id != thief && members.isAlive(id) {
+        for (id, load) in loads where id != thief && mayHoldJobs(id) {
             let backlog = load.expectedBacklog(at: now)
             let place = found.firstIndex { ($0.backlog, $0.id) < (backlog, id) } ?? found.endIndex
             guard backlog > 0, place < Limits.stealHintCount else { continue }
@@ -141,7 +141,7 @@ extension Coordinator {
     /// A node says what it holds of this node's jobs. What is not known here (a new primary) becomes a lease.
     mutating func handleRenew(_ jobs: [HeldJob], by thief: NodeID, in step: inout Step<some Ledger>) throws(LedgerError)
     {
-        guard members.isAlive(thief) else { return }
+        guard mayHoldJobs(thief) else { return }
         var lost: [HeldJob] = []
         let expiresAt = step.now + timing.lease
         for job in jobs.prefix(Limits.heldJobCount) where ownShards.isPrimary(of: job.key) {

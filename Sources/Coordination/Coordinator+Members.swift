@@ -60,6 +60,7 @@ extension Coordinator {
         loads[id] = nil
         parkedSteals.removeAll { $0.thief == id }
         thief.forget(id)
+        links.forget(id)
     }
 
     /// Computes the placement anew from `members`, and what follows from its change.
@@ -196,6 +197,6 @@ extension Coordinator {
     /// Whether a job's latest attempt may run at another node that is there.
     func mayRunElsewhere(_ record: Record) -> Bool {
         guard record.hasOpenAttempt, let runner = record.runner, runner != node else { return false }
-        return members.isAlive(runner)
+        return mayHoldJobs(runner)
     }
 }

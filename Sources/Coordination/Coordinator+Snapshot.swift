@@ -45,7 +45,7 @@ extension Coordinator {
             secondsToDrain: secondsToDrain, leased: leased, held: held.count, placement: placement,
             replicaShards: ownShards.replica, primaryShards: ownShards.primary, syncedShards: synced,
             strayShards: handOver.strays, outboxCount: outboxCount, unsunkCount: unsunk.count, drain: drainProgress,
-            watches: watches, servingNodes: servingNodes)
+            watches: watches, servingNodes: servingNodes, links: links.report)
     }
 
     /// What must hold after every step; checked by tests and the simulator. Returns the first violation.

@@ -79,9 +79,9 @@ extension Coordinator {
     }
 
     private mutating func chooseVictim(at now: Instant) -> NodeID? {
-        while let hint = thief.hints.popLast() { if members.isAlive(hint), hint != node { return hint } }
+        while let hint = thief.hints.popLast() { if isWorthAsking(hint) { return hint } }
         var sample: [Candidate] = []
-        for (id, load) in loads where id != node && members.isAlive(id) {
+        for (id, load) in loads where isWorthAsking(id) {
             guard load.expectedBacklog(at: now) > 0 else { continue }
             sample.append(
                 Candidate(
@@ -90,7 +90,9 @@ extension Coordinator {
         guard !sample.isEmpty else {
             // Loads are old in large clusters: while there is work at all, somebody is asked, who may know better.
             guard let lastWork = thief.lastWork, now - lastWork < Self.workMemory else { return nil }
-            return members.alivePeers.randomElement(using: &generator)
+            let drawn = members.alivePeers.randomElement(using: &generator)
+            if let drawn, isWorthAsking(drawn) { return drawn }
+            return members.alivePeers.filter(isWorthAsking).randomElement(using: &generator)
         }
         // One that drains is the most welcome victim.
         sample.sort { $0.id < $1.id }

@@ -45,6 +45,9 @@ package struct Coordinator: Sendable {
     /// The ledger had pending jobs when the node started: others may have ended them meanwhile.
     var startedWithJobs = false
     var loads: [NodeID: KnownLoad] = [:]
+    var links = LinkWatch()
+    /// Those for which `isPassedOver` held at the latest list of members.
+    var passedOverMembers: Set<NodeID> = []
 
     // MARK: Work
     var queue = WorkQueue()
@@ -139,7 +142,10 @@ package struct Coordinator: Sendable {
 
     package var isPaused: Bool { isNodePaused || catalogue.isPaused }
     /// Whether the node claims and steals.
-    var takesWork: Bool { isSettled && !isPaused && !isStopping && drain == nil && !configuration.isReadOnly }
+    var takesWork: Bool {
+        isSettled && !isPaused && !isStopping && drain == nil && !configuration.isReadOnly
+            && !passedOverMembers.contains(node)
+    }
     /// Whether there is another node to talk to.
     var hasPeers: Bool { members.hasPeers }
     var node: NodeID { configuration.node }
@@ -212,7 +218,9 @@ package struct Coordinator: Sendable {
             try handleFetched(assignment, failure, in: &step)
         case .prove(let request): try beginProof(request, in: &step)
         case .stop: isStopping = true
-        case .members(let list): try handleMembers(list, in: &step)
+        case .members(let list):
+            try handleMembers(list, in: &step)
+            noteHealth(of: list, in: &step)
         case .loads(let list): handleLoads(list, at: step.now)
         case .message(let message, let sender):
             try handle(message, from: sender, in: &step)
@@ -223,7 +231,9 @@ package struct Coordinator: Sendable {
         _ message: CoordinationMessage, from sender: NodeID, in step: inout Step<some Ledger>
     ) throws(LedgerError) {
         guard sender != node, !configuration.isReadOnly || message.changesNothing else { return }
+        watchLink(receiving: message, from: sender)
         switch message {
+        case .linkProbe(let probe): handleProbe(probe, from: sender, in: &step)
         case .copies(let batch): try handleCopies(batch, from: sender, in: &step)
         case .receipts(let receipts): try handleReceipts(receipts, from: sender, in: &step)
         case .digests(let offer): try handleDigests(offer, from: sender, in: &step)
@@ -284,6 +294,7 @@ package struct Coordinator: Sendable {
         }
         try expire(in: &step)
         guard !configuration.isReadOnly else { return try finishReadOnlyStep(in: &step) }
+        probeLinks(in: &step)
         try retarget(ledger: step.ledger)
         // The other nodes may have left meanwhile: what they have not answered for is admitted here, and begun.
         try resendSubmissions(in: &step)
@@ -351,7 +362,7 @@ package struct Coordinator: Sendable {
             takesWork ? fetches.nextChange(after: latest) : nil,
             proofs.values.map(\.nextLook).min(), unsuited.nextEnd, submissions.nextLook, inventories.nextLook,
             operations.asked.values.map(\.deadline).min(),
-            configuration.isReadOnly ? nil : improvements.nextLook,
+            configuration.isReadOnly ? nil : improvements.nextLook, links.nextRound,
         ]
         if hasPeers { deadlines += [parkedSteals.map(\.until).min(), peers.nextResend] }
         return deadlines.compactMap(\.self).min()
@@ -374,6 +385,7 @@ package struct Coordinator: Sendable {
     /// Sends a message after the commit.
     mutating func send(_ message: CoordinationMessage, to peer: NodeID, in step: inout Step<some Ledger>) {
         counters.messagesSent += 1
+        watchLink(sending: message, to: peer, at: step.now)
         step.effects.append(.send(peer, message))
     }
 }

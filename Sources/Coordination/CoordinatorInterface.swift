@@ -46,11 +46,14 @@ package struct ClusterMember: Hashable, Sendable {
     package var absence: Duration
     /// False for a node of a release before 0.2, which knows neither inventories nor cohorts.
     package var keepsInventories: Bool
+    /// Whether it reports that this node does not answer it.
+    package var reportsSilence: Bool
 
     package init(
         id: NodeID, boot: Boot, isAlive: Bool = true, standing: MemberStanding = .serving, zone: String = "",
-        absence: Duration = .zero, keepsInventories: Bool = true
+        absence: Duration = .zero, keepsInventories: Bool = true, reportsSilence: Bool = false
     ) {
+        self.reportsSilence = reportsSilence
         self.keepsInventories = keepsInventories
         self.absence = absence
         self.id = id
@@ -185,7 +188,9 @@ extension CoordinationMessage {
     /// Whether a node that cannot write may take it.
     var changesNothing: Bool {
         switch self {
-        case .receipts, .digests, .comparison, .keys, .keyAnswer, .lost, .catalogueDigest, .catalogueConfirmation: true
+        case .receipts, .digests, .comparison, .keys, .keyAnswer, .lost, .catalogueDigest, .catalogueConfirmation,
+            .linkProbe:
+            true
         case .copies, .catalogue, .admit, .admitted, .steal, .grant, .renew, .giveBack, .operate, .operated, .sunk,
             .unsunk, .improve, .improved, .inventory:
             false
@@ -200,7 +205,7 @@ extension CoordinatorEffect {
         guard case .send(_, let message) = self else { return false }
         switch message {
         case .copies, .digests, .comparison, .keys, .keyAnswer, .renew, .giveBack, .catalogueDigest, .catalogue,
-            .unsunk:
+            .unsunk, .linkProbe:
             return true
         case .receipts, .catalogueConfirmation, .admit, .admitted, .steal, .grant, .lost, .operate, .operated, .sunk,
             .improve, .improved, .inventory:

@@ -107,6 +107,7 @@ package struct CoordinatorSnapshot: Hashable, Sendable {
     package var watches: [Watch]
     /// Nodes that are there and stay, sorted; none before the node has heard of members.
     package var servingNodes: [NodeID]
+    package var links: LinkReport
 
     package var runningCount: Int { running.values.reduce(0, +) }
     package var leasedCount: Int { leased.values.reduce(0, +) }

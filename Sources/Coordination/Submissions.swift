@@ -16,8 +16,10 @@ struct PendingSubmission: Sendable {
     /// Parts of which this node is primary and that still wait for their copies.
     var ownParts = 0
     var admission = Admission()
-    let deadline: Instant
+    var deadline: Instant
     var nextLook: Instant
+    /// Whether the deadline was moved because a primary stopped answering.
+    var isExtended = false
 
     /// A primary has admitted some of the jobs. The part with the fewest copies counts.
     mutating func add(new: Int, known: Int, changed: Int, copies: Int) {

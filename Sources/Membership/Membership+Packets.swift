@@ -69,6 +69,8 @@ extension Membership {
 
     /// Corrections in one answer: with the longest labels they fit into a packet beside what every packet has.
     private static let correctionCount = 3
+    /// Their bytes together: health reports make an update longer.
+    private static let correctionByteCount = 830
 
     /// What this node knows better than the sender: members, itself included, that the packet accuses and that have
     /// refuted it. The refutation may have been lost on its way to the sender, who would convict on the strength of it;
@@ -80,9 +82,12 @@ extension Membership {
             guard let member = table[update.identity.id], member.status == .alive, member.rank > update.rank else {
                 continue
             }
-            corrections.append(
-                MemberUpdate(
-                    identity: member.identity, incarnation: member.incarnation, status: .alive, facts: member.facts))
+            let correction = MemberUpdate(
+                identity: member.identity, incarnation: member.incarnation, status: .alive, facts: member.facts)
+            guard corrections.reduce(correction.byteCount, { $0 + $1.byteCount }) <= Self.correctionByteCount else {
+                break
+            }
+            corrections.append(correction)
         }
         return corrections
     }

@@ -129,7 +129,8 @@ extension Membership {
     func toTell(_ update: MemberUpdate) -> MemberUpdate {
         var told = update
         if let facts = table[update.identity.id]?.facts {
-            told.facts = update.status == .alive || facts.standing != .serving ? facts : nil
+            let isOrdinary = facts.standing == .serving && facts.health.isEmpty
+            told.facts = update.status == .alive || !isOrdinary ? facts : nil
         }
         return told
     }
@@ -155,6 +156,7 @@ extension Membership {
                 member.facts = facts
             } else if isNewer {
                 member.facts.standing = .serving
+                member.facts.health = MemberHealth()
             }
             change(&member)
         }

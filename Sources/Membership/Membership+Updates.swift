@@ -23,6 +23,7 @@ extension Membership {
         if let standing = table[member.id]?.facts.standing, standing != member.facts.standing {
             effects.append(.event(.standingChanged(member.id, standing)))
         }
+        noticeHealth(of: member, into: &effects)
         noticeMove(of: member, into: &effects)
     }
 

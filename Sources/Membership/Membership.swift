@@ -128,6 +128,7 @@ package struct Membership: Sendable {
             // A ping is answered on the way it came; what else came with it was taken in.
             effects.append(.replyToProbe(stream, take(packet, from: nil, at: now, into: &effects)))
         case .probed(let stream, let packet): finishStreamProbe(stream, packet, at: now, into: &effects)
+        case .health(let health): changeHealth(to: health, at: now, into: &effects)
         case .standing(let standing): changeStanding(to: standing, at: now, into: &effects)
         case .address(let endpoint): changeAddress(to: endpoint, at: now, into: &effects)
         case .leave: leave(saying: .left, at: now, into: &effects)
@@ -179,7 +180,7 @@ package struct Membership: Sendable {
         case .exchangeRequested(let stream, _): effects.append(.replyToExchange(stream, .refused(.unavailable)))
         case .probeRequested(let stream, _): effects.append(.replyToProbe(stream, nil))
         case .timer, .datagram, .join, .rejoin, .discovered, .load, .exchanged, .probed, .standing, .address,
-            .leave, .leaveForRestart:
+            .health, .leave, .leaveForRestart:
             break
         }
     }

@@ -45,6 +45,8 @@ package enum MembershipInput: Hashable, Sendable {
     case probed(StreamID, GossipPacket?)
     /// This node's own standing, whenever it changes; told at once to others. Ignored once it is leaving.
     case standing(MemberStanding)
+    /// This node's health report, whenever it changes. Hand it in before the standing that it explains.
+    case health(MemberHealth)
     /// The address at which the others reach this node, whenever it changes; announced at once. Ignored once it is leaving.
     case address(Endpoint)
     /// Say good-bye; `.left` follows.
@@ -125,6 +127,8 @@ package enum MembershipEvent: Hashable, Sendable {
     case departed(NodeID)
     /// A known member, this node included, has another standing. Not told for one that is new: `appeared` has its facts.
     case standingChanged(NodeID, MemberStanding)
+    /// A known member, this node included, has another symptom, or has started or stopped to report this node as silent.
+    case healthChanged(NodeID)
     /// A running member, this node included, advertises another address than before.
     case moved(NodeID, from: Endpoint)
     /// Nothing has been heard of it for so long that it is no longer kept.

@@ -23,12 +23,15 @@ package struct MemberNews: Sendable {
 
     /// In order of their ids; those that have left are not among them.
     private static func members(_ views: [MemberView], at now: Instant) -> [ClusterMember] {
-        views.filter { $0.status != .left }.map { view in
+        let own = views.first(where: \.isSelf)?.identity.id
+        return views.filter { $0.status != .left }.map { view in
             ClusterMember(
                 id: view.identity.id, boot: view.identity.boot, isAlive: view.status.isPresent,
-                standing: view.facts.standing, zone: view.facts.zone,
+                standing: view.facts.isPassedOver && !view.isSelf ? .failing : view.facts.standing,
+                zone: view.facts.zone,
                 absence: view.status.isPresent ? .zero : max(.zero, now - view.since),
-                keepsInventories: !view.facts.version.hasPrefix("0.1."))
+                keepsInventories: !view.facts.version.hasPrefix("0.1."),
+                reportsSilence: view.facts.health.silentPeers.contains { $0 == own })
         }.sorted { $0.id < $1.id }
     }
 

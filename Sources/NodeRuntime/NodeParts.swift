@@ -98,7 +98,7 @@ struct NodeParts: Sendable {
                 own: { try await answers.ownStatus() }, logger: logger)
             cluster = try await Cluster.start(
                 ClusterSettings(facts, options), logger: logger,
-                parts: ClusterParts(commands: service, loop: loop, sources: engine.sources),
+                parts: ClusterParts(commands: service, loop: loop, sources: engine.sources, standing: standing),
                 onFatal: { ending.clusterFailed($0) })
         } catch {
             await site?.stop()

@@ -142,7 +142,7 @@ package struct StatusReport: Sendable {
             ("cost_so_far", .known(node.hasCostSoFar, node.costSoFar)),
             ("fetched_images", .known(node.hasFetchedImages, node.fetchedImages)),
             ("fetched_bytes", .known(node.hasFetchedBytes, node.fetchedBytes)),
-            ("stopped", .bool(node.stopped)),
+            ("stopped", .bool(node.stopped)), ("health", node.healthJSON),
             ("drain_reason", .known(node.hasDrainReason, node.drainReason)),
             ("cloud_notice", .known(node.hasCloudNotice, node.cloudNotice)),
             ("stealing", node.hasStealing ? .bool(node.stealing) : .null),

@@ -98,7 +98,7 @@ package struct MemberTable {
         case "dead": 6
         case "left": 7
         default:
-            if !node.ledger.isEmpty || (node.hasDatagramsBlocked && node.datagramsBlocked) {
+            if !node.ledger.isEmpty || node.hasHealth || (node.hasDatagramsBlocked && node.datagramsBlocked) {
                 2
             } else {
                 node.hasPaused && node.paused ? 4 : 5
@@ -112,7 +112,7 @@ package struct MemberTable {
         case "suspect", "draining": .doubtful
         case "left", "stopped": .gone
         default:
-            if !node.ledger.isEmpty {
+            if !node.ledger.isEmpty || node.health.passedOver {
                 .bad
             } else {
                 node.hasDatagramsBlocked && node.datagramsBlocked ? .doubtful : .plain
@@ -184,6 +184,7 @@ package struct MemberTable {
     private static func notes(_ node: Ocr_V1_NodeStatus) -> String {
         var notes: [String] = []
         if !node.ledger.isEmpty { notes.append("LEDGER CANNOT BE WRITTEN") }
+        if node.health.passedOver, node.ledger.isEmpty { notes.append("PASSED OVER") }
         if node.hasDatagramsBlocked, node.datagramsBlocked { notes.append("udp blocked") }
         // Its pages cost several times as much.
         if node.engineMode.hasPrefix("library") { notes.append("standard Tesseract engine") }

@@ -80,6 +80,8 @@ extension StatusReport {
             let count = response.nodes.filter { $0.shownState == state }.count
             if count > 0, response.nodes.count > 1 { line += ", \(count) \(state)" }
         }
+        let passedOver = response.nodes.count { $0.health.passedOver }
+        if passedOver > 0 { line += ", \(passedOver) passed over" }
         if cluster.hasShards, cluster.hasReplicas {
             line += ", \(HumanText.count(cluster.shards)) shards × \(cluster.replicas)"
         }

@@ -29,7 +29,8 @@ extension StatusReport {
 
     /// The worst first.
     package var troubles: [Trouble] {
-        batchTroubles + disks + fillingDisks + absences + unanswered + languages + readers + places + network + settings
+        batchTroubles + disks + healthTroubles + fillingDisks + absences + unanswered + languages + readers + places
+            + network + settings
             + failures
     }
 
@@ -60,6 +61,14 @@ extension StatusReport {
                 cure: "free up disk space there: it resumes automatically, and other nodes do its work meanwhile",
                 nodes: Self.names([node]))
         }
+    }
+
+    /// Unhealthy nodes, those with a symptom first. A node that says why it cannot write is among `disks`.
+    package var healthTroubles: [Trouble] {
+        let nodes = present.filter { $0.hasHealth && $0.ledger.isEmpty }.sorted { $0.name < $1.name }
+        let sick = nodes.filter { $0.health.passedOver || !$0.health.symptom.isEmpty }
+        // Silent peers explain nothing once the cause is known.
+        return (sick.isEmpty ? nodes : sick).compactMap { Trouble(health: $0) }
     }
 
     /// Those that are not full yet.

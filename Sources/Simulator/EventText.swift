@@ -22,6 +22,8 @@ extension World {
         case .died(let id, let accuser): "holds \(name(of: id)) for dead, convicted by \(name(of: accuser))"
         case .departed(let id): "knows that \(name(of: id)) has left"
         case .standingChanged(let id, let standing): "knows that \(name(of: id)) is \(standing)"
+        case .moved(let id, _): "knows that \(name(of: id)) has a new address"
+        case .healthChanged(let id): "has a new health report of \(name(of: id))"
         case .forgotten(let id): "forgets \(name(of: id))"
         case .refuted(let incarnation, let accuser):
             "refutes the accusation by \(name(of: accuser)) (incarnation \(incarnation))"
@@ -79,6 +81,8 @@ extension World {
         case .probed(_, let packet?): "\(name(of: packet.sender.id)) over TCP: \(text(packet))"
         case .probed(_, nil): "no answer over TCP"
         case .standing(let standing): "be \(standing)"
+        case .address(let endpoint): "advertise \(endpoint)"
+        case .health(let health): "report \(health.symptom?.name ?? "no symptom"), \(health.silentCount) silent peers"
         case .leave: "leave"
         case .leaveForRestart: "leave for a restart"
         }

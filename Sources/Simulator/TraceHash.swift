@@ -103,6 +103,9 @@ package struct TraceHash: Hashable, Sendable {
         case .leave: add(9)
         case .standing(let standing): add(10 << 8 | UInt64(standing.rawValue))
         case .leaveForRestart: add(20)
+        case .address(let endpoint): add(40 << 32 ^ endpoint.address.low)
+        case .health(let health):
+            add(42 << 32 | UInt64(health.symptom?.rawValue ?? 0) << 16 | UInt64(health.silentCount))
         }
     }
 
@@ -161,6 +164,8 @@ package struct TraceHash: Hashable, Sendable {
             case .rejected(let id, _, _): (36, id)
             case .identityDoubted: (37, nil)
             case .tableFull(let id): (38, id)
+            case .moved(let id, _): (41, id)
+            case .healthChanged(let id): (43, id)
             case .standingChanged(let id, let standing): (39 << 8 | UInt64(standing.rawValue), id)
             }
         add(tag)

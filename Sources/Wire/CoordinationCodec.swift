@@ -66,6 +66,8 @@ package enum CoordinationCodec {
         case .inventory(.list(let digests)): envelope.inventoryList = encode(digests)
         case .inventory(.update(let update)): envelope.inventoryUpdate = encode(update)
         case .inventory(.receipt(let number)): envelope.inventoryReceipt = number
+        case .linkProbe(.request): envelope.linkProbe = Data(count: LinkProbe.paddingByteCount)
+        case .linkProbe(.answer): envelope.linkProbeAnswer = Data(count: LinkProbe.paddingByteCount)
         }
         return envelope
     }
@@ -104,6 +106,8 @@ package enum CoordinationCodec {
         case .inventoryList(let message): .inventory(.list(try decode(message)))
         case .inventoryUpdate(let message): .inventory(.update(try decode(message, layout)))
         case .inventoryReceipt(let number): .inventory(.receipt(number))
+        case .linkProbe: .linkProbe(.request)
+        case .linkProbeAnswer: .linkProbe(.answer)
         case nil: throw .unknownKind
         }
     }

@@ -28,6 +28,16 @@ extension GossipCodec {
         message.zone = facts.zone
         message.version = facts.version
         message.standing = UInt32(facts.standing.rawValue)
+        if !facts.health.isEmpty { message.health = encode(facts.health) }
+        return message
+    }
+
+    private static func encode(_ health: MemberHealth) -> Ocr_V1_HealthMessage {
+        var message = Ocr_V1_HealthMessage()
+        message.symptom = UInt32(health.symptom?.rawValue ?? 0)
+        message.silentPeers = health.silentPeers.map { Data($0.bits.bytes) }
+        message.silentCount = UInt32(health.silentCount)
+        message.reach = UInt32(health.reach.rawValue)
         return message
     }
 
@@ -77,10 +87,23 @@ extension GossipCodec {
     }
 
     package static func decode(_ message: Ocr_V1_FactsMessage) throws(PacketError) -> MemberFacts {
-        MemberFacts(
+        var facts = MemberFacts(
             name: try label(message.name, "name"), endpoint: try decode(message.endpoint),
             zone: try label(message.zone, "zone"), version: try label(message.version, "version"),
             standing: standing(message.standing))
+        if message.hasHealth { facts.health = try decode(message.health) }
+        return facts
+    }
+
+    private static func decode(_ message: Ocr_V1_HealthMessage) throws(PacketError) -> MemberHealth {
+        var health = MemberHealth(
+            silentCount: UInt16(clamping: message.silentCount),
+            reach: LinkReach(rawValue: UInt8(clamping: message.reach)) ?? .isolated)
+        if message.symptom != 0 {
+            health.symptom = MemberSymptom(rawValue: UInt8(clamping: message.symptom)) ?? .unknown
+        }
+        for id in message.silentPeers.prefix(MemberHealth.namedPeerLimit) { health.silentPeers.append(try node(id)) }
+        return health
     }
 
     /// A standing of a later version is not serving: such a member is not given data to hold.

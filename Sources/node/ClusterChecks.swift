@@ -217,6 +217,17 @@ enum ClusterChecks {
         "\(max(1, Int((duration.inSeconds * 1_000).rounded()))) ms"
     }
 
+    // MARK: Health
+
+    /// Unhealthy members. The check fails on the node that is passed over, and warns on the others.
+    static func health(_ status: Ocr_V1_StatusResponse) -> [Finding] {
+        status.nodes.compactMap { node -> Finding? in
+            guard let trouble = Trouble(health: node) else { return nil }
+            let isOwn = node.id == status.answeredBy && node.health.passedOver
+            return Finding("health", isOwn ? .fail : .warn, trouble.text, cure: trouble.cure)
+        }
+    }
+
     // MARK: Datagrams
 
     /// What the running node dropped, and the members that datagrams do not reach.

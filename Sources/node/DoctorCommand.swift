@@ -204,7 +204,7 @@ struct DoctorCommand: AsyncParsableCommand {
             ClusterChecks.key(configuration, directory: directory),
             ClusterChecks.listen(
                 configuration, directory: directory, running: status?.own, probe: ClusterChecks.portState),
-        ] + hosts + registries + (status.map(ClusterChecks.datagrams) ?? [])
+        ] + hosts + registries + (status.map { ClusterChecks.datagrams($0) + ClusterChecks.health($0) } ?? [])
     }
 
     private static let callOptions: CallOptions = {

@@ -46,6 +46,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot write its ledger"
           description: "Free space there: the node goes on by itself."
+      - alert: OCRNodeUnhealthy
+        expr: max by (job, node, symptom) (ocr_member_unhealthy{symptom!="unwritable-ledger"}) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "Node {{ $labels.node }} cannot serve: {{ $labels.symptom }}"
+          description: >-
+            Other nodes do its work. For broken-links, check TCP firewall rules, its advertised address and the MTU;
+            for stalled-ledger, its disk; otherwise run `node doctor` there.
       - alert: OCRNodeDead
         expr: max by (job) (ocr_members{state="dead"}) > 0
         for: 2m

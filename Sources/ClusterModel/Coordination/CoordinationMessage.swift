@@ -60,6 +60,17 @@ package enum CoordinationMessage: Hashable, Sendable {
     case improve(ImproveRequest)
     /// The request of that number is decided, and what came of it committed.
     case improved(UInt64)
+
+    // MARK: Health
+    case linkProbe(LinkProbe)
+}
+
+/// Tests the link to a peer that has left a request unanswered. Not sent to releases before 0.2.
+package enum LinkProbe: Hashable, Sendable {
+    case request, answer
+
+    /// Bytes added to both on the wire, so that a path that drops full-sized packets fails the test. More than a jumbo frame.
+    package static let paddingByteCount: Int = 10_000
 }
 
 /// A copy of a record on its way between nodes; a done record always with its result (ARCHITECTURE.md#records).

@@ -40,6 +40,15 @@ extension Endpoint {
     var encodedByteCount: Int { (isIPv4 ? 6 : 18) + 1 + GossipPacket.varint(UInt64(port)) }
 }
 
+extension MemberHealth {
+    /// With its tag.
+    var encodedByteCount: Int {
+        guard !isEmpty else { return 0 }
+        let count = silentCount == 0 ? 0 : 1 + GossipPacket.varint(UInt64(silentCount))
+        return GossipPacket.nested((symptom == nil ? 0 : 2) + 18 * silentPeers.count + count + (reach == .partial ? 0 : 2))
+    }
+}
+
 extension MemberUpdate {
     /// Encoded length inside a packet, its tag included.
     package var byteCount: Int {
@@ -49,7 +58,7 @@ extension MemberUpdate {
         if statusAgeSeconds > 0 { content += 1 + GossipPacket.varint(UInt64(statusAgeSeconds)) }
         if let facts {
             let labels = [facts.name, facts.zone, facts.version].reduce(0) { $0 + GossipPacket.nested($1.utf8.count) }
-            let standing = facts.standing == .serving ? 0 : 2
+            let standing = (facts.standing == .serving ? 0 : 2) + facts.health.encodedByteCount
             content += GossipPacket.nested(labels + GossipPacket.nested(facts.endpoint.encodedByteCount) + standing)
         }
         return GossipPacket.nested(content)

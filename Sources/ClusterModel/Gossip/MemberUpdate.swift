@@ -26,7 +26,7 @@ package enum MemberStanding: UInt8, Hashable, Sendable, CaseIterable {
     case serving = 0
     /// On its way out: others take its shards over at once.
     case draining = 1
-    /// Its ledger cannot be written: others take its shards over, it hands over what it can read.
+    /// It cannot serve (see `MemberSymptom`): others take its shards over, and it hands over what it can.
     case failing = 2
 }
 
@@ -42,6 +42,8 @@ package struct MemberFacts: Hashable, Sendable {
     package var version: String
     /// Changed by the member alone, together with its incarnation.
     package var standing: MemberStanding
+    /// Changed in the same way.
+    package var health = MemberHealth()
 
     package init(
         name: String, endpoint: Endpoint, zone: String, version: String, standing: MemberStanding = .serving
@@ -78,8 +80,8 @@ package struct MemberUpdate: Hashable, Sendable {
     /// Who says so; set for suspect and dead, where a node counts how many others have found the same. The member itself
     /// where it ends for a restart.
     package var accuser: NodeID?
-    /// Set when the status is alive, in full exchanges, and when the member does not serve; left out elsewhere to save
-    /// space. So an update without them says that the member serves.
+    /// Set when the status is alive, in full exchanges, and when the member does not serve or reports on its health; left
+    /// out elsewhere to save space. So an update without them says that the member serves and is healthy.
     package var facts: MemberFacts?
     /// Seconds for which it has been dead or has left, so that all nodes forget it at about the same time; 0 for others.
     package var statusAgeSeconds: UInt32
@@ -113,6 +115,7 @@ package struct MemberUpdate: Hashable, Sendable {
         return facts.name.utf8.count <= Limits.memberLabelByteCount
             && facts.zone.utf8.count <= Limits.memberLabelByteCount
             && facts.version.utf8.count <= Limits.memberLabelByteCount
+            && facts.health.silentPeers.count <= MemberHealth.namedPeerLimit
             && facts.endpoint.port != 0 && !facts.endpoint.isUnspecified
     }
 }

@@ -116,6 +116,12 @@ extension Exposition {
             "ocr_cluster_cost_dollars_total", .counter, "Cost of all machines so far, including those that have left.",
             node.clusterCost)
         add("ocr_members", .gauge, "Members of the cluster, as this node sees them.", by: "state", node.members)
+        head("ocr_member_unhealthy", .gauge, "1 for each member that reports a symptom, as this node sees them.")
+        // Names are labels and may repeat; a series may not.
+        var seen: Set<[String]> = []
+        for member in node.unhealthyMembers where seen.insert([member.node, member.symptom]).inserted {
+            sample("ocr_member_unhealthy", [("node", member.node), ("symptom", member.symptom)], 1)
+        }
         add(
             "ocr_shards_under_replicated", .gauge, "Under-replicated shards, as this node sees them.",
             node.underReplicatedShards)

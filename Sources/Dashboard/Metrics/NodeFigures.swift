@@ -37,6 +37,8 @@ package struct NodeFigures: Sendable {
     package var stolenOut: UInt64?
     package var underReplicatedShards: UInt64?
     package var members: [(name: String, count: UInt64)] = []
+    /// Members that report a symptom or are passed over.
+    package var unhealthyMembers: [(node: String, symptom: String)] = []
     package var droppedDatagrams: [(name: String, count: UInt64)] = []
     package var suspicionsRefuted: UInt64?
     package var residentBytes: UInt64?

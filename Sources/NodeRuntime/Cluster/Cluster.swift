@@ -18,6 +18,7 @@ struct ClusterParts: Sendable {
     var commands: AdminService
     var loop: StepLoop
     var sources: NodeSources
+    var standing: OwnStanding
 }
 
 /// What the cluster part is made with; from the options and the ledger.
@@ -141,6 +142,7 @@ final class Cluster: Sendable {
                     }
                 },
                 onMembers: { feed.take($0) },
+                onTurn: { [standing = parts.standing] in standing.review(work, $0, at: $1) },
                 onRefusal: { duplicate in
                     do throws(NodeFailure) {
                         try ClusterFiles.write(double: duplicate.otherEndpoint, directory: options.dataDirectory)

@@ -20,6 +20,8 @@ final class Inbox: @unchecked Sendable {
     private var inputs: [CoordinatorInput] = []
     private var messages: [Message] = []
     private var messageByteCount = 0
+    /// Link probes overtake other messages and need no room: a long queue is not a broken link. One of each kind per peer.
+    private var probes: [CoordinatorInput] = []
     private var isClosed = false
 
     /// Puts an input in. Returns false, and does nothing, after `close`.
@@ -33,7 +35,8 @@ final class Inbox: @unchecked Sendable {
         return true
     }
 
-    /// Puts messages of a peer in, all or none. Returns false when there is no room, or after `close`: nothing was taken.
+    /// Puts messages of a peer in, all or none. Returns false when there is no room, or after `close`: nothing but
+    /// link probes was taken.
     ///
     /// - Parameter byteCount: about what they take in memory. Any one delivery fits an empty inbox.
     func put(_ delivered: [CoordinationMessage], from peer: NodeID, byteCount: Int) -> Bool {
@@ -41,6 +44,12 @@ final class Inbox: @unchecked Sendable {
         condition.lock()
         defer { condition.unlock() }
         guard !isClosed else { return false }
+        for case .linkProbe(let probe) in delivered where !probes.contains(.message(.linkProbe(probe), from: peer)) {
+            probes.append(.message(.linkProbe(probe), from: peer))
+            condition.signal()
+        }
+        let delivered = delivered.filter { !$0.isLinkProbe }
+        guard !delivered.isEmpty else { return true }
         let fits =
             messages.count + delivered.count <= Limits.inboxMessageCount
             && messageByteCount + byteCount <= Limits.inboxMessageByteCount
@@ -66,7 +75,7 @@ final class Inbox: @unchecked Sendable {
     func take(limit: Int, until deadline: ContinuousClock.Instant?) -> [CoordinatorInput]? {
         condition.lock()
         defer { condition.unlock() }
-        while inputs.isEmpty, messages.isEmpty {
+        while inputs.isEmpty, messages.isEmpty, probes.isEmpty {
             if isClosed { return nil }
             if let deadline {
                 if !condition.wait(until: deadline) { break }
@@ -74,7 +83,9 @@ final class Inbox: @unchecked Sendable {
                 condition.wait()
             }
         }
-        let received = takeMessages(limit: limit / 2)
+        let first = Array(probes.prefix(limit / 2))
+        probes.removeFirst(first.count)
+        let received = first + takeMessages(limit: limit / 2 - first.count)
         let rest = limit - received.count
         let taken: [CoordinatorInput]
         if inputs.count <= rest {

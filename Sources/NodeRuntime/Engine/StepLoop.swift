@@ -54,6 +54,8 @@ package final class StepLoop: Sendable {
     /// Transactions of the ledger since the start.
     let commits = Tally()
     private let shared = Mutex(Shared())
+    /// Raised when a step starts and when it ends, so it is odd during a step.
+    private let stepEdges = Atomic<UInt64>(0)
     let send: @Sendable (NodeID, CoordinationMessage) -> Void
     private let onEvent: @Sendable (CoordinatorEvent) -> Void
     private let onStep: @Sendable (CoordinatorSnapshot) -> Void
@@ -239,6 +241,8 @@ package final class StepLoop: Sendable {
         _ inputs: [CoordinatorInput], _ coordinator: inout Coordinator, _ ledger: any Ledger,
         _ executor: any JobExecutor
     ) throws(LedgerError) {
+        markStepEdge()
+        defer { markStepEdge() }
         var effects: [CoordinatorEffect] = []
         let now = now
         try ledger.begin()
@@ -251,6 +255,14 @@ package final class StepLoop: Sendable {
         commits.add(1)
         publish(coordinator.snapshot)
         for effect in effects { release(effect, executor) }
+    }
+
+    private func markStepEdge() { stepEdges.wrappingAdd(1, ordering: .relaxed) }
+
+    /// Identifies the step that is running; nil while the loop waits for inputs or cannot write.
+    var runningStep: UInt64? {
+        let edges = stepEdges.load(ordering: .relaxed)
+        return edges.isMultiple(of: 2) ? nil : edges
     }
 
     /// Keeps what a core needs that is made anew.

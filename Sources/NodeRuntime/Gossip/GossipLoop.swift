@@ -31,6 +31,8 @@ struct GossipHooks: Sendable {
     var onEvent: @Sendable (MembershipEvent, MemberNames) -> Void
     /// After a turn in which a member has come, gone or changed.
     var onMembers: @Sendable ([MemberView]) -> Void
+    /// After every turn.
+    var onTurn: @Sendable (Membership, Instant) -> Void
     var onRefusal: @Sendable (DuplicateIdentity) -> Void
     /// Whether a datagram may be sent to an address.
     var maySend: @Sendable (GossipPacket, Endpoint) -> Bool = { _, _ in true }
@@ -215,6 +217,7 @@ final class GossipLoop: Sendable {
             let isChanged = effects.contains { if case .event(let event) = $0 { event.changesMembers } else { false } }
             if isChanged { hooks.onMembers(core.members) }
             effects.removeAll(keepingCapacity: true)
+            hooks.onTurn(core, time)
             guard shared.withLock({ $0.items.isEmpty }) else { continue }
             socket.wait(timeout: core.nextDeadline.map { max(.zero, $0 - now) })
         }
@@ -295,7 +298,8 @@ extension MembershipEvent {
     /// Whether the view of members is another one than before: identity, presence or standing of any.
     var changesMembers: Bool {
         switch self {
-        case .appeared, .restarted, .died, .departed, .forgotten, .standingChanged, .moved, .joined: true
+        case .appeared, .restarted, .died, .departed, .forgotten, .standingChanged, .healthChanged, .moved, .joined:
+            true
         case .suspected, .cleared, .refuted, .paused, .refreshed, .datagramsBlocked, .datagramsFlow, .joinFailed,
             .joinRefused, .rejected, .identityDoubted, .tableFull:
             false

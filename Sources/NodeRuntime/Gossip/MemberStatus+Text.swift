@@ -42,6 +42,19 @@ extension Ocr_V1_NodeStatus {
         }
     }
 
+    /// Takes over the member's health report.
+    ///
+    /// - Parameter nameOf: the label of another member.
+    mutating func noteHealth(of member: MemberView, nameOf: (NodeID) -> String) {
+        let report = member.facts.health
+        guard member.status.isPresent, member.facts.isPassedOver || !report.isEmpty else { return }
+        health.passedOver = member.facts.isPassedOver
+        health.symptom = report.symptom?.name ?? ""
+        health.silentPeers = report.silentPeers.map(nameOf).sorted()
+        health.silentCount = UInt32(report.silentCount)
+        health.cutOff = report.reach != .partial
+    }
+
     private static func state(_ member: MemberView) -> String {
         switch member.status {
         case .alive:

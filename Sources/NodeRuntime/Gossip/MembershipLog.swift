@@ -3,6 +3,8 @@
 internal import ClusterModel
 internal import Logging
 internal import Membership
+internal import Results
+internal import Wire
 
 enum MembershipLog {
     static func note(_ event: MembershipEvent, _ names: MemberNames, to logger: Logger) {
@@ -25,7 +27,11 @@ enum MembershipLog {
         case .standingChanged(let id, .serving): logger.info("member \(names.text(id)) is back in service")
         case .standingChanged(let id, .draining): logger.info("member \(names.text(id)) is draining")
         case .standingChanged(let id, .failing):
-            logger.warning("member \(names.text(id)) cannot write its ledger: other nodes take over its shards")
+            if let problem = problem(of: id, names) { logger.warning("member \(problem.sentence)") }
+        case .healthChanged(let id):
+            // A change of the standing follows most symptoms, and is logged with them.
+            guard id == names.core.identity.id, let problem = problem(of: id, names) else { break }
+            logger.notice("this node: \(problem.sentence)")
         case .moved(let id, let previous):
             logger.notice("member \(names.text(id)) has changed its address from \(previous)")
         case .forgotten(let id): logger.info("member \(id) is forgotten: gone for too long")
@@ -57,6 +63,13 @@ enum MembershipLog {
         case .tableFull(let id):
             logger.error("member \(id) is rejected: the limit of \(Limits.memberCount) members is reached")
         }
+    }
+
+    private static func problem(of id: NodeID, _ names: MemberNames) -> Trouble? {
+        guard let member = names.core.view(of: id) else { return nil }
+        var node = Ocr_V1_NodeStatus(member, at: member.since)
+        node.noteHealth(of: member) { names.core.view(of: $0)?.facts.name ?? "\($0)" }
+        return Trouble(health: node)
     }
 
     private static func seconds(_ duration: Duration) -> String {

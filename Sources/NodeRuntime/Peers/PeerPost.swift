@@ -38,6 +38,8 @@ final class PeerPost: Sendable {
     private struct Outbox {
         var letters: [Letter] = []
         var byteCount = 0
+        /// Link probes go with the next delivery, however long the queue is. One of each kind.
+        var probes: [CoordinationMessage] = []
         var isDelivering = false
     }
 
@@ -61,8 +63,12 @@ final class PeerPost: Sendable {
     func post(_ message: CoordinationMessage, to peer: NodeID) {
         let letter = Letter(message: message, byteCount: message.approximateByteCount)
         let starts = state.withLock { state in
-            state.outboxes[peer, default: Outbox()].letters.append(letter)
-            state.outboxes[peer]?.byteCount += letter.byteCount
+            if !message.isLinkProbe {
+                state.outboxes[peer, default: Outbox()].letters.append(letter)
+                state.outboxes[peer]?.byteCount += letter.byteCount
+            } else if state.outboxes[peer]?.probes.contains(message) != true {
+                state.outboxes[peer, default: Outbox()].probes.append(message)
+            }
             state.counts.dropped += Self.shorten(&state.outboxes[peer, default: Outbox()])
             let starts = state.outboxes[peer]?.isDelivering == false
             state.outboxes[peer]?.isDelivering = true
@@ -109,19 +115,20 @@ final class PeerPost: Sendable {
     /// The next delivery; nil, and nobody delivers any more, when nothing waits.
     private func take(for peer: NodeID) -> [CoordinationMessage]? {
         state.withLock { state in
-            guard var outbox = state.outboxes[peer], !outbox.letters.isEmpty else {
+            guard var outbox = state.outboxes[peer], !outbox.letters.isEmpty || !outbox.probes.isEmpty else {
                 state.outboxes[peer] = nil
                 return nil
             }
             var count = 0
             var byteCount = 0
-            while count < min(outbox.letters.count, Limits.deliveryMessageCount),
+            while count < min(outbox.letters.count, Limits.deliveryMessageCount - outbox.probes.count),
                 count == 0 || byteCount + outbox.letters[count].byteCount <= Limits.deliveryByteCount
             {
                 byteCount += outbox.letters[count].byteCount
                 count += 1
             }
-            let taken = outbox.letters[..<count].map(\.message)
+            let taken = outbox.probes + outbox.letters[..<count].map(\.message)
+            outbox.probes = []
             outbox.letters.removeFirst(count)
             outbox.byteCount -= byteCount
             state.outboxes[peer] = outbox
@@ -131,6 +138,8 @@ final class PeerPost: Sendable {
 }
 
 extension CoordinationMessage {
+    var isLinkProbe: Bool { if case .linkProbe = self { true } else { false } }
+
     /// What it takes on the wire, about; for limits of memory.
     var approximateByteCount: Int {
         switch self {
@@ -167,6 +176,7 @@ extension CoordinationMessage {
         case .improve(let request):
             256 + request.specification.source.bytes.count + request.result.body.count
         case .improved: 128
+        case .linkProbe: LinkProbe.paddingByteCount
         }
     }
 }

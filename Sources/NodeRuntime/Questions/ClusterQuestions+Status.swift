@@ -31,12 +31,7 @@ extension ClusterQuestions {
         } else {
             response.cluster.nodesTotal = UInt64(survey.members.count { $0.status != .left })
             response.cluster.nodesAlive = UInt64(survey.members.count { $0.status.isPresent })
-            response.nodes = survey.members.map { member in
-                var node =
-                    survey.nodes[member.identity.id]?.node ?? Ocr_V1_NodeStatus(member, at: survey.now)
-                node.note(member, at: survey.now)
-                return node
-            }
+            response.nodes = survey.members.map { survey.status(of: $0) }
         }
         return try filtered(response, request)
     }
@@ -255,6 +250,7 @@ extension ClusterQuestions {
         let left = Int(clamping: progress.pending + progress.running)
         if progress.pending > 0 { progress.obstacle = Self.obstacle(survey) }
         if progress.obstacle.isEmpty { progress.obstacle = Self.readerObstacle(of: passes + named, survey) }
+        progress.nodeProblems = Self.nodeProblems(survey)
         progress.completeness = survey.completenessStatus(of: name == nil ? nil : wanted + passes.map(\.id))
         let completeness = progress.completeness
         // A former holder does not see what was retried at the new one.
@@ -266,6 +262,15 @@ extension ClusterQuestions {
         if let rate = survey.jobsPerSecond { progress.jobsPerSecond = rate }
         if let seconds = survey.etaSeconds(pending: left, isPaused: progress.paused) { progress.etaSeconds = seconds }
         return progress
+    }
+
+    /// Unhealthy nodes that one progress message names.
+    private static let nodeProblemLimit = 5
+
+    /// Only nodes with a symptom: silence between two nodes either ends or becomes one within seconds.
+    private static func nodeProblems(_ survey: ClusterSurvey) -> [String] {
+        let unhealthy = survey.members.filter { $0.facts.isPassedOver || $0.facts.health.symptom != nil }
+        return Array(unhealthy.compactMap { Trouble(health: survey.status(of: $0))?.sentence }.prefix(nodeProblemLimit))
     }
 
     /// The place that keeps most jobs waiting by bringing no files, and what it said; empty where none does.

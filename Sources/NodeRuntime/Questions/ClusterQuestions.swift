@@ -94,6 +94,7 @@ extension ClusterQuestions {
         var missing = ShardSet(layout: facts.layout)
         guard let placement = loop.snapshot?.placement else { return ([:], missing) }
         let others = await otherNodes()
+        let silent = loop.snapshot?.links.silent ?? []
         var byNode: [NodeID: [JobKey]] = [:]
         for key in keys {
             let shard = facts.layout.shard(of: key)
@@ -101,7 +102,8 @@ extension ClusterQuestions {
                 missing.insert(shard)
                 continue
             }
-            byNode[primary, default: []].append(key)
+            let reachable = placement.replicas(of: shard).first { placement.alive.contains($0) && !silent.contains($0) }
+            byNode[reachable ?? primary, default: []].append(key)
         }
         var found: [JobKey: Ocr_V1_JobDetail] = [:]
         for (id, wanted) in byNode.sorted(by: { $0.key < $1.key }) {

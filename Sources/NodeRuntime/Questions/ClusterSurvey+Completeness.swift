@@ -109,13 +109,15 @@ extension ClusterQuestions {
     ) async throws -> (ClusterSurvey, ClusterAudit) {
         var survey = counted
         var accounts: [NodeID: ClusterAudit.Report] = [:]
+        let passedOver = survey.passedOver
         for (id, report) in reports where !report.shortShards.isEmpty {
             var own: [BatchID: BatchAccount] = [:]
             for batch in report.batchReports {
                 own[BatchID(name: batch.name, generation: batch.generation)] = batch.account.account(
                     layout: facts.layout)
             }
-            accounts[id] = ClusterAudit.Report(accounts: own, isWritable: report.node.ledger.isEmpty)
+            accounts[id] = ClusterAudit.Report(
+                accounts: own, isWritable: report.node.ledger.isEmpty && !passedOver.contains(id))
         }
         for node in survey.choice.byNode.keys {
             for (batch, account) in accounts[node]?.accounts ?? [:] {

@@ -87,6 +87,17 @@ struct ClusterSurvey: Sendable {
             .map(\.facts.name).sorted()
     }
 
+    /// Members whose work the others have taken over. What they report may be frozen, so nobody waits for them to catch up.
+    var passedOver: Set<NodeID> { Set(members.lazy.filter(\.facts.isPassedOver).map(\.identity.id)) }
+
+    /// A member with what it answered and what gossip says about it.
+    func status(of member: MemberView) -> Ocr_V1_NodeStatus {
+        var node = nodes[member.identity.id]?.node ?? Ocr_V1_NodeStatus(member, at: now)
+        node.note(member, at: now)
+        node.noteHealth(of: member, nameOf: name(of:))
+        return node
+    }
+
     func name(of id: NodeID) -> String {
         members.first { $0.identity.id == id }?.facts.name ?? String(id.description.prefix(8))
     }
@@ -138,6 +149,8 @@ extension ShardReport {
 extension ClusterQuestions {
     /// How long one member may take to answer before the figures go without it, and say so.
     static let reportPatience = Duration.seconds(2)
+    /// The same for a member that is unlikely to answer, and whose shards others answer for.
+    private static let shortPatience = Duration.milliseconds(500)
 
     /// Asks every present member once. Only what this node itself cannot read is an error.
     ///
@@ -149,7 +162,13 @@ extension ClusterQuestions {
         let guess = ShardChoice(guessing: placement)
         let members = await cluster.value?.loop.inspect { core, _ in core.members } ?? []
         let present = members.filter { $0.status.isPresent && !$0.isSelf }
-        let asked = try await reports(of: present, guess)
+        var asked = try await reports(of: present, guess, impatientWith: unresponsive(among: members))
+        for member in members where member.facts.isPassedOver {
+            // Its replicas repeat what it cannot send, and the inventories reveal jobs that only it has.
+            for index in asked[member.identity.id]?.batchReports.indices ?? 0..<0 {
+                asked[member.identity.id]?.batchReports[index].owed = 0
+            }
+        }
         var survey = ClusterSurvey(
             members: members, nodes: asked, choice: guess, now: cluster.value?.loop.now ?? .origin)
         let shardReports = asked.compactMapValues { ShardReport($0, layout: facts.layout) }
@@ -188,9 +207,22 @@ extension ClusterQuestions {
         return (survey, asked.merging(again) { _, second in second })
     }
 
+    /// Members that are passed over for their links or a stalled disk; on a passed-over node also its silent peers.
+    private func unresponsive(among members: [MemberView]) -> Set<NodeID> {
+        var found: Set<NodeID> = []
+        for member in members where member.facts.isPassedOver {
+            if member.isSelf {
+                found.formUnion(loop.snapshot?.links.silent ?? [])
+            } else if member.facts.health.symptom == .brokenLinks || member.facts.health.symptom == .stalledLedger {
+                found.insert(member.identity.id)
+            }
+        }
+        return found
+    }
+
     /// The reports of members and of this node, each with the jobs of its shards.
     private func reports(
-        of members: [MemberView], _ choice: ShardChoice, withOwn: Bool = true
+        of members: [MemberView], _ choice: ShardChoice, withOwn: Bool = true, impatientWith: Set<NodeID> = []
     ) async throws -> [NodeID: Ocr_V1_ReportResponse] {
         let none = ShardSet(layout: facts.layout)
         let clients = cluster.value?.clients
@@ -204,7 +236,7 @@ extension ClusterQuestions {
                     group.addTask { [request] in
                         let answer = await clients.ask(
                             PeerMethod.Report.self, request, at: member.facts.endpoint, member: id,
-                            timeout: Self.reportPatience)
+                            timeout: impatientWith.contains(id) ? Self.shortPatience : Self.reportPatience)
                         return (id, try? answer.get())
                     }
                 }

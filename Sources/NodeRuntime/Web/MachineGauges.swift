@@ -81,6 +81,9 @@ extension NodeFigures {
         members = ["alive", "suspect", "draining", "stopped", "dead"].map { state in
             (state, UInt64(status.nodes.count { $0.shownState == state }))
         }
+        unhealthyMembers = status.nodes.filter { $0.health.passedOver || !$0.health.symptom.isEmpty }.map {
+            ($0.name, $0.health.symptom.isEmpty ? "unknown" : $0.health.symptom)
+        }
         droppedDatagrams = node.droppedDatagrams.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
         suspicionsRefuted = node.hasSuspicionsRefuted ? node.suspicionsRefuted : nil
         residentBytes = node.hasRssBytes ? node.rssBytes : nil

@@ -97,6 +97,7 @@ enum ClusterText {
         case .operate(let request): "operate \(request.number & 0xFFFF): \(request.operation.kind)"
         case .operated(let answer): "operated \(answer.number & 0xFFFF): \(answer.changed)"
         case .improve(let request): "improve \(request.number & 0xFFFF): \(text(request.key))"
+        case .linkProbe(let probe): "link probe \(probe)"
         case .improved(let number): "improved \(number & 0xFFFF)"
         case .inventory(.update(let update)):
             "inventory of \(update.batch.id): "

@@ -160,6 +160,7 @@ extension TraceHash {
             add(150 << 32 | request.number)
             add(request.result.digest.low)
         case .improved(let number): add(151 << 32 | number)
+        case .linkProbe(let probe): add(probe == .request ? 153 : 154)
         case .inventory(.digest(let word)), .inventory(.receipt(let word)): add(word)
         case .inventory(.list(let digests)): add(152 << 32 | digests.count)
         case .inventory(.update(let update)): add(update.number ^ update.inventory.digest)

@@ -40,6 +40,7 @@ enum MessageSize {
         case .operated: 150
         case .improve(let request): 300 + request.result.body.count
         case .improved: 50
+        case .linkProbe: LinkProbe.paddingByteCount
         }
     }
 

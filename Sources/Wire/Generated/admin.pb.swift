@@ -1356,11 +1356,46 @@ package nonisolated struct Ocr_V1_NodeStatus: @unchecked Sendable {
     set {_uniqueStorage()._stopped = newValue}
   }
 
+  /// Left out for a healthy node.
+  package var health: Ocr_V1_HealthStatus {
+    get {_storage._health ?? Ocr_V1_HealthStatus()}
+    set {_uniqueStorage()._health = newValue}
+  }
+  /// Returns true if `health` has been explicitly set.
+  package var hasHealth: Bool {_storage._health != nil}
+  /// Clears the value of `health`. Subsequent reads from it will return its default value.
+  package mutating func clearHealth() {_uniqueStorage()._health = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// What a node reports in gossip about its ability to serve.
+package nonisolated struct Ocr_V1_HealthStatus: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Other nodes have taken over its shards and its work.
+  package var passedOver: Bool = false
+
+  /// "unwritable-ledger", "stalled-ledger", "broken-links", "failing-workers" or "unknown"; empty for none.
+  package var symptom: String = String()
+
+  /// Names of up to three peers that do not answer it, and how many there are in all.
+  package var silentPeers: [String] = []
+
+  package var silentCount: UInt32 = 0
+
+  /// No peer answers it.
+  package var cutOff: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 package nonisolated struct Ocr_V1_ReaderStatus: Sendable {
@@ -2516,6 +2551,12 @@ package nonisolated struct Ocr_V1_WaitProgress: @unchecked Sendable {
   package var stalled: Bool {
     get {_storage._stalled}
     set {_uniqueStorage()._stalled = newValue}
+  }
+
+  /// One line for each unhealthy node, with the symptom and what to check.
+  package var nodeProblems: [String] {
+    get {_storage._nodeProblems}
+    set {_uniqueStorage()._nodeProblems = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -5349,7 +5390,7 @@ nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}address\0\u{1}version\0\u{1}state\0\u{1}boot\0\u{1}incarnation\0\u{3}age_seconds\0\u{1}zone\0\u{1}workers\0\u{1}busy\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{3}stolen_in\0\u{3}stolen_out\0\u{1}outbox\0\u{3}shards_primary\0\u{3}shards_held\0\u{3}jobs_per_second\0\u{3}rss_bytes\0\u{3}suspicions_refuted\0\u{3}drain_deadline\0\u{1}pid\0\u{3}uptime_seconds\0\u{1}paused\0\u{1}sandbox\0\u{1}languages\0\u{1}engine\0\u{1}slots\0\u{3}data_dir\0\u{3}dropped_datagrams\0\u{3}datagrams_blocked\0\u{3}seconds_to_drain\0\u{1}leased\0\u{1}ledger\0\u{3}refused_connections\0\u{3}malformed_requests\0\u{1}held\0\u{3}drain_reason\0\u{3}steal_answers\0\u{3}steal_ms_median\0\u{3}steal_ms_p99\0\u{4}\u{6}cloud_notice\0\u{1}stealing\0\u{2}\u{9}reused\0\u{3}waiting_seconds\0\u{3}waiting_share\0\u{3}fetched_images\0\u{3}fetched_bytes\0\u{3}instruction_set\0\u{3}engine_mode\0\u{4}\u{4}cost_per_hour\0\u{3}cost_so_far\0\u{2}\u{9}waits\0\u{1}replicas\0\u{3}join_trouble\0\u{3}keyless_members\0\u{3}address_trouble\0\u{2}$readers\0\u{4}F\u{1}web_address\0\u{3}disk_free_bytes\0\u{3}disk_bytes\0\u{2}&stopped\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}address\0\u{1}version\0\u{1}state\0\u{1}boot\0\u{1}incarnation\0\u{3}age_seconds\0\u{1}zone\0\u{1}workers\0\u{1}busy\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{3}stolen_in\0\u{3}stolen_out\0\u{1}outbox\0\u{3}shards_primary\0\u{3}shards_held\0\u{3}jobs_per_second\0\u{3}rss_bytes\0\u{3}suspicions_refuted\0\u{3}drain_deadline\0\u{1}pid\0\u{3}uptime_seconds\0\u{1}paused\0\u{1}sandbox\0\u{1}languages\0\u{1}engine\0\u{1}slots\0\u{3}data_dir\0\u{3}dropped_datagrams\0\u{3}datagrams_blocked\0\u{3}seconds_to_drain\0\u{1}leased\0\u{1}ledger\0\u{3}refused_connections\0\u{3}malformed_requests\0\u{1}held\0\u{3}drain_reason\0\u{3}steal_answers\0\u{3}steal_ms_median\0\u{3}steal_ms_p99\0\u{4}\u{6}cloud_notice\0\u{1}stealing\0\u{2}\u{9}reused\0\u{3}waiting_seconds\0\u{3}waiting_share\0\u{3}fetched_images\0\u{3}fetched_bytes\0\u{3}instruction_set\0\u{3}engine_mode\0\u{4}\u{4}cost_per_hour\0\u{3}cost_so_far\0\u{2}\u{9}waits\0\u{1}replicas\0\u{3}join_trouble\0\u{3}keyless_members\0\u{3}address_trouble\0\u{2}$readers\0\u{4}F\u{1}web_address\0\u{3}disk_free_bytes\0\u{3}disk_bytes\0\u{2}&stopped\0\u{2}\u{a}health\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -5417,6 +5458,7 @@ nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._M
     var _diskFreeBytes: UInt64? = nil
     var _diskBytes: UInt64? = nil
     var _stopped: Bool = false
+    var _health: Ocr_V1_HealthStatus? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -5492,6 +5534,7 @@ nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._M
       _diskFreeBytes = source._diskFreeBytes
       _diskBytes = source._diskBytes
       _stopped = source._stopped
+      _health = source._health
     }
   }
 
@@ -5575,6 +5618,7 @@ nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._M
         case 191: try { try decoder.decodeSingularUInt64Field(value: &_storage._diskFreeBytes) }()
         case 192: try { try decoder.decodeSingularUInt64Field(value: &_storage._diskBytes) }()
         case 230: try { try decoder.decodeSingularBoolField(value: &_storage._stopped) }()
+        case 240: try { try decoder.decodeSingularMessageField(value: &_storage._health) }()
         default: break
         }
       }
@@ -5782,6 +5826,9 @@ nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._M
       if _storage._stopped != false {
         try visitor.visitSingularBoolField(value: _storage._stopped, fieldNumber: 230)
       }
+      try { if let v = _storage._health {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 240)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -5856,10 +5903,61 @@ nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._diskFreeBytes != rhs_storage._diskFreeBytes {return false}
         if _storage._diskBytes != rhs_storage._diskBytes {return false}
         if _storage._stopped != rhs_storage._stopped {return false}
+        if _storage._health != rhs_storage._health {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_HealthStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".HealthStatus"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}passed_over\0\u{1}symptom\0\u{3}silent_peers\0\u{3}silent_count\0\u{3}cut_off\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self.passedOver) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.symptom) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.silentPeers) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.silentCount) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.cutOff) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.passedOver != false {
+      try visitor.visitSingularBoolField(value: self.passedOver, fieldNumber: 1)
+    }
+    if !self.symptom.isEmpty {
+      try visitor.visitSingularStringField(value: self.symptom, fieldNumber: 2)
+    }
+    if !self.silentPeers.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.silentPeers, fieldNumber: 3)
+    }
+    if self.silentCount != 0 {
+      try visitor.visitSingularUInt32Field(value: self.silentCount, fieldNumber: 4)
+    }
+    if self.cutOff != false {
+      try visitor.visitSingularBoolField(value: self.cutOff, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_HealthStatus, rhs: Ocr_V1_HealthStatus) -> Bool {
+    if lhs.passedOver != rhs.passedOver {return false}
+    if lhs.symptom != rhs.symptom {return false}
+    if lhs.silentPeers != rhs.silentPeers {return false}
+    if lhs.silentCount != rhs.silentCount {return false}
+    if lhs.cutOff != rhs.cutOff {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -7432,7 +7530,7 @@ nonisolated extension Ocr_V1_WaitRequest: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_WaitProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".WaitProgress"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0\u{1}outbox\0\u{3}jobs_per_second\0\u{3}eta_seconds\0\u{1}finished\0\u{1}paused\0\u{3}unknown_shards\0\u{1}unreachable\0\u{1}watches\0\u{2}\u{7}unsunk\0\u{3}sink_trouble\0\u{4}\u{13}poor_pages\0\u{3}poor_pages_complete\0\u{1}obstacle\0\u{2}\u{8}completeness\0\u{1}stalled\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0\u{1}outbox\0\u{3}jobs_per_second\0\u{3}eta_seconds\0\u{1}finished\0\u{1}paused\0\u{3}unknown_shards\0\u{1}unreachable\0\u{1}watches\0\u{2}\u{7}unsunk\0\u{3}sink_trouble\0\u{4}\u{13}poor_pages\0\u{3}poor_pages_complete\0\u{1}obstacle\0\u{2}\u{8}completeness\0\u{1}stalled\0\u{4}\u{9}node_problems\0")
 
   fileprivate class _StorageClass {
     var _pending: UInt64 = 0
@@ -7455,6 +7553,7 @@ nonisolated extension Ocr_V1_WaitProgress: SwiftProtobuf.Message, SwiftProtobuf.
     var _obstacle: String = String()
     var _completeness: Ocr_V1_CompletenessStatus? = nil
     var _stalled: Bool = false
+    var _nodeProblems: [String] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -7485,6 +7584,7 @@ nonisolated extension Ocr_V1_WaitProgress: SwiftProtobuf.Message, SwiftProtobuf.
       _obstacle = source._obstacle
       _completeness = source._completeness
       _stalled = source._stalled
+      _nodeProblems = source._nodeProblems
     }
   }
 
@@ -7523,6 +7623,7 @@ nonisolated extension Ocr_V1_WaitProgress: SwiftProtobuf.Message, SwiftProtobuf.
         case 42: try { try decoder.decodeSingularStringField(value: &_storage._obstacle) }()
         case 50: try { try decoder.decodeSingularMessageField(value: &_storage._completeness) }()
         case 51: try { try decoder.decodeSingularBoolField(value: &_storage._stalled) }()
+        case 60: try { try decoder.decodeRepeatedStringField(value: &_storage._nodeProblems) }()
         default: break
         }
       }
@@ -7595,6 +7696,9 @@ nonisolated extension Ocr_V1_WaitProgress: SwiftProtobuf.Message, SwiftProtobuf.
       if _storage._stalled != false {
         try visitor.visitSingularBoolField(value: _storage._stalled, fieldNumber: 51)
       }
+      if !_storage._nodeProblems.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._nodeProblems, fieldNumber: 60)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -7624,6 +7728,7 @@ nonisolated extension Ocr_V1_WaitProgress: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._obstacle != rhs_storage._obstacle {return false}
         if _storage._completeness != rhs_storage._completeness {return false}
         if _storage._stalled != rhs_storage._stalled {return false}
+        if _storage._nodeProblems != rhs_storage._nodeProblems {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -249,6 +249,23 @@ package nonisolated struct Ocr_V1_CoordinationEnvelope: Sendable {
     set {kind = .inventoryReceipt(newValue)}
   }
 
+  /// Both carry only padding, so that they need several full-sized packets.
+  package var linkProbe: Data {
+    get {
+      if case .linkProbe(let v)? = kind {return v}
+      return Data()
+    }
+    set {kind = .linkProbe(newValue)}
+  }
+
+  package var linkProbeAnswer: Data {
+    get {
+      if case .linkProbeAnswer(let v)? = kind {return v}
+      return Data()
+    }
+    set {kind = .linkProbeAnswer(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Kind: Equatable, Sendable {
@@ -281,6 +298,9 @@ package nonisolated struct Ocr_V1_CoordinationEnvelope: Sendable {
     case inventoryList(Ocr_V1_InventoryListMessage)
     case inventoryUpdate(Ocr_V1_InventoryUpdateMessage)
     case inventoryReceipt(UInt64)
+    /// Both carry only padding, so that they need several full-sized packets.
+    case linkProbe(Data)
+    case linkProbeAnswer(Data)
 
   }
 
@@ -1333,7 +1353,7 @@ fileprivate nonisolated let _protobuf_package = "ocr.v1"
 
 nonisolated extension Ocr_V1_CoordinationEnvelope: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CoordinationEnvelope"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}copies\0\u{1}receipts\0\u{1}digests\0\u{1}comparison\0\u{1}keys\0\u{3}key_answer\0\u{3}catalogue_digest\0\u{1}catalogue\0\u{1}admit\0\u{1}admitted\0\u{1}steal\0\u{1}grant\0\u{1}renew\0\u{1}lost\0\u{3}give_back\0\u{1}operate\0\u{1}operated\0\u{3}catalogue_confirmation\0\u{2}\u{c}sunk\0\u{1}unsunk\0\u{1}improve\0\u{1}improved\0\u{3}inventory_digest\0\u{3}inventory_list\0\u{3}inventory_update\0\u{3}inventory_receipt\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}copies\0\u{1}receipts\0\u{1}digests\0\u{1}comparison\0\u{1}keys\0\u{3}key_answer\0\u{3}catalogue_digest\0\u{1}catalogue\0\u{1}admit\0\u{1}admitted\0\u{1}steal\0\u{1}grant\0\u{1}renew\0\u{1}lost\0\u{3}give_back\0\u{1}operate\0\u{1}operated\0\u{3}catalogue_confirmation\0\u{2}\u{c}sunk\0\u{1}unsunk\0\u{1}improve\0\u{1}improved\0\u{3}inventory_digest\0\u{3}inventory_list\0\u{3}inventory_update\0\u{3}inventory_receipt\0\u{4}\u{d}link_probe\0\u{3}link_probe_answer\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1654,6 +1674,22 @@ nonisolated extension Ocr_V1_CoordinationEnvelope: SwiftProtobuf.Message, SwiftP
           self.kind = .inventoryReceipt(v)
         }
       }()
+      case 50: try {
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
+        if let v = v {
+          if self.kind != nil {try decoder.handleConflictingOneOf()}
+          self.kind = .linkProbe(v)
+        }
+      }()
+      case 51: try {
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
+        if let v = v {
+          if self.kind != nil {try decoder.handleConflictingOneOf()}
+          self.kind = .linkProbeAnswer(v)
+        }
+      }()
       default: break
       }
     }
@@ -1768,6 +1804,14 @@ nonisolated extension Ocr_V1_CoordinationEnvelope: SwiftProtobuf.Message, SwiftP
     case .inventoryReceipt?: try {
       guard case .inventoryReceipt(let v)? = self.kind else { preconditionFailure() }
       try visitor.visitSingularFixed64Field(value: v, fieldNumber: 37)
+    }()
+    case .linkProbe?: try {
+      guard case .linkProbe(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 50)
+    }()
+    case .linkProbeAnswer?: try {
+      guard case .linkProbeAnswer(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 51)
     }()
     case nil: break
     }

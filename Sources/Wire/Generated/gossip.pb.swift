@@ -84,54 +84,97 @@ package nonisolated struct Ocr_V1_FactsMessage: Sendable {
   /// not to be used.
   package var standing: UInt32 = 0
 
+  /// Left out by a healthy member. Releases before 0.2 drop it when they pass an update on.
+  package var health: Ocr_V1_HealthMessage {
+    get {_health ?? Ocr_V1_HealthMessage()}
+    set {_health = newValue}
+  }
+  /// Returns true if `health` has been explicitly set.
+  package var hasHealth: Bool {self._health != nil}
+  /// Clears the value of `health`. Subsequent reads from it will return its default value.
+  package mutating func clearHealth() {self._health = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _endpoint: Ocr_V1_EndpointMessage? = nil
+  fileprivate var _health: Ocr_V1_HealthMessage? = nil
 }
 
-package nonisolated struct Ocr_V1_UpdateMessage: Sendable {
+package nonisolated struct Ocr_V1_HealthMessage: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// 0 none, 1 unwritable ledger, 2 stalled ledger, 3 broken links, 4 failing workers. Any other number is an unknown symptom.
+  package var symptom: UInt32 = 0
+
+  /// At most 3 node ids, and how many peers are silent in all.
+  package var silentPeers: [Data] = []
+
+  package var silentCount: UInt32 = 0
+
+  /// 0 some peers answer, 1 none does but their probes arrive, 2 nothing arrives.
+  package var reach: UInt32 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Ocr_V1_UpdateMessage: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   package var identity: Ocr_V1_IdentityMessage {
-    get {_identity ?? Ocr_V1_IdentityMessage()}
-    set {_identity = newValue}
+    get {_storage._identity ?? Ocr_V1_IdentityMessage()}
+    set {_uniqueStorage()._identity = newValue}
   }
   /// Returns true if `identity` has been explicitly set.
-  package var hasIdentity: Bool {self._identity != nil}
+  package var hasIdentity: Bool {_storage._identity != nil}
   /// Clears the value of `identity`. Subsequent reads from it will return its default value.
-  package mutating func clearIdentity() {self._identity = nil}
+  package mutating func clearIdentity() {_uniqueStorage()._identity = nil}
 
-  package var incarnation: UInt32 = 0
+  package var incarnation: UInt32 {
+    get {_storage._incarnation}
+    set {_uniqueStorage()._incarnation = newValue}
+  }
 
   /// 0 alive, 1 suspect, 2 dead, 3 left.
-  package var status: UInt32 = 0
+  package var status: UInt32 {
+    get {_storage._status}
+    set {_uniqueStorage()._status = newValue}
+  }
 
   /// 16 bytes; left out for alive and left. The member's own id where it ends for a restart.
-  package var accuser: Data = Data()
+  package var accuser: Data {
+    get {_storage._accuser}
+    set {_uniqueStorage()._accuser = newValue}
+  }
 
   /// Left out only where the member is not alive and serves.
   package var facts: Ocr_V1_FactsMessage {
-    get {_facts ?? Ocr_V1_FactsMessage()}
-    set {_facts = newValue}
+    get {_storage._facts ?? Ocr_V1_FactsMessage()}
+    set {_uniqueStorage()._facts = newValue}
   }
   /// Returns true if `facts` has been explicitly set.
-  package var hasFacts: Bool {self._facts != nil}
+  package var hasFacts: Bool {_storage._facts != nil}
   /// Clears the value of `facts`. Subsequent reads from it will return its default value.
-  package mutating func clearFacts() {self._facts = nil}
+  package mutating func clearFacts() {_uniqueStorage()._facts = nil}
 
   /// Seconds that the member has been dead or has left; left out for others.
-  package var statusAgeSeconds: UInt32 = 0
+  package var statusAgeSeconds: UInt32 {
+    get {_storage._statusAgeSeconds}
+    set {_uniqueStorage()._statusAgeSeconds = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _identity: Ocr_V1_IdentityMessage? = nil
-  fileprivate var _facts: Ocr_V1_FactsMessage? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Ocr_V1_LoadMessage: Sendable {
@@ -442,7 +485,7 @@ nonisolated extension Ocr_V1_EndpointMessage: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Ocr_V1_FactsMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".FactsMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}endpoint\0\u{1}zone\0\u{1}version\0\u{1}standing\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}endpoint\0\u{1}zone\0\u{1}version\0\u{1}standing\0\u{1}health\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -455,6 +498,7 @@ nonisolated extension Ocr_V1_FactsMessage: SwiftProtobuf.Message, SwiftProtobuf.
       case 3: try { try decoder.decodeSingularStringField(value: &self.zone) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.version) }()
       case 5: try { try decoder.decodeSingularUInt32Field(value: &self.standing) }()
+      case 6: try { try decoder.decodeSingularMessageField(value: &self._health) }()
       default: break
       }
     }
@@ -480,6 +524,9 @@ nonisolated extension Ocr_V1_FactsMessage: SwiftProtobuf.Message, SwiftProtobuf.
     if self.standing != 0 {
       try visitor.visitSingularUInt32Field(value: self.standing, fieldNumber: 5)
     }
+    try { if let v = self._health {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -489,6 +536,52 @@ nonisolated extension Ocr_V1_FactsMessage: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.zone != rhs.zone {return false}
     if lhs.version != rhs.version {return false}
     if lhs.standing != rhs.standing {return false}
+    if lhs._health != rhs._health {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_HealthMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".HealthMessage"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}symptom\0\u{3}silent_peers\0\u{3}silent_count\0\u{1}reach\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.symptom) }()
+      case 2: try { try decoder.decodeRepeatedBytesField(value: &self.silentPeers) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.silentCount) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.reach) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.symptom != 0 {
+      try visitor.visitSingularUInt32Field(value: self.symptom, fieldNumber: 1)
+    }
+    if !self.silentPeers.isEmpty {
+      try visitor.visitRepeatedBytesField(value: self.silentPeers, fieldNumber: 2)
+    }
+    if self.silentCount != 0 {
+      try visitor.visitSingularUInt32Field(value: self.silentCount, fieldNumber: 3)
+    }
+    if self.reach != 0 {
+      try visitor.visitSingularUInt32Field(value: self.reach, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_HealthMessage, rhs: Ocr_V1_HealthMessage) -> Bool {
+    if lhs.symptom != rhs.symptom {return false}
+    if lhs.silentPeers != rhs.silentPeers {return false}
+    if lhs.silentCount != rhs.silentCount {return false}
+    if lhs.reach != rhs.reach {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -498,56 +591,102 @@ nonisolated extension Ocr_V1_UpdateMessage: SwiftProtobuf.Message, SwiftProtobuf
   package static let protoMessageName: String = _protobuf_package + ".UpdateMessage"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}identity\0\u{1}incarnation\0\u{1}status\0\u{1}accuser\0\u{1}facts\0\u{3}status_age_seconds\0")
 
+  fileprivate class _StorageClass {
+    var _identity: Ocr_V1_IdentityMessage? = nil
+    var _incarnation: UInt32 = 0
+    var _status: UInt32 = 0
+    var _accuser: Data = Data()
+    var _facts: Ocr_V1_FactsMessage? = nil
+    var _statusAgeSeconds: UInt32 = 0
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _identity = source._identity
+      _incarnation = source._incarnation
+      _status = source._status
+      _accuser = source._accuser
+      _facts = source._facts
+      _statusAgeSeconds = source._statusAgeSeconds
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._identity) }()
-      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.incarnation) }()
-      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.status) }()
-      case 4: try { try decoder.decodeSingularBytesField(value: &self.accuser) }()
-      case 5: try { try decoder.decodeSingularMessageField(value: &self._facts) }()
-      case 6: try { try decoder.decodeSingularUInt32Field(value: &self.statusAgeSeconds) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._identity) }()
+        case 2: try { try decoder.decodeSingularUInt32Field(value: &_storage._incarnation) }()
+        case 3: try { try decoder.decodeSingularUInt32Field(value: &_storage._status) }()
+        case 4: try { try decoder.decodeSingularBytesField(value: &_storage._accuser) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._facts) }()
+        case 6: try { try decoder.decodeSingularUInt32Field(value: &_storage._statusAgeSeconds) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._identity {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    if self.incarnation != 0 {
-      try visitor.visitSingularUInt32Field(value: self.incarnation, fieldNumber: 2)
-    }
-    if self.status != 0 {
-      try visitor.visitSingularUInt32Field(value: self.status, fieldNumber: 3)
-    }
-    if !self.accuser.isEmpty {
-      try visitor.visitSingularBytesField(value: self.accuser, fieldNumber: 4)
-    }
-    try { if let v = self._facts {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-    } }()
-    if self.statusAgeSeconds != 0 {
-      try visitor.visitSingularUInt32Field(value: self.statusAgeSeconds, fieldNumber: 6)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._identity {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if _storage._incarnation != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._incarnation, fieldNumber: 2)
+      }
+      if _storage._status != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._status, fieldNumber: 3)
+      }
+      if !_storage._accuser.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._accuser, fieldNumber: 4)
+      }
+      try { if let v = _storage._facts {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
+      if _storage._statusAgeSeconds != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._statusAgeSeconds, fieldNumber: 6)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_UpdateMessage, rhs: Ocr_V1_UpdateMessage) -> Bool {
-    if lhs._identity != rhs._identity {return false}
-    if lhs.incarnation != rhs.incarnation {return false}
-    if lhs.status != rhs.status {return false}
-    if lhs.accuser != rhs.accuser {return false}
-    if lhs._facts != rhs._facts {return false}
-    if lhs.statusAgeSeconds != rhs.statusAgeSeconds {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._identity != rhs_storage._identity {return false}
+        if _storage._incarnation != rhs_storage._incarnation {return false}
+        if _storage._status != rhs_storage._status {return false}
+        if _storage._accuser != rhs_storage._accuser {return false}
+        if _storage._facts != rhs_storage._facts {return false}
+        if _storage._statusAgeSeconds != rhs_storage._statusAgeSeconds {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -45,55 +45,44 @@ package nonisolated struct Ocr_V1_ClusterIdentityMessage: Sendable {
   package init() {}
 }
 
-package nonisolated struct Ocr_V1_StateMessage: @unchecked Sendable {
+package nonisolated struct Ocr_V1_StateMessage: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   package var cluster: Ocr_V1_ClusterIdentityMessage {
-    get {_storage._cluster ?? Ocr_V1_ClusterIdentityMessage()}
-    set {_uniqueStorage()._cluster = newValue}
+    get {_cluster ?? Ocr_V1_ClusterIdentityMessage()}
+    set {_cluster = newValue}
   }
   /// Returns true if `cluster` has been explicitly set.
-  package var hasCluster: Bool {_storage._cluster != nil}
+  package var hasCluster: Bool {self._cluster != nil}
   /// Clears the value of `cluster`. Subsequent reads from it will return its default value.
-  package mutating func clearCluster() {_uniqueStorage()._cluster = nil}
+  package mutating func clearCluster() {self._cluster = nil}
 
   package var sender: Ocr_V1_UpdateMessage {
-    get {_storage._sender ?? Ocr_V1_UpdateMessage()}
-    set {_uniqueStorage()._sender = newValue}
+    get {_sender ?? Ocr_V1_UpdateMessage()}
+    set {_sender = newValue}
   }
   /// Returns true if `sender` has been explicitly set.
-  package var hasSender: Bool {_storage._sender != nil}
+  package var hasSender: Bool {self._sender != nil}
   /// Clears the value of `sender`. Subsequent reads from it will return its default value.
-  package mutating func clearSender() {_uniqueStorage()._sender = nil}
+  package mutating func clearSender() {self._sender = nil}
 
-  package var digest: UInt64 {
-    get {_storage._digest}
-    set {_uniqueStorage()._digest = newValue}
-  }
+  package var digest: UInt64 = 0
 
   /// Whether `members` is meant, although it may be empty.
-  package var hasMembers_p: Bool {
-    get {_storage._hasMembers_p}
-    set {_uniqueStorage()._hasMembers_p = newValue}
-  }
+  package var hasMembers_p: Bool = false
 
-  package var members: [Ocr_V1_UpdateMessage] {
-    get {_storage._members}
-    set {_uniqueStorage()._members = newValue}
-  }
+  package var members: [Ocr_V1_UpdateMessage] = []
 
-  package var loads: [Ocr_V1_LoadMessage] {
-    get {_storage._loads}
-    set {_uniqueStorage()._loads = newValue}
-  }
+  package var loads: [Ocr_V1_LoadMessage] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _cluster: Ocr_V1_ClusterIdentityMessage? = nil
+  fileprivate var _sender: Ocr_V1_UpdateMessage? = nil
 }
 
 package nonisolated struct Ocr_V1_ExchangeRequest: Sendable {
@@ -1329,102 +1318,56 @@ nonisolated extension Ocr_V1_StateMessage: SwiftProtobuf.Message, SwiftProtobuf.
   package static let protoMessageName: String = _protobuf_package + ".StateMessage"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}sender\0\u{1}digest\0\u{3}has_members\0\u{1}members\0\u{1}loads\0")
 
-  fileprivate class _StorageClass {
-    var _cluster: Ocr_V1_ClusterIdentityMessage? = nil
-    var _sender: Ocr_V1_UpdateMessage? = nil
-    var _digest: UInt64 = 0
-    var _hasMembers_p: Bool = false
-    var _members: [Ocr_V1_UpdateMessage] = []
-    var _loads: [Ocr_V1_LoadMessage] = []
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _cluster = source._cluster
-      _sender = source._sender
-      _digest = source._digest
-      _hasMembers_p = source._hasMembers_p
-      _members = source._members
-      _loads = source._loads
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._cluster) }()
-        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._sender) }()
-        case 3: try { try decoder.decodeSingularFixed64Field(value: &_storage._digest) }()
-        case 4: try { try decoder.decodeSingularBoolField(value: &_storage._hasMembers_p) }()
-        case 5: try { try decoder.decodeRepeatedMessageField(value: &_storage._members) }()
-        case 6: try { try decoder.decodeRepeatedMessageField(value: &_storage._loads) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._cluster) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._sender) }()
+      case 3: try { try decoder.decodeSingularFixed64Field(value: &self.digest) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.hasMembers_p) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.members) }()
+      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.loads) }()
+      default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      try { if let v = _storage._cluster {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-      } }()
-      try { if let v = _storage._sender {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-      } }()
-      if _storage._digest != 0 {
-        try visitor.visitSingularFixed64Field(value: _storage._digest, fieldNumber: 3)
-      }
-      if _storage._hasMembers_p != false {
-        try visitor.visitSingularBoolField(value: _storage._hasMembers_p, fieldNumber: 4)
-      }
-      if !_storage._members.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._members, fieldNumber: 5)
-      }
-      if !_storage._loads.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._loads, fieldNumber: 6)
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._cluster {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._sender {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if self.digest != 0 {
+      try visitor.visitSingularFixed64Field(value: self.digest, fieldNumber: 3)
+    }
+    if self.hasMembers_p != false {
+      try visitor.visitSingularBoolField(value: self.hasMembers_p, fieldNumber: 4)
+    }
+    if !self.members.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.members, fieldNumber: 5)
+    }
+    if !self.loads.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.loads, fieldNumber: 6)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_StateMessage, rhs: Ocr_V1_StateMessage) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._cluster != rhs_storage._cluster {return false}
-        if _storage._sender != rhs_storage._sender {return false}
-        if _storage._digest != rhs_storage._digest {return false}
-        if _storage._hasMembers_p != rhs_storage._hasMembers_p {return false}
-        if _storage._members != rhs_storage._members {return false}
-        if _storage._loads != rhs_storage._loads {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs._cluster != rhs._cluster {return false}
+    if lhs._sender != rhs._sender {return false}
+    if lhs.digest != rhs.digest {return false}
+    if lhs.hasMembers_p != rhs.hasMembers_p {return false}
+    if lhs.members != rhs.members {return false}
+    if lhs.loads != rhs.loads {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

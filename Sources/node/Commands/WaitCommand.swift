@@ -98,6 +98,9 @@ package struct WaitCommand: AsyncParsableCommand {
                 if !json, !progress.obstacle.isEmpty, last?.obstacle.isEmpty ?? true {
                     Output.message("waiting: \(HumanText.printable(progress.obstacle))")
                 }
+                for problem in progress.nodeProblems where !json && last?.nodeProblems.contains(problem) != true {
+                    Output.message("warning: \(problem)")
+                }
                 last = progress
                 if json {
                     if !progress.finished { Output.resultLine(Self.json(progress, nil).line) }
@@ -163,6 +166,7 @@ package struct WaitCommand: AsyncParsableCommand {
             ("unsunk", .unsigned(progress.unsunk)), ("completeness", progress.completeness.json),
             ("sink_trouble", .known(!progress.sinkTrouble.isEmpty, progress.sinkTrouble)),
             ("obstacle", .known(!progress.obstacle.isEmpty, progress.obstacle)),
+            ("node_problems", .array(progress.nodeProblems.map { .text($0) })),
             ("poor_pages", .known(progress.hasPoorPages, progress.poorPages)),
             ("poor_pages_complete", .bool(progress.poorPagesComplete)),
             ("damaged", damaged.map { JSONValue.unsigned($0.count) } ?? .null),
