@@ -306,7 +306,7 @@ let package = Package(
         .testTarget(name: "MembershipTests", dependencies: ["ClusterModel", "Membership"], swiftSettings: optimised),
         .testTarget(
             name: "SimulatorTests",
-            dependencies: ["ClusterModel", "Coordination", "Membership", "Simulator", "simulate"],
+            dependencies: ["ClusterModel", "Coordination", "Membership", "NodeCore", "Simulator", "simulate"],
             exclude: ["Scenarios"], swiftSettings: strict),
         .testTarget(
             name: "TransportTests",

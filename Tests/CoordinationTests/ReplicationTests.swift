@@ -78,7 +78,8 @@ struct ReplicationTests {
         let number = cluster.number(withPrimary: second)
         cluster.cuts = [[first.id, second.id]]
         try cluster.submit([number], at: first)
-        try cluster.advance(.seconds(20))
+        // The deadline includes the time that a silent primary gets to be passed over.
+        try cluster.advance(.seconds(50))
         guard case .submitted(let admission)? = first.replies.last else {
             Issue.record("no answer")
             return

@@ -1,0 +1,49 @@
+// Probing of links, and submissions while a primary does not answer.
+
+import ClusterModel
+import Coordination
+import Testing
+
+@Suite struct LinkTests {
+    private func run(_ cluster: MiniCluster, seconds: Int) throws {
+        for _ in 0..<seconds { try cluster.advance(.seconds(1)) }
+    }
+
+    @Test func `healthy nodes send no probes`() throws {
+        let cluster = try MiniCluster(3)
+        try cluster.open(at: cluster.members[0])
+        try cluster.submit(0..<20, at: cluster.members[0])
+        try run(cluster, seconds: 60)
+        #expect(!cluster.sent.contains { $0.message == .linkProbe(.request) })
+    }
+
+    @Test func `a peer that receives nothing is reported until it answers again`() throws {
+        let cluster = try MiniCluster(3)
+        let (asker, deaf) = (cluster.members[0], cluster.members[2])
+        try cluster.open(at: asker)
+        cluster.cuts = [[asker.id, deaf.id]]
+        try cluster.submit(0..<20, at: asker)
+        try run(cluster, seconds: 18)
+        #expect(asker.core.snapshot.links == LinkReport(silent: [deaf.id], broken: [deaf.id], reach: .partial))
+        cluster.cuts = []
+        try run(cluster, seconds: 3)
+        #expect(asker.core.snapshot.links == LinkReport())
+    }
+
+    @Test func `a submission waits until its silent primary is passed over`() throws {
+        let cluster = try MiniCluster(3)
+        let (asker, deaf) = (cluster.members[0], cluster.members[2])
+        try cluster.open(at: asker)
+        cluster.cuts = [[asker.id, deaf.id]]
+        try cluster.submit([cluster.number(withPrimary: deaf)], at: asker)
+        try run(cluster, seconds: 25)
+        cluster.standings[deaf.id] = .failing
+        try cluster.tellMembers()
+        try run(cluster, seconds: 1)
+        guard case .submitted(let admission) = asker.replies.last else {
+            Issue.record("the submission was not answered")
+            return
+        }
+        #expect(admission.new == 1 && admission.unanswered == 0)
+    }
+}

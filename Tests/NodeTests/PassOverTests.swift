@@ -1,0 +1,29 @@
+// A real node that gossips, but that no other node can call.
+
+import Foundation
+import Testing
+
+@Suite(.waitsForPrograms)
+struct PassOverTests {
+    @Test func `a node that cannot be called is passed over and named, and the others do all the work`() throws {
+        let cluster = try RunningCluster()
+        let asked = try cluster.add("a", configuration: RunningCluster.patience)
+        try cluster.add("b", configuration: RunningCluster.patience)
+        // Like a stateful firewall: only answers to its own datagrams reach it.
+        let sick = try cluster.add(
+            "c", configuration: RunningCluster.patience, flags: ["--advertise", "127.0.0.1:\(try LoopbackPort.free())"])
+        try asked.wait("c is passed over") {
+            let member = RunningCluster.members(asked).first { $0["name"] as? String == "c" }
+            let health = member?["health"] as? [String: Any]
+            return health?["passed_over"] as? Bool == true && health?["symptom"] as? String == "broken-links"
+        }
+
+        #expect(asked.command("submit", try cluster.blankPages(12), "--batch", "after").exitCode == 0)
+        let waited = asked.command("wait", "--batch", "after")
+        #expect(waited.exitCode == 0 && waited.output.contains("12 done"), "\(waited.output)")
+        #expect(waited.errors.contains("c gossips over UDP"), "\(waited.errors)")
+        let troubles = asked.status()["troubles"] as? [[String: Any]] ?? []
+        #expect(troubles.contains { $0["nodes"] as? [String] == ["c"] }, "\(troubles)")
+        #expect(sick.command("doctor").output.contains("it is passed over"))
+    }
+}

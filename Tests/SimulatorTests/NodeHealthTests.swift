@@ -1,0 +1,110 @@
+// The health cores of several nodes, with gossip that arrives at once.
+
+import ClusterModel
+import Coordination
+import Membership
+import NodeCore
+import Testing
+
+@Suite struct NodeHealthTests {
+    private struct Fleet {
+        let ids: [NodeID]
+        var signs: [VitalSigns]
+        private var cores: [NodeHealth]
+        private var now = Instant.origin
+
+        init(_ count: Int) {
+            ids = (0..<count).map { NodeID(Bits128(high: 1, low: UInt64($0))) }
+            signs = ids.map { _ in VitalSigns() }
+            cores = ids.map { NodeHealth(node: $0) }
+        }
+
+        var aside: [Int] { cores.indices.filter { cores[$0].verdict.isPassedOver } }
+
+        /// Breaks exactly these links.
+        mutating func cut(_ pairs: [(Int, Int)]) {
+            for index in ids.indices {
+                let peers = pairs.compactMap { $0 == index ? ids[$1] : $1 == index ? ids[$0] : nil }.sorted()
+                signs[index].links = LinkReport(
+                    silent: peers, broken: peers, reach: peers.count == ids.count - 1 ? .isolated : .partial)
+            }
+        }
+
+        mutating func run(reviews: Int, every interval: Duration = .seconds(1)) {
+            for _ in 0..<reviews {
+                now = now + interval
+                let views = ids.indices.map { view(of: $0) }
+                for index in ids.indices { _ = cores[index].review(signs[index], members: views, at: now) }
+            }
+        }
+
+        private func view(of index: Int) -> MemberView {
+            let verdict = cores[index].verdict
+            var facts = MemberFacts(
+                name: "n\(index)", endpoint: Endpoint(ipv4: 0x7F00_0001, port: 1), zone: "", version: "0.2.0",
+                standing: verdict.isPassedOver ? .failing : .serving)
+            facts.health = verdict.health
+            return MemberView(
+                identity: MemberIdentity(id: ids[index], boot: Boot(1), session: 1), incarnation: 0, status: .alive,
+                facts: facts, since: .origin, load: nil, loadReceived: nil, hasDatagrams: true, isSelf: false)
+        }
+    }
+
+    @Test(arguments: [0, 4]) func `a node with bad links evicts only itself`(sick: Int) {
+        var fleet = Fleet(5)
+        fleet.cut((0..<5).filter { $0 != sick }.map { (sick, $0) })
+        fleet.run(reviews: 10)
+        #expect(fleet.aside == [sick])
+        fleet.run(reviews: 300)
+        #expect(fleet.aside == [sick])
+    }
+
+    @Test func `one end of a pairwise cut steps aside`() {
+        var fleet = Fleet(3)
+        fleet.cut([(0, 1)])
+        fleet.run(reviews: 60)
+        #expect(fleet.aside == [1])
+    }
+
+    @Test func `silence that only one end reports evicts nobody`() {
+        var fleet = Fleet(3)
+        fleet.signs[0].links = LinkReport(silent: [fleet.ids[1]], broken: [fleet.ids[1]])
+        fleet.run(reviews: 60)
+        #expect(fleet.aside.isEmpty)
+    }
+
+    @Test func `a majority stays when every link is broken`() {
+        var fleet = Fleet(5)
+        fleet.cut((0..<5).flatMap { first in (0..<first).map { (first, $0) } })
+        fleet.run(reviews: 300)
+        #expect(fleet.aside.count == 2)
+    }
+
+    @Test func `nobody steps aside when every disk stalls`() {
+        var fleet = Fleet(3)
+        for index in 0..<3 { fleet.signs[index].runningStep = 1 }
+        fleet.run(reviews: 300)
+        #expect(fleet.aside.isEmpty)
+    }
+
+    @Test func `time in which the process did not run is no stall`() {
+        var fleet = Fleet(3)
+        fleet.signs[0].runningStep = 1
+        fleet.run(reviews: 3, every: .seconds(600))
+        #expect(fleet.aside.isEmpty)
+    }
+
+    @Test func `a stalled node steps aside, and needs twice as long to return after a relapse`() {
+        var fleet = Fleet(3)
+        for cleanSeconds in [20, 40] {
+            fleet.signs[0].runningStep = UInt64(cleanSeconds)
+            fleet.run(reviews: 17)
+            #expect(fleet.aside == [0])
+            fleet.signs[0].runningStep = nil
+            fleet.run(reviews: cleanSeconds - 1)
+            #expect(fleet.aside == [0])
+            fleet.run(reviews: 3)
+            #expect(fleet.aside.isEmpty)
+        }
+    }
+}
