@@ -68,7 +68,7 @@ package struct StartCommand: AsyncParsableCommand {
         var logger = log.logger
         logger.logLevel = RunOptions.logLevel(configuration)
         do {
-            switch try await Node(options, logger: logger).run(abort: { abort($0, log, keeping: inherited) }) {
+            switch try await Node(options, logger: logger).run(abort: { abort($0, log) }) {
             case .stopped: break
             case .idle:
                 await flush(log)
@@ -91,12 +91,24 @@ package struct StartCommand: AsyncParsableCommand {
     }
 
     /// Ends a process whose shutdown hangs.
-    private static func abort(_ failure: NodeFailure?, _ log: NodeLog, keeping inherited: Set<CInt>) {
+    private static func abort(_ failure: NodeFailure?, _ log: NodeLog) {
         log.flush(lastWords: failure.map { ProgramName.spelled(Output.text(of: commandFailure($0))) })
         // A thread that waits in the kernel for a disk keeps all descriptors open even after the exit. Peers, commands and
         // workers must not wait for it; the data directory stays locked until its write has ended.
-        for file in openFiles().subtracting(inherited) where file > 2 { shutdown(file, CInt(SHUT_RDWR)) }
+        closeSockets()
         _exit(failure?.exitCode ?? 0)
+    }
+
+    /// Takes all sockets away from the threads that use them; the process must exit next.
+    private static func closeSockets() {
+        // A thread that traps over a vanished socket must not change the exit status.
+        for number in [SIGILL, SIGTRAP, SIGABRT] { signal(number) { _ in while true { Glibc.pause() } } }
+        let nothing = open("/dev/null", O_RDWR | O_CLOEXEC)
+        for file in openFiles() where file > 2 {
+            var kind: CInt = 0
+            var size = socklen_t(MemoryLayout<CInt>.size)
+            if getsockopt(file, SOL_SOCKET, SO_TYPE, &kind, &size) == 0 { dup2(nothing, file) }
+        }
     }
 
     private static func commandFailure(_ error: any Error) -> CommandFailure {

@@ -10,7 +10,9 @@ import Transport
     private static func node(_ text: String) -> Endpoint { host(text).with(port: 7_400) }
 
     private let now = Instant.origin + .seconds(100)
-    private let (lan, other, loopback) = (host("10.0.0.3"), host("192.168.9.3"), host("127.0.0.1"))
+    private let lan = host("10.0.0.3")
+    private let other = host("192.168.9.3")
+    private let loopback = host("127.0.0.1")
     private let peer = node("10.0.0.1")
     private let reached = CallBackOutcome.reported(AddressTrouble())
     private let refused = CallBackOutcome.reported(AddressTrouble(tcp: "no route"))
