@@ -48,7 +48,8 @@ extension Coordinator {
         parkedSteals = parked
     }
 
-    private var isPausedForAll: Bool { catalogue.isPaused }
+    /// After a merge, the nodes of a lineage that is not paused must be able to take the jobs of this node's shards.
+    private var isPausedForAll: Bool { catalogue.isPaused && catalogue.pauses.values.allSatisfy { $0.value == "yes" } }
 
     /// Takes as many jobs out of the queue as make both sides drain in equal time:
     /// g = (v·Wt − t·Wv) / (Wv + Wt), at most `grantCeiling` for each slot of the thief, at least one job.
