@@ -50,6 +50,9 @@ package struct NodeHealth: Sendable {
     /// How long the other nodes' reports get to arrive before this node acts on a symptom, and on a link.
     private static let symptomHold: Duration = .seconds(3)
     private static let linkHold: Duration = .seconds(5)
+    /// A node that has heard no gossip for so long reports no silent peers. The others are declaring it dead, and a report
+    /// would revive it.
+    private static let deafness: Duration = .seconds(4)
     /// After this long a symptom is no longer taken for overload of the whole cluster.
     private static let overloadPatience: Duration = .seconds(60)
     /// The time without any fault before a return. It doubles with each relapse within `probation` of a return.
@@ -94,7 +97,7 @@ package struct NodeHealth: Sendable {
             considerReturn(symptom, isClean: symptom == nil && silent.isEmpty, peers)
         } else if let symptom {
             consider(symptom, peers)
-        } else {
+        } else if silent.isEmpty || peers.lastGossip.map({ now - $0 < Self.deafness }) ?? true {
             considerLinks(to: silent, signs.links, peers)
         }
         return verdict == before ? nil : verdict
@@ -183,6 +186,8 @@ private struct PeerHealth {
     private(set) var symptomatic: [NodeID] = []
     private(set) var asideForLinks: [NodeID] = []
     private var asideCount = 0
+    /// When the latest load report of any peer arrived. Every gossip packet carries one.
+    private(set) var lastGossip: Instant?
 
     init(_ members: [MemberView], node: NodeID) {
         self.node = node
@@ -192,6 +197,7 @@ private struct PeerHealth {
                 isServing = member.facts.standing == .serving
                 continue
             }
+            if let received = member.loadReceived { lastGossip = max(lastGossip ?? received, received) }
             switch member.facts.standing {
             case .serving: if symptom == nil { sound[id] = member } else { symptomatic.append(id) }
             case .draining: break
