@@ -40,7 +40,7 @@ extension Coordinator {
     /// Starts a history, unless this node belongs to one.
     mutating func beginLineage(ledger: some Ledger) throws(LedgerError) {
         guard catalogue.lineage == 0 else { return }
-        catalogue.lineage = InventoryHash.of(node.bits.low, configuration.seed) | 2
+        catalogue.lineage = isBroken(by: .shareLineage) ? 2 : InventoryHash.of(node.bits.low, configuration.seed) | 2
         try merge(pauses: [catalogue.lineage: catalogue.settings[.paused] ?? Self.neverPaused], ledger: ledger)
         try storeLineage(ledger: ledger)
     }

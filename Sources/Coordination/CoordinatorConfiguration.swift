@@ -31,6 +31,10 @@ package struct CoordinatorConfiguration: Sendable {
     package var fetchCount = 0
     /// Whether this node has the models of a language as it is specified. Called on the core's thread, must not wait.
     package var canRead: @Sendable (String, Profile.ModelSet) -> Bool = { _, _ in true }
+    /// Slots whose workers cannot start: they get no jobs. As `canRead`.
+    package var closedSlots: @Sendable () -> Set<SlotIndex> = { [] }
+    /// The path of the folder that a failure to read this source blames; nil if it blames none.
+    package var unavailableFolder: @Sendable (Failure, SourceReference) -> String? = { _, _ in nil }
     /// Pages that a second reader of this node reads at the same time; 0 while none can be given to it. As `canRead`.
     package var readerTurns: @Sendable (String) -> Int = { _ in .max }
     /// Whether a first result in that language has pages that the named reader is to read again.
@@ -197,4 +201,14 @@ package enum Sabotage: String, CaseIterable, Hashable, Sendable {
     case admitWithoutMarks
     /// All jobs of a cell are counted together, so that later ones can stand in for lost ones.
     case admitWithoutCohorts
+    /// A removal applies to every batch of that name and generation. Carried out by the simulator's ledger.
+    case removeByName
+    /// All clusters have one lineage, so the later pause or resume wins when they merge.
+    case shareLineage
+    /// A node is primary for as long as it gossips. Carried out by the shell of the simulator.
+    case keepSickPrimaries
+    /// A node advertises the address with which it started. Carried out by the shell of the simulator.
+    case keepOldAddress
+    /// A fault of the machine is reported as a failure of the job. Carried out by the shell of the simulator.
+    case blameJobs
 }

@@ -15,7 +15,8 @@ package final class SimulatedNode {
 
     package let index: Int
     package let name: String
-    package let endpoint: Endpoint
+    /// The machine's address, which the process may not know yet.
+    package internal(set) var endpoint: Endpoint
     package let id: NodeID
     package internal(set) var state = State.stopped
     package internal(set) var core: Membership

@@ -156,6 +156,11 @@ extension World {
         cuts.datagrams.insert(Cuts.path(from.index, to.index))
     }
 
+    /// The machine gets an address in another subnet. Nobody tells its process.
+    func move(_ node: SimulatedNode, toSubnet subnet: UInt8) {
+        node.endpoint = Self.endpoint(node.index, subnet: subnet)
+    }
+
     /// All paths work again.
     package func mendPaths() { cuts = Cuts() }
 

@@ -11,6 +11,10 @@ struct Cuts {
     var oneWay: Set<Int> = []
     /// Directions in which datagrams are swallowed and TCP works.
     var datagrams: Set<Int> = []
+    /// Directions in which no TCP connection can be opened. Those of the other direction work, as with a stateful firewall.
+    var connections: Set<Int> = []
+    /// Directions that drop full-size packets, as a tunnel with a small MTU does. Datagrams are small enough.
+    var largePackets: Set<Int> = []
 
     static func path(_ from: Int, _ to: Int) -> Int { from << 32 | to }
 
@@ -21,6 +25,17 @@ struct Cuts {
 
     func passesDatagrams(_ from: Int, _ to: Int) -> Bool {
         isOpen(from, to) && (datagrams.isEmpty || !datagrams.contains(Self.path(from, to)))
+    }
+
+    /// Whether `from` can call `to` over TCP.
+    func connects(_ from: Int, _ to: Int) -> Bool {
+        isOpen(from, to) && isOpen(to, from) && (connections.isEmpty || !connections.contains(Self.path(from, to)))
+    }
+
+    /// Whether a message of that size arrives over an open connection.
+    func carries(_ byteCount: @autoclosure () -> Int, _ from: Int, _ to: Int) -> Bool {
+        largePackets.isEmpty || !largePackets.contains(Self.path(from, to))
+            || byteCount() + StreamModel.framingByteCount < StreamModel.segmentByteCount
     }
 }
 
@@ -94,7 +109,7 @@ extension World {
             caller: node.index, callerLife: node.life, stream: stream, target: target?.index ?? -1, request: request)
         queue.insert(.callTimeout(number), at: now + timeout)
         node.sentByteCount += StreamModel.acknowledgementByteCount
-        guard let target, target.state != .gone, isOpenBothWays(node, target) else { return }
+        guard let target, target.state != .gone, cuts.connects(node.index, target.index) else { return }
         if !target.isRunning {
             guard let delay = segmentsDelay([StreamModel.synTimeoutNanoseconds, StreamModel.synTimeoutNanoseconds])
             else { return }
@@ -106,15 +121,12 @@ extension World {
         let data = StreamModel.dataTimeoutNanoseconds
         guard let delay = segmentsDelay([syn, syn, data, data, data]) else { return }
         let size = byteCount(of: request)
+        guard cuts.carries(size, node.index, target.index) else { return }
         node.sentByteCount += StreamModel.handshakeByteCount + StreamModel.byteCount(message: size)
         target.sentByteCount += StreamModel.handshakeByteCount + StreamModel.acknowledgements(message: size)
         target.receivedByteCount += StreamModel.handshakeByteCount + StreamModel.byteCount(message: size)
         node.receivedByteCount += StreamModel.handshakeByteCount + StreamModel.acknowledgements(message: size)
         queue.insert(.request(number), at: Instant(nanoseconds: now.nanoseconds + delay))
-    }
-
-    private func isOpenBothWays(_ left: SimulatedNode, _ right: SimulatedNode) -> Bool {
-        cuts.isOpen(left.index, right.index) && cuts.isOpen(right.index, left.index)
     }
 
     private func refused(_ request: Call.Request) -> MembershipInput {
@@ -128,7 +140,7 @@ extension World {
         guard let call = calls[number] else { return }
         let target = nodes[call.target]
         // Cut or ended on the way: the caller waits until it gives up.
-        guard target.isRunning, isOpenBothWays(nodes[call.caller], target) else { return }
+        guard target.isRunning, cuts.connects(call.caller, call.target) else { return }
         calls[number]?.isAccepted = true
         let stream = StreamID(UInt64(number))
         switch call.request {
@@ -140,7 +152,8 @@ extension World {
     func sendReply(_ number: Int, _ reply: MembershipInput, from node: SimulatedNode) {
         guard let call = calls[number], mutedNode != node.index else { return }
         let caller = nodes[call.caller]
-        guard caller.state != .gone, isOpenBothWays(caller, node),
+        guard caller.state != .gone, cuts.connects(caller.index, node.index),
+            cuts.carries(byteCount(of: reply), node.index, caller.index),
             let delay = segmentsDelay([StreamModel.dataTimeoutNanoseconds])
         else { return }
         let size = byteCount(of: reply)

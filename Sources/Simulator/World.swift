@@ -96,13 +96,14 @@ package final class World {
     static let cluster = ClusterIdentity(name: "simulated", shardCount: 1_024, protocolVersions: 1...1)
 
     /// The address of the node with that index; the world finds the node by it again.
-    static func endpoint(_ index: Int) -> Endpoint {
-        Endpoint(ipv4: 10 << 24 | UInt32(index + 1), port: 7_400)
+    static func endpoint(_ index: Int, subnet: UInt8 = 0) -> Endpoint {
+        Endpoint(ipv4: 10 << 24 | UInt32(subnet) << 16 | UInt32(index + 1), port: 7_400)
     }
 
+    /// The node that has this address now.
     func node(at endpoint: Endpoint) -> SimulatedNode? {
-        let index = Int(endpoint.address.low & 0xFF_FFFF) - 1
-        return nodes.indices.contains(index) ? nodes[index] : nil
+        let index = Int(endpoint.address.low & 0xFFFF) - 1
+        return nodes.indices.contains(index) && nodes[index].endpoint == endpoint ? nodes[index] : nil
     }
 
     /// Forgets what was planned and who is told: plans and hooks may hold whoever owns this world. Nothing runs any more.

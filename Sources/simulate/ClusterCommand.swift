@@ -26,6 +26,8 @@ struct ClusterCommand: ParsableCommand {
         false
     @Flag(help: "Grow and shrink tenfold, lose any number of disks, interrupt submissions, and check every answer.")
     var fleet = false
+    @Flag(help: "One node half works, or two clusters merge: one such fault per seed, with default timing.")
+    var sick = false
     @Flag(help: "Print the faults and the hash of each seed.") var verbose = false
 
     private func plan(_ seed: UInt64) throws -> ClusterPlan {
@@ -36,6 +38,7 @@ struct ClusterCommand: ParsableCommand {
         }
         plan.nodes = low...high
         plan.ordersSecondPasses = redo
+        if sick { plan.kinds = ClusterPlan.Fault.sicknesses }
         if let faults {
             plan.kinds = try faults.split(separator: ",").map { name in
                 guard let kind = ClusterPlan.Fault(rawValue: String(name)) else {
@@ -43,6 +46,11 @@ struct ClusterCommand: ParsableCommand {
                 }
                 return kind
             }
+        }
+        if let kinds = plan.kinds, kinds.contains(where: ClusterPlan.Fault.sicknesses.contains),
+            !kinds.allSatisfy(ClusterPlan.Fault.sicknesses.contains) || sinks || redo || blunders || fleet
+        {
+            throw ValidationError("the faults of --sick cannot be combined with other faults or modes")
         }
         if let sabotage {
             guard let kind = Sabotage(rawValue: sabotage) else {
@@ -92,6 +100,7 @@ private final class Tally: Sendable {
         var duplicates = 0
         var answers = (all: 0, short: 0, complete: 0)
         var rest = Distribution()
+        var passingOver = Distribution()
         var nextReport = ContinuousClock.now + .seconds(10)
     }
 
@@ -119,6 +128,7 @@ private final class Tally: Sendable {
             state.answers.short += outcome.shortCount
             state.answers.complete += outcome.completeCount
             if let time = outcome.secondsToRest { state.rest.add(time) }
+            if let time = outcome.secondsToPassOver { state.passingOver.add(time) }
             if !outcome.violations.isEmpty { state.failed.append(seed) }
             if isVerbose || !outcome.violations.isEmpty { Self.print(seed, outcome) }
             guard ContinuousClock.now >= state.nextReport else { return }
@@ -153,6 +163,9 @@ private final class Tally: Sendable {
                         "\(state.answers.all), \(state.answers.short), \(state.answers.complete)"),
                     Figure("at rest after healing, median", state.rest.median().text(1) + " s"),
                     Figure("the same, longest", state.rest.maximum.text(1) + " s"),
+                    Figure(
+                        "sick node passed over, median and longest",
+                        "\(state.passingOver.median().text(1)) s, \(state.passingOver.maximum.text(1)) s"),
                     Figure("seeds with a violation", "\(state.failed.count)", target: ("0", state.failed.isEmpty)),
                 ]).text, terminator: "")
             if !state.failed.isEmpty { Swift.print("failed: \(state.failed.sorted())") }

@@ -14,9 +14,12 @@ struct ScaleCommand: ParsableCommand {
     @Option(help: "Jobs of each scenario.") var jobs = 340_000
     @Option(help: "Machines.") var nodes = 200
     @Option(help: "Slots of each.") var slots = 8
-    @Option(help: "With commas between them: even, skewed, mixed, replaced, flat.")
+    @Option(help: "With commas between them: even, skewed, mixed, replaced, flat, sick, overloaded.")
     var scenarios = "even,skewed,mixed,replaced,flat"
     @Option(help: "Machines that are replaced in that scenario.") var replacements = 20
+    @Option(help: "Machines that are sick in that scenario.") var sickNodes = 2
+    @Option(help: "Mean duration of a job, in milliseconds.")
+    var jobMilliseconds = Int(JobMix.standardMean.nanoseconds / 1_000_000)
     @Option(help: "Sizes of the clusters whose costs are compared.") var flatNodes = "10,100,200,1000"
     @Option(help: "Jobs for each slot in that comparison.") var flatJobs = 50
     @Flag(help: "Tells of the progress on stderr.") var progress = false
@@ -26,6 +29,10 @@ struct ScaleCommand: ParsableCommand {
         guard (1...5_000).contains(nodes), (1...64).contains(slots), jobs >= 100, flatJobs >= 1, interval >= 1 else {
             throw ValidationError("a cluster has 1 to 5,000 nodes of 1 to 64 slots, and 100 jobs at least")
         }
+        guard (1...600_000).contains(jobMilliseconds) else { throw ValidationError("a job takes 1 to 600,000 ms") }
+        guard !scenarios.contains("sick") || sickNodes >= 1 && nodes - sickNodes >= 3 else {
+            throw ValidationError("the scenario \"sick\" needs at least one sick machine and three healthy ones")
+        }
     }
 
     func run() throws {
@@ -34,7 +41,7 @@ struct ScaleCommand: ParsableCommand {
             "scenario", "jobs", "nodes", "slots", "busy %", "makespan / ideal", "/ perfect queue", "duplicates %",
             "stolen %", "messages / job", "kB / job", "writes / job", "hours", "wall s", "",
         ])
-        for name in scenarios.split(separator: ",") where name != "flat" {
+        for name in scenarios.split(separator: ",") where !["flat", "sick", "overloaded"].contains(name) {
             let plan: ScalePlan
             switch name {
             case "even": plan = .even(nodes: nodes, slots: slots, jobs: jobs, seed: seed)
@@ -64,7 +71,47 @@ struct ScaleCommand: ParsableCommand {
         }
         if !table.rows.isEmpty { print(table.text) }
         if scenarios.split(separator: ",").contains("flat") { try compareSizes() }
+        if scenarios.split(separator: ",").contains("sick"), try !compareWithSick() { isMissed = true }
+        if scenarios.split(separator: ",").contains("overloaded"), try !overload() { isMissed = true }
         if isMissed { throw ExitCode(1) }
+    }
+
+    /// Runs the cluster with its sick machines and without them. Returns whether the targets are met.
+    private func compareWithSick() throws -> Bool {
+        let (healthy, _) = try measure(.even(nodes: nodes - sickNodes, slots: slots, jobs: jobs, seed: seed))
+        let (sick, _) = try measure(.sick(nodes: nodes, slots: slots, jobs: jobs, count: sickNodes, seed: seed))
+        let ratio = sick.makespan.inSeconds / healthy.makespan.inSeconds
+        let isFast = sick.hasEnded && healthy.hasEnded && ratio <= ScaleFigures.sickRatioTarget
+        let faults = sick.pendingLeft + sick.copiesOff
+        print(
+            Table([
+                Figure("makespan of \(nodes - sickNodes) healthy nodes", Self.makespan(healthy)),
+                Figure("with \(sickNodes) sick nodes besides", Self.makespan(sick)),
+                Figure("ratio", ratio.text(3), target: ("at most \(ScaleFigures.sickRatioTarget)", isFast)),
+                Figure(
+                    "sick nodes passed over", "\(sick.passedOver)",
+                    target: ("\(sickNodes)", sick.passedOver == sickNodes)),
+                Figure("the last one after", sick.lastPassedOver.map { $0.inSeconds.text(1) + " s" } ?? "-"),
+                Figure("healthy nodes passed over", "\(sick.evictions)", target: ("0", sick.evictions == 0)),
+                Figure("records pending or misplaced at rest", "\(faults)", target: ("0", faults == 0)),
+            ]).text)
+        return isFast && sick.passedOver == sickNodes && sick.evictions == 0 && faults == 0
+    }
+
+    /// Runs a cluster whose nodes are all healthy and slow. Returns whether it finishes and passes over nobody.
+    private func overload() throws -> Bool {
+        let (figures, _) = try measure(.overloaded(nodes: nodes, slots: slots, jobs: jobs, seed: seed))
+        print(
+            Table([
+                Figure(
+                    "makespan of \(nodes) overloaded nodes", Self.makespan(figures), target: ("ends", figures.hasEnded)),
+                Figure("nodes passed over", "\(figures.evictions)", target: ("0", figures.evictions == 0)),
+            ]).text)
+        return figures.hasEnded && figures.evictions == 0
+    }
+
+    private static func makespan(_ figures: ScaleFigures) -> String {
+        figures.hasEnded ? figures.makespan.inSeconds.text(1) + " s" : "did not end"
     }
 
     /// What coordination costs a node, by the size of the cluster.
@@ -91,12 +138,14 @@ struct ScaleCommand: ParsableCommand {
     }
 
     private func measure(_ plan: ScalePlan) throws -> (ScaleFigures, Duration) {
+        var plan = plan
+        plan.meanJob = .milliseconds(jobMilliseconds)
         let world = ScaleWorld(plan: plan)
         world.progressInterval = .seconds(interval)
         let clock = ContinuousClock()
         let began = clock.now
         if progress {
-            world.onProgress = { world in
+            world.onProgress = { [plan] world in
                 tell(
                     "\(plan.name), \(plan.machines.count) nodes: \((world.now - .origin).inSeconds.text(0)) s, "
                         + "\(world.doneCount) done, \(world.idleSlots) idle, \(world.waiting) wait, "

@@ -2,6 +2,7 @@
 
 internal import ClusterModel
 internal import Coordination
+internal import NodeCore
 
 extension ClusterWorld {
     /// Why the cluster is not at rest yet; nil when it is.
@@ -17,6 +18,7 @@ extension ClusterWorld {
         for node in running {
             guard let core = node.core else { return "\(node.name) has no coordinator" }
             if node.drain != nil { return "\(node.name) drains: \(core.snapshot.drain.map { "\($0)" } ?? "-")" }
+            if node.health.verdict.isPassedOver { return "\(node.name) is passed over" }
             if core.placement.table != first.placement.table { return "\(node.name) has another placement" }
             if assignmentCount(node) > 0 { return "\(node.name) works" }
             let snapshot = core.snapshot

@@ -29,6 +29,18 @@ package struct ClusterViolation: Hashable, Sendable {
         case sink
         /// An answer was complete although jobs were missing, or stayed incomplete although none were.
         case answer
+        /// When two clusters merged, a live batch lost a job, or a removed one got its jobs back.
+        case merge
+        /// When two clusters merged, the pause of one changed or held up the other.
+        case pause
+        /// Work did not finish while a node was sick.
+        case progress
+        /// A sick node stayed primary for too long.
+        case detection
+        /// A healthy node was passed over.
+        case eviction
+        /// A node was passed over and taken back repeatedly, or was not taken back after it recovered.
+        case recovery
         case tombstone
         case duplicates
         /// The core's own invariants.

@@ -52,6 +52,8 @@ struct ClusterClient {
 
     var pending: [RequestID: Pending] = [:]
     var nextRequest: UInt64 = 1
+    /// The node through which all submissions go; nil for any that is not sick.
+    var gateway: ClusterNode?
     var tasks: [SubmissionTask] = []
     /// Batches whose jobs somebody has asked to be cancelled: those too that are submitted at the same time.
     var cancelled: Set<BatchID> = []
@@ -84,7 +86,7 @@ extension ClusterWorld {
             task.isDone = true
             return
         }
-        let open = open
+        let open = client.gateway.map { [$0] } ?? open.filter { !$0.isSick }
         guard !open.isEmpty else { return after(.seconds(2)) { $0.goOn(with: task) } }
         let node = open[chance.number(below: open.count)]
         let draft = BatchDraft(

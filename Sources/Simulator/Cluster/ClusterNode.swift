@@ -18,6 +18,8 @@ package final class ClusterNode {
     let member: SimulatedNode
     let disk: SimulatedDisk
     let slotCount: Int
+    /// Which of two separate clusters it started in. Its seeds are of the same one.
+    var side: Int = 0
     /// Rises with each coordinator; what was meant for an earlier one is lost with it.
     var life = 0
     /// Nil while the process does not run, or its ledger has failed.
@@ -48,6 +50,19 @@ package final class ClusterNode {
     weak var world: World?
     /// The ledger has failed: the process waits for space.
     var hasFailed = false
+    /// It has a `Sickness`, and clients avoid it.
+    var isSick: Bool = false
+    /// Its workers fail every job.
+    var isBroken: Bool = false
+    /// The next step that writes hangs in its commit, and this is the one that does.
+    var isDiskStalled: Bool = false
+    var stalledStep: [CoordinatorEffect]?
+    /// Identifies the latest step.
+    var stepNumber: UInt64 = 0
+    /// The health core of the running process.
+    var health: NodeHealth
+    /// By the index of the peer.
+    var outboxes: [Int: SimulatedOutbox] = [:]
     /// Mean time of a commit.
     var commitMean = Duration.milliseconds(2)
     /// Factor of all jobs' durations.
@@ -83,6 +98,7 @@ package final class ClusterNode {
         self.member = member
         self.disk = disk
         self.slotCount = slotCount
+        health = NodeHealth(node: member.id)
     }
 
     package var name: String { member.name }
@@ -91,6 +107,9 @@ package final class ClusterNode {
     var isRunning: Bool { member.isRunning }
     /// Whether clients can talk to it.
     var isOpen: Bool { isRunning && core != nil && isJoined }
+
+    /// What it announces while its ledger can be written.
+    var standing: MemberStanding { drain == .leave ? .draining : health.verdict.isPassedOver ? .failing : .serving }
 
     /// The process has ended.
     func stopCore() {
@@ -102,6 +121,8 @@ package final class ClusterNode {
         inbox = []
         slots = []
         stepAt = nil
+        stalledStep = nil
+        outboxes = [:]
         isJoined = false
         isViewStale = false
         news = MemberNews()

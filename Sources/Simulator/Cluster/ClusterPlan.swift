@@ -37,11 +37,18 @@ package struct ClusterPlan: Sendable {
         case slowNode, workerDeaths, sources
         case retry, cancel, relabel, pauseCluster, pauseNode, removal, resubmission
         case copiedDisk, tightDisk, silentHost, farHost, lackedLanguage, proof
+        case tcpDown, udpDown, largeMessages, oneWayCut, pairCut, badLinks
+        case stalledDisk, changedAddress, brokenMachine, overload, merge
 
         package static let blunders: [Fault] = [
             .copiedDisk, .tightDisk, .silentHost, .farHost, .lackedLanguage, .proof,
         ]
-        static let usual = allCases.filter { !blunders.contains($0) }
+        /// A run has only one of these, and no other fault (SicknessDriver, MergeDriver).
+        package static let sicknesses: [Fault] = [
+            .tcpDown, .udpDown, .largeMessages, .oneWayCut, .pairCut, .badLinks, .stalledDisk, .changedAddress,
+            .brokenMachine, .overload, .merge,
+        ]
+        static let usual = allCases.filter { !blunders.contains($0) && !sicknesses.contains($0) }
     }
 
     package struct Outcome: Sendable {
@@ -49,6 +56,8 @@ package struct ClusterPlan: Sendable {
         package var faults: [String] = []
         /// From healing until the cluster is at rest.
         package var secondsToRest: Double?
+        /// From the start of a sickness until every healthy node passed the sick one over.
+        package var secondsToPassOver: Double?
         package var hash: UInt64 = 0
         package var stepCount = 0
         package var jobCount = 0
@@ -70,12 +79,18 @@ package struct ClusterPlan: Sendable {
 
     package func run(trace: ((ClusterWorld, ClusterNode, String) -> Void)? = nil) -> Outcome {
         var chance = Chance(seed: seed)
-        let settings = drawSettings(&chance)
+        let sickness = drawSickness()
+        let settings = sickness.map { drawSettings(for: $0, &chance) } ?? drawSettings(&chance)
         let world = ClusterWorld(seed: seed, settings: settings)
         defer { world.world.close() }
         world.onTrace = trace
         world.world.eventLimit = Self.eventLimit
-        var outcome = isFleet ? FleetDriver(world: world, chance: chance).run(healingBound) : drive(world, chance)
+        var outcome =
+            switch sickness {
+            case .merge?: MergeDriver(world: world, chance: chance).run(healingBound)
+            case let kind?: SicknessDriver(world: world, chance: chance, kind: kind).run(healingBound)
+            case nil: isFleet ? FleetDriver(world: world, chance: chance).run(healingBound) : drive(world, chance)
+            }
         if world.stepCount >= Self.stepLimit || world.world.eventCount >= Self.eventLimit {
             world.violate(.rest, "\(world.stepCount) steps: nodes answer each other without end")
         }
@@ -107,6 +122,30 @@ package struct ClusterPlan: Sendable {
         }
         outcome.faults = driver.log
         return outcome
+    }
+
+    /// The kinds take turns, so that a seed gives the same run when its kind is named alone.
+    private func drawSickness() -> Fault? {
+        guard let named = kinds?.filter(Fault.sicknesses.contains), !named.isEmpty else { return nil }
+        return named[Int(seed % UInt64(named.count))]
+    }
+
+    /// A small cluster with the timing of a real one.
+    private func drawSettings(for sickness: Fault, _ chance: inout Chance) -> ClusterSettings {
+        var settings = ClusterSettings()
+        let least = max(nodes.lowerBound, sickness == .merge ? 2 : sickness == .badLinks ? 4 : 3)
+        let span = max(1, nodes.upperBound - least + 1)
+        settings.nodeCount = least + chance.number(below: min(span, chance.happens(0.9) ? 3 : 7))
+        settings.replicas = chance.happens(0.7) ? 3 : 2
+        settings.layout = ShardLayout(exponent: 3 + chance.number(below: 2))
+        settings.zoneCount = chance.happens(0.3) ? 3 : 0
+        settings.clockDriftPartsPerMillion = chance.happens(0.3) ? 200 : 0
+        settings.commitMean = chance.uniform(.microseconds(200), .milliseconds(8))
+        settings.timing = CoordinatorTiming()
+        settings.sabotage = sabotage
+        settings.deliversInCalls = sickness != .merge
+        if sickness == .merge { settings.strangerCount = 1 + chance.number(below: settings.nodeCount - 1) }
+        return settings
     }
 
     private func drawSettings(_ chance: inout Chance) -> ClusterSettings {

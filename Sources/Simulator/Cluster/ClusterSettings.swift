@@ -6,6 +6,8 @@ internal import Synchronization
 
 package struct ClusterSettings: Sendable {
     package var nodeCount = 3
+    /// The last so many of the nodes start as a cluster of their own.
+    package var strangerCount: Int = 0
     package var replicas = 3
     package var layout = ShardLayout(exponent: 4)
     package var slots: ClosedRange<Int> = 1...3
@@ -36,6 +38,8 @@ package struct ClusterSettings: Sendable {
     package var excusesMoves = true
     /// Any number of disks may be lost (FleetDriver).
     package var isFleet = false
+    /// Messages travel in calls, which may hang (ClusterWorld+Deliveries), instead of one by one.
+    package var deliversInCalls: Bool = false
     package var sabotage: Set<Sabotage> = []
 
     package init() {

@@ -3,6 +3,7 @@
 internal import ClusterModel
 internal import Coordination
 internal import Ledger
+internal import NodeCore
 
 extension ClusterWorld {
     /// How long a node looks for the others before it takes itself for the only one, as the shell does.
@@ -24,8 +25,9 @@ extension ClusterWorld {
     }
 
     func start(_ node: ClusterNode) {
-        let others = nodes.filter { $0 !== node && !$0.isGone }
+        let others = nodes.filter { $0 !== node && !$0.isGone && $0.side == node.side }
         node.hasFailed = false
+        node.health = NodeHealth(node: node.id)
         world.start(node.member, seeds: Array(others.prefix(3).map(\.member)))
         // The first node of a cluster has nobody to ask, and neither has the last one.
         node.isJoined = others.isEmpty
@@ -49,7 +51,7 @@ extension ClusterWorld {
         startCore(node)
         node.isJoined = true
         node.isViewStale = true
-        world.change(node.member, to: .serving)
+        world.change(node.member, to: node.standing)
         tellMembers(node)
     }
 
@@ -198,7 +200,7 @@ extension ClusterWorld {
         guard let mode = node.drain else { return }
         node.drain = nil
         take(.cancelDrain, by: node)
-        if mode == .leave { world.change(node.member, to: .serving) }
+        if mode == .leave { world.change(node.member, to: node.standing) }
         allowDuplicates(ofMove: node)
     }
 

@@ -73,9 +73,10 @@ extension ClusterWorld {
         return nil
     }
 
-    /// Everything that has ended is in the sink, and its text nowhere else.
+    /// Everything that has ended is in the sink, and its text nowhere else. A second pass has no sink: its better results
+    /// get there as those of the first batch.
     func checkSink(_ record: Record, _ holders: [ClusterNode]) {
-        guard settings.writesToSinks, record.outcome != .pending else { return }
+        guard settings.writesToSinks, record.outcome != .pending, jobs[record.key]?.first == nil else { return }
         if !sunk.contains(SunkLine(record)) { violate(.sink, "\(ClusterText.text(record)) is not in the sink") }
         for node in holders where record.outcome == .done {
             do throws(LedgerError) {

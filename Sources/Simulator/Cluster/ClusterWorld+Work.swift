@@ -34,12 +34,13 @@ extension ClusterWorld {
     }
 
     private enum Ending: Hashable {
-        case result, death
+        case result, death, machineFault
         case failure(Failure)
     }
 
     private func ending(of job: SimulatedJob, in language: String, at node: ClusterNode) -> Ending {
         let transient = Ending.failure(Failure(.workerKilled, "signal 9"))
+        if node.isBroken { return .machineFault }
         if node.lacked.contains(language) { return .failure(Failure(.languageUnavailable, language)) }
         if node.sourcesReturn > now { return .failure(Failure(.sourceUnreachable, "nobody has it")) }
         switch job.conduct {
@@ -61,6 +62,15 @@ extension ClusterWorld {
             crash(node)
             // Somebody starts it again before long.
             return after(chance.uniform(.seconds(1), .seconds(5))) { $0.restart(node) }
+        case .machineFault where settings.sabotage.contains(.blameJobs):
+            end(slot, of: node, .failed(Failure(.workerCrashed, "the models do not load")))
+        case .machineFault:
+            // The shell's test page fails too, so the language counts as missing here.
+            if node.isBroken, !node.lacked.contains(assignment.specification.language) {
+                node.lacked.insert(assignment.specification.language)
+                node.lackedSince = now
+            }
+            end(slot, of: node, .returned)
         case .failure(let failure):
             if !failure.code.maySucceedElsewhere { jobs.edit(assignment.key) { $0.transientFailures += 1 } }
             end(slot, of: node, .failed(failure))

@@ -12,6 +12,7 @@
 
 package import ClusterModel
 internal import Coordination
+internal import Ledger
 internal import Membership
 internal import NodeCore
 
@@ -41,7 +42,8 @@ package final class ClusterWorld {
     var doubles: [NodeID: Instant] = [:]
     /// Disks lost so far, apart from those of drained nodes.
     var lossCount = 0
-    private var effects: [CoordinatorEffect] = []
+    /// A blocked connection fails at once instead of timing out.
+    var refusesConnections: Bool = false
 
     package init(seed: UInt64, settings: ClusterSettings) {
         self.settings = settings
@@ -63,6 +65,7 @@ package final class ClusterWorld {
         }
         world.onBoot = { [unowned self] _, member in if member.index < nodes.count { boot(nodes[member.index]) } }
         for _ in 0..<settings.nodeCount { addNode() }
+        for node in nodes.suffix(settings.strangerCount) { node.side = 1 }
         for node in nodes { start(node) }
     }
 
@@ -85,7 +88,7 @@ package final class ClusterWorld {
     private func hear(_ event: MembershipEvent, _ node: ClusterNode) {
         switch event {
         case .joined: node.isJoined = true
-        case .appeared, .restarted, .died, .departed, .forgotten, .standingChanged: break
+        case .appeared, .restarted, .died, .departed, .forgotten, .standingChanged, .healthChanged: break
         default: return
         }
         node.isViewStale = true
@@ -105,8 +108,10 @@ package final class ClusterWorld {
         guard node.life == life, let core = node.core else { return }
         after(.seconds(1)) { $0.tellLoads(node, life) }
         guard !world.isHeldUp(node.member) else { return }
+        let snapshot = core.snapshot
+        reviewHealth(of: node, links: snapshot.links)
         let figures = LoadFigures(
-            of: core.snapshot, busy: node.slots.count { $0.running != nil }, isDraining: node.drain != nil)
+            of: snapshot, busy: node.slots.count { $0.running != nil }, isDraining: node.drain != nil)
         if figures != node.member.figures {
             node.member.figures = figures
             world.deliver(.load(figures), to: node.member)
@@ -144,8 +149,10 @@ package final class ClusterWorld {
     }
 
     private func step(_ node: ClusterNode) {
-        guard node.core != nil else { return }
+        guard node.core != nil, node.stalledStep == nil else { return }
         stepCount += 1
+        node.stepNumber += 1
+        let changeCount = node.disk.ledger.changeCount
         let local = node.member.local(now)
         let inputs: [CoordinatorInput]
         if node.inbox.count > Limits.stepInputCount {
@@ -181,11 +188,16 @@ package final class ClusterWorld {
         for effect in effects { hash.add(effect) }
         checkStep(node, inputs, effects)
         guard node.core != nil else { return }
+        if node.isDiskStalled, node.disk.ledger.changeCount != changeCount {
+            trace(node, "the commit hangs")
+            node.stalledStep = effects
+            return
+        }
         finish(node, effects)
     }
 
     /// The commit takes its time; then the effects are released.
-    private func finish(_ node: ClusterNode, _ effects: [CoordinatorEffect]) {
+    func finish(_ node: ClusterNode, _ effects: [CoordinatorEffect]) {
         let took = chance.exponential(mean: node.commitMean) + .microseconds(100)
         node.busyUntil = now + took
         if !effects.isEmpty {
@@ -245,6 +257,7 @@ package final class ClusterWorld {
     // MARK: Messages
 
     func send(_ message: CoordinationMessage, from node: ClusterNode, to id: NodeID) {
+        if settings.deliversInCalls, let target = byID[id] { return post(message, from: node, to: target) }
         guard let target = reached(id, from: node), target.isRunning, target.core != nil, isOpen(node, target) else {
             return noteLost(message)
         }

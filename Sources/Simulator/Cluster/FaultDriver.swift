@@ -23,7 +23,7 @@ struct FaultDriver {
         } else {
             let share = self.chance.uniform(.milliseconds(100), .milliseconds(700)).inSeconds
             var drawn: [ClusterPlan.Fault] = []
-            let all = hasBlunders ? ClusterPlan.Fault.allCases : ClusterPlan.Fault.usual
+            let all = ClusterPlan.Fault.usual + (hasBlunders ? ClusterPlan.Fault.blunders : [])
             for kind in all where self.chance.happens(share) { drawn.append(kind) }
             self.kinds = drawn
         }

@@ -56,7 +56,7 @@ final class FleetSubmission {
 
     private func sendChunks(_ record: SubmissionRecord, through node: ClusterNode) {
         while inFlight < Self.windowCount, !unsent.isEmpty {
-            let entries = unsent.prefix(Self.chunkCount).map(entry)
+            let entries = unsent.prefix(Self.chunkCount).map { world.soundJob($0, in: batch) }
             unsent = unsent.dropFirst(Self.chunkCount)
             inFlight += 1
             ask(node, { .submit($0, entries) }) { [self] reply in
@@ -77,18 +77,6 @@ final class FleetSubmission {
             isConfirmed = true
             isRunning = false
         }
-    }
-
-    private func entry(_ number: Int) -> Submission {
-        let key = JobBook.key(batch, number)
-        world.jobs.add(
-            SimulatedJob(
-                key: key, batch: batch, conduct: .succeeds, duration: .milliseconds(20 + number % 7 * 60),
-                language: "deu",
-                mayBeGone: false),
-            key: key)
-        return Submission(
-            key: key, specification: JobSpecification(batch: batch, source: world.source(number), language: "deu"))
     }
 
     private func announce(_ record: SubmissionRecord, through node: ClusterNode, then next: @escaping () -> Void) {

@@ -43,6 +43,10 @@ package struct Mutation: Sendable {
         case .returnAfterProbe: Mutation(sabotage, [.tightDisk], 3...5)
         case .ignoreQuality: Mutation(sabotage, [.partition], 2...5, ordersSecondPasses: true)
         case .admitWithoutMarks, .admitWithoutCohorts: Mutation(sabotage, nil, 2...3)
+        case .removeByName, .shareLineage: Mutation(sabotage, [.merge], 2...4)
+        case .keepSickPrimaries: Mutation(sabotage, [.tcpDown, .largeMessages, .pairCut, .stalledDisk], 3...5)
+        case .keepOldAddress: Mutation(sabotage, [.changedAddress], 3...5)
+        case .blameJobs: Mutation(sabotage, [.brokenMachine], 3...5)
         }
     }
 

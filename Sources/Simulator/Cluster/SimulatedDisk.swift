@@ -35,10 +35,12 @@ final class SimulatedDisk: Ledger {
     /// Changes of this node's making that were owed to all replicas of this table, by job.
     var broadcasts: [JobKey: PlacementTable] = [:]
     private let overwrites: Bool
+    private let forgetsCreations: Bool
 
     init(layout: ShardLayout, node: NodeID, sabotage: Set<Sabotage>) {
         ledger = InMemoryLedger(layout: layout, node: node)
         overwrites = sabotage.contains(.overwriteInsteadOfMerge)
+        forgetsCreations = sabotage.contains(.removeByName)
     }
 
     /// An image of the disk as it is, to be restored later. Outside of a transaction.
@@ -121,7 +123,12 @@ final class SimulatedDisk: Ledger {
 
     // MARK: Batches
 
-    func merge(_ batch: Batch) throws(LedgerError) -> Batch { try ledger.merge(batch) }
+    func merge(_ batch: Batch) throws(LedgerError) -> Batch {
+        var batch = batch
+        if forgetsCreations { (batch.creations, batch.createdSeconds) = ([], 0) }
+        return try ledger.merge(batch)
+    }
+
     func batch(_ id: BatchID) throws(LedgerError) -> Batch? { try ledger.batch(id) }
     func batches() throws(LedgerError) -> [Batch] { try ledger.batches() }
     func dropRemoved(limit: Int) throws(LedgerError) -> Int { try ledger.dropRemoved(limit: limit) }

@@ -1,4 +1,4 @@
-// How long jobs take: what `tesseract` needed for each image of a corpus of real pages.
+// How long jobs take: what `tesseract` needed for each image of a corpus of real pages, scaled to a given mean.
 
 internal import ClusterModel
 
@@ -33,9 +33,14 @@ package struct JobMix: Sendable {
     private let jobs: [(language: String, nanoseconds: Int64)]
     private let seed: UInt64
 
-    package init(seed: UInt64) {
+    /// Mean CPU time per page of that corpus with the fast engine (docs/reference/benchmarks.md#recognition).
+    package static let standardMean: Duration = .milliseconds(390)
+
+    package init(seed: UInt64, mean: Duration) {
         self.seed = seed
-        jobs = Self.measured.flatMap { language, tenths in tenths.map { (language, $0 * 100_000_000) } }
+        let all = Self.measured.flatMap(\.tenths)
+        let unit = mean.nanoseconds * Int64(all.count) / all.reduce(0, +)
+        jobs = Self.measured.flatMap { language, tenths in tenths.map { (language, $0 * unit) } }
     }
 
     /// The longest of all jobs at speed 1.

@@ -24,6 +24,10 @@ package struct ScaleFigures: Sendable {
     /// Machines that were replaced, and those that were cut off before they were safe.
     package internal(set) var replaced = 0
     package internal(set) var cutOff = 0
+    /// How often a sick node and how often a healthy one was passed over, and when that happened last.
+    package internal(set) var passedOver: Int = 0
+    package internal(set) var evictions: Int = 0
+    package internal(set) var lastPassedOver: Duration?
     /// From the notice to the end of the drain.
     package internal(set) var drains = Distribution()
     /// When everything was at rest: records that were not done, and copies that were missing or too many.
@@ -52,6 +56,8 @@ package struct ScaleFigures: Sendable {
     package static let busyTarget = 0.98
     package static let ratioTarget = 1.03
     package static let duplicateTarget = 0.001
+    /// The makespan with sick machines, relative to that of the healthy ones alone.
+    package static let sickRatioTarget: Double = 1.05
 
     /// The targets that were missed, and what must never happen, in a few words each.
     ///
@@ -65,6 +71,7 @@ package struct ScaleFigures: Sendable {
         if busyShare < Self.busyTarget { missed.append("busy") }
         if min(ratio, queueRatio) > Self.ratioTarget { missed.append("makespan") }
         if plan.replacementCount == 0, duplicateShare > Self.duplicateTarget { missed.append("duplicates") }
+        if evictions > 0 { missed.append("\(evictions) healthy machines passed over") }
         if cutOff > 0 { missed.append("\(cutOff) machines cut off") }
         return missed
     }

@@ -3,6 +3,8 @@
 internal import ClusterModel
 internal import Coordination
 internal import Ledger
+internal import Membership
+internal import NodeCore
 
 final class ScaleNode {
     struct Slot {
@@ -24,6 +26,10 @@ final class ScaleNode {
     /// What the step under way releases when it is committed.
     var effects: [CoordinatorEffect] = []
     var isStepping = false
+    var stepNumber: UInt64 = 0
+    var health: NodeHealth
+    /// The members as it last heard of them.
+    var views: [MemberView] = []
     /// When the core wants to be called again.
     var timer: Instant?
     /// Its figures as of the last time that somebody heard them.
@@ -38,6 +44,7 @@ final class ScaleNode {
         self.index = index
         id = configuration.node
         self.machine = machine
+        health = NodeHealth(node: configuration.node)
         ledger = InMemoryLedger(layout: configuration.layout, node: configuration.node)
         coordinator = Coordinator(configuration: configuration)
         slots = Array(repeating: Slot(), count: machine.slots)

@@ -4,11 +4,21 @@ internal import ClusterModel
 
 /// A cluster and its work.
 package struct ScalePlan: Sendable, CustomStringConvertible {
+    /// How a machine that keeps gossiping fails to serve.
+    package enum Sickness: Hashable, Sendable, CaseIterable {
+        /// No coordination message reaches or leaves it.
+        case tcpDown
+        /// Its first commit never returns.
+        case stalledDisk
+    }
+
     /// A machine: how many slots, and how fast they are.
     package struct Machine: Hashable, Sendable {
         package var slots: Int
         /// Work that a slot does in a second.
         package var speed: Double
+        /// What is wrong with it for the whole run.
+        package var sickness: Sickness?
 
         package init(slots: Int, speed: Double = 1) {
             self.slots = slots
@@ -23,6 +33,12 @@ package struct ScalePlan: Sendable, CustomStringConvertible {
     package var clientCount: Int
     /// Machines that get notice of their end, one after the other, and are replaced.
     package var replacementCount = 0
+    /// The mean duration of a job at speed 1.
+    package var meanJob: Duration = JobMix.standardMean
+    /// The mean of an exponentially distributed delay that every step suffers.
+    package var stepDelay: Duration = .zero
+    /// False turns the health core off, to show what it is worth.
+    package var passesOver: Bool = true
     package var seed: UInt64
 
     package init(name: String, machines: [Machine], jobCount: Int, clientCount: Int, seed: UInt64 = 1) {
@@ -89,11 +105,31 @@ package struct ScalePlan: Sendable, CustomStringConvertible {
         return plan
     }
 
+    /// `count` of the machines are sick for the whole run. The healthy ones and the clients are those of an `even` plan.
+    package static func sick(nodes: Int, slots: Int, jobs: Int, count: Int, seed: UInt64 = 1) -> ScalePlan {
+        var plan = even(nodes: nodes - count, slots: slots, jobs: jobs, seed: seed)
+        plan.name = "\(count) machines sick"
+        for number in 0..<count {
+            var machine = Machine(slots: slots)
+            machine.sickness = Sickness.allCases[number % Sickness.allCases.count]
+            plan.machines.append(machine)
+        }
+        return plan
+    }
+
+    /// Every machine is healthy but starved: a step takes a second on average, and one in 150 takes more than five.
+    package static func overloaded(nodes: Int, slots: Int, jobs: Int, seed: UInt64 = 1) -> ScalePlan {
+        var plan = even(nodes: nodes, slots: slots, jobs: jobs, seed: seed)
+        plan.name = "overloaded"
+        plan.stepDelay = .seconds(1)
+        return plan
+    }
+
     package var description: String { "\(name), \(machines.count) nodes, \(jobCount) jobs" }
 
     // MARK: What nobody can do better
 
-    var mix: JobMix { JobMix(seed: seed) }
+    var mix: JobMix { JobMix(seed: seed, mean: meanJob) }
     package var slotCount: Int { machines.reduce(0) { $0 + $1.slots } }
 
     /// The least time in which the work can be done: all of it over all slots, or the longest job.

@@ -2,19 +2,20 @@
 
 internal import ClusterModel
 internal import Coordination
+internal import Membership
 
 extension ScaleWorld {
     // MARK: The oracle
 
     /// The truth of now, in order of the ids.
     func noteMembers() {
-        memberList = nodes.filter { !$0.isGone }
-            .map { ClusterMember(id: $0.id, boot: Boot(1), standing: $0.standing) }
-            .sorted { $0.id < $1.id }
+        let present = nodes.filter { !$0.isGone }.sorted { $0.id < $1.id }
+        memberList = present.map { ClusterMember(id: $0.id, boot: Boot(1), standing: $0.standing) }
+        memberViews = present.map { view(of: $0) }
     }
 
     /// Everybody hears of a change, each at a time of its own.
-    private func spread(_ delay: (Duration, Duration)) {
+    func spread(_ delay: (Duration, Duration)) {
         noteMembers()
         for node in nodes where !node.isGone {
             queue.insert(.hearMembers(node.index), at: now + chance.uniform(delay.0, delay.1))
@@ -25,6 +26,7 @@ extension ScaleWorld {
     func hearLoads(_ node: ScaleNode) throws(LedgerError) {
         guard !node.isGone else { return }
         queue.insert(.hearLoads(node.index), at: now + .seconds(1))
+        reviewHealth(of: node)
         var heard: [MemberLoad] = []
         for _ in 0..<ScalePlan.freshLoads {
             let other = nodes[chance.number(below: nodes.count)]

@@ -1,10 +1,11 @@
-// Hundreds of coordination cores in virtual time: what the cluster makes of its slots when nothing fails but machines that
-// were given notice. Membership is an oracle with the delays that the membership core was measured to have; networks and
+// Hundreds of coordination cores in virtual time: what the cluster makes of its slots when machines are given notice, sick
+// or overloaded. Membership is an oracle with the delays that the membership core was measured to have; networks and
 // disks take time and lose nothing. The simulation of faults is another one (World).
 
 package import ClusterModel
 internal import Coordination
 internal import Ledger
+internal import Membership
 internal import Synchronization
 
 /// Placement tables, made once for all nodes that have the same members.
@@ -54,7 +55,9 @@ package final class ScaleWorld {
     package internal(set) var now = Instant.origin
     package internal(set) var figures: ScaleFigures
     var clients: [Client] = []
+    /// The truth about the members, in the same order for the coordination core and for the health core.
     var memberList: [ClusterMember] = []
+    var memberViews: [MemberView] = []
     private var isDone: [Bool]
     package private(set) var doneCount = 0
 
@@ -95,10 +98,11 @@ package final class ScaleWorld {
 
     // MARK: Running
 
-    /// Runs until all jobs are done, then until everything is at rest; gives up after ten times the ideal.
+    /// Runs until all jobs are done, then until everything is at rest; gives up after ten times the ideal, or a
+    /// hundred times if the nodes are overloaded.
     package func run() throws(LedgerError) -> ScaleFigures {
         begin()
-        let limit = ScalePlan.start + figures.ideal * 10 + .seconds(600)
+        let limit = ScalePlan.start + figures.ideal * (plan.stepDelay > .zero ? 100 : 10) + .seconds(600)
         while doneCount < plan.jobCount, let event = queue.removeFirst() {
             now = event.time
             if now > limit { return figures }
@@ -120,6 +124,7 @@ package final class ScaleWorld {
     private func begin() {
         noteMembers()
         for node in nodes {
+            node.views = memberViews
             node.inbox.append(.members(memberList))
             queue.insert(.timer(node.index), at: .origin)
             node.timer = .origin
@@ -128,10 +133,12 @@ package final class ScaleWorld {
         nodes[0].inbox.append(
             .openBatch(
                 RequestID(0), BatchDraft(name: batch.name, profile: .standard, language: "eng", createdSeconds: 0)))
+        // Sick machines come last, and have no clients.
+        let healthyCount = plan.machines.count { $0.sickness == nil }
         for client in 0..<plan.clientCount {
             clients.append(
                 Client(
-                    node: client * nodes.count / plan.clientCount, next: client * plan.jobCount / plan.clientCount,
+                    node: client * healthyCount / plan.clientCount, next: client * plan.jobCount / plan.clientCount,
                     end: (client + 1) * plan.jobCount / plan.clientCount))
             queue.insert(.submit(client: client), at: ScalePlan.start)
         }
@@ -154,7 +161,7 @@ package final class ScaleWorld {
             try hand(.message(message, from: nodes[sender].id), to: nodes[receiver])
         case .jobEnds(let index, let slot, let run): try endJob(nodes[index], slot, run)
         case .hearLoads(let index): try hearLoads(nodes[index])
-        case .hearMembers(let index): try hand(.members(memberList), to: nodes[index])
+        case .hearMembers(let index): try hearMembers(nodes[index])
         case .submit(let client): try submit(client)
         case .notice: try giveNotice()
         case .cutOff(let index): cutOff(nodes[index])
@@ -191,7 +198,10 @@ package final class ScaleWorld {
         let changes = node.ledger.changeCount - before
         figures.steps += 1
         node.isStepping = true
-        let duration = changes == 0 ? ScalePlan.idleStep : ScalePlan.commit + ScalePlan.row * changes
+        node.stepNumber += 1
+        if changes > 0, node.machine.sickness == .stalledDisk { return }
+        var duration = changes == 0 ? ScalePlan.idleStep : ScalePlan.commit + ScalePlan.row * changes
+        if plan.stepDelay > .zero { duration += chance.exponential(mean: plan.stepDelay) }
         queue.insert(.committed(node.index), at: now + duration)
     }
 
@@ -229,7 +239,9 @@ package final class ScaleWorld {
             figures.messages += 1
             figures.bytes += MessageSize.of(message)
             let receiver = ScaleNode.index(peer)
-            guard nodes.indices.contains(receiver) else { return }
+            guard nodes.indices.contains(receiver), node.machine.sickness != .tcpDown,
+                nodes[receiver].machine.sickness != .tcpDown
+            else { return }
             let time = now + chance.uniform(ScalePlan.latency, ScalePlan.latency * 3 / 2)
             queue.insert(.message(message, from: node.index, to: receiver), at: time)
         case .reply(let request, let reply): try take(reply, to: request, from: node)
@@ -312,7 +324,7 @@ package final class ScaleWorld {
     /// Compares what lies in the ledgers with what should.
     private func inspect() throws(LedgerError) {
         var copies = 0
-        for node in nodes where !node.isGone {
+        for node in nodes where !node.isGone && node.machine.sickness == nil {
             let counts = try node.ledger.counts(batch)
             figures.pendingLeft += counts.pending
             copies += counts.total

@@ -1,0 +1,44 @@
+// Sick machines in a large cluster. Every node runs the real health core; the oracle spreads its verdicts.
+
+internal import ClusterModel
+internal import Coordination
+internal import Membership
+internal import NodeCore
+
+extension ScaleWorld {
+    /// Runs a node's health core. Call once a second.
+    func reviewHealth(of node: ScaleNode) {
+        guard plan.passesOver else { return }
+        let signs = VitalSigns(
+            runningStep: node.isStepping ? node.stepNumber : nil, links: node.look { $0.snapshot.links })
+        let wasPassedOver = node.health.verdict.isPassedOver
+        let views = node.views
+        guard let verdict = node.health.review(signs, members: views, at: now) else { return }
+        if node.standing != .draining { node.standing = verdict.isPassedOver ? .failing : .serving }
+        if verdict.isPassedOver, !wasPassedOver {
+            if node.machine.sickness == nil { figures.evictions += 1 } else { figures.passedOver += 1 }
+            figures.lastPassedOver = now - ScalePlan.start
+        }
+        spread(ScalePlan.news)
+    }
+
+    /// A node hears the current list of members.
+    func hearMembers(_ node: ScaleNode) throws(LedgerError) {
+        node.views = memberViews
+        var members = memberList
+        for index in members.indices where memberViews[index].facts.health.silentPeers.contains(node.id) {
+            members[index].reportsSilence = true
+        }
+        try hand(.members(members), to: node)
+    }
+
+    /// A node as membership would show it to the others.
+    func view(of node: ScaleNode) -> MemberView {
+        var facts = MemberFacts(name: "", endpoint: World.endpoint(node.index), zone: "", version: "")
+        facts.standing = node.standing
+        facts.health = node.health.verdict.health
+        return MemberView(
+            identity: MemberIdentity(id: node.id, boot: Boot(1), session: 0), incarnation: 0, status: .alive,
+            facts: facts, since: .origin, load: nil, loadReceived: nil, hasDatagrams: true, isSelf: false)
+    }
+}

@@ -1,0 +1,70 @@
+// A node that half works costs only itself, and a merge of two clusters deletes nothing.
+
+import ClusterModel
+import Coordination
+import Simulator
+import Testing
+
+@Suite struct SicknessTests {
+    private static let seeds: ClosedRange<UInt64> = 1...(Environment.isLong ? 500 : 6)
+
+    private func run(_ kind: ClusterPlan.Fault, seed: UInt64, sabotage: Set<Sabotage> = []) -> ClusterPlan.Outcome {
+        var plan = ClusterPlan(seed: seed)
+        plan.kinds = [kind]
+        plan.sabotage = sabotage
+        return plan.run()
+    }
+
+    @Test(arguments: ClusterPlan.Fault.sicknesses)
+    func `all work finishes, and no healthy node is passed over`(_ kind: ClusterPlan.Fault) {
+        var jobCount = 0
+        for seed in Self.seeds {
+            let outcome = run(kind, seed: seed)
+            jobCount += outcome.jobCount
+            #expect(outcome.violations.isEmpty, "seed \(seed): \(outcome.faults)")
+        }
+        #expect(jobCount > 0)
+    }
+
+    private static let breaks: [(Sabotage, ClusterPlan.Fault, ClusterViolation.Checker)] = [
+        (.keepSickPrimaries, .tcpDown, .detection), (.keepSickPrimaries, .largeMessages, .detection),
+        (.keepSickPrimaries, .stalledDisk, .detection), (.keepSickPrimaries, .pairCut, .progress),
+        (.keepOldAddress, .changedAddress, .recovery), (.blameJobs, .brokenMachine, .outcome),
+        (.removeByName, .merge, .merge), (.shareLineage, .merge, .pause),
+    ]
+
+    @Test(arguments: breaks)
+    func `a checker fails when the mechanism is turned off`(
+        _ sabotage: Sabotage, _ kind: ClusterPlan.Fault, _ checker: ClusterViolation.Checker
+    ) {
+        let isSeen = (1...100 as ClosedRange<UInt64>).contains { seed in
+            run(kind, seed: seed, sabotage: [sabotage]).violations.contains { $0.checker == checker }
+        }
+        #expect(isSeen)
+    }
+
+    /// Longer jobs than the default keep the run cheap, and long beside the time that detection takes.
+    private func measure(_ plan: ScalePlan, passesOver: Bool = true) throws -> ScaleFigures {
+        var plan = plan
+        plan.meanJob = .seconds(2)
+        plan.passesOver = passesOver
+        return try ScaleWorld(plan: plan).run()
+    }
+
+    @Test func `two sick nodes cost little more than their own slots`() throws {
+        let healthy = try measure(.even(nodes: 8, slots: 1, jobs: 3_000))
+        let sick = try measure(.sick(nodes: 10, slots: 1, jobs: 3_000, count: 2))
+        #expect(healthy.hasEnded && sick.hasEnded && sick.pendingLeft == 0 && sick.copiesOff == 0)
+        #expect(sick.passedOver == 2 && sick.evictions == 0)
+        #expect(sick.makespan.inSeconds <= healthy.makespan.inSeconds * ScaleFigures.sickRatioTarget)
+    }
+
+    @Test func `without the health core two sick nodes hold up the work for ever`() throws {
+        #expect(try !measure(.sick(nodes: 6, slots: 8, jobs: 100, count: 2), passesOver: false).hasEnded)
+    }
+
+    @Test func `a healthy overloaded cluster passes over nobody`() throws {
+        let figures = try measure(.overloaded(nodes: 12, slots: 2, jobs: 1_500))
+        #expect(figures.hasEnded && figures.evictions == 0)
+    }
+}
