@@ -14,6 +14,9 @@ import Testing
         .mixed(nodes: nodes, slots: slots, jobs: jobs),
     ])
     func `slots of a cluster are busy, and few jobs are run twice`(plan: ScalePlan) throws {
+        // With the default duration, so few jobs are over in half a minute, and the start dominates the utilisation.
+        var plan = plan
+        plan.meanJob = .milliseconds(1_850)
         let figures = try ScaleWorld(plan: plan).run()
         #expect(figures.hasEnded && figures.pendingLeft == 0 && figures.copiesOff == 0)
         #expect(figures.busyShare >= ScaleFigures.busyTarget)
