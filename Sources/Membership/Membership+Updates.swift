@@ -19,6 +19,7 @@ extension Membership {
         guard let member = table[update.identity.id] else {
             return introduce(update, at: now, into: &effects)
         }
+        restoreHealth(of: member, from: update)
         mergeAboutOther(update, member, isFullState: isFullState, at: now, into: &effects)
         if let standing = table[member.id]?.facts.standing, standing != member.facts.standing {
             effects.append(.event(.standingChanged(member.id, standing)))
