@@ -2,7 +2,7 @@
 
     Benchmarks/run.sh [--only PART,…] [FOLDER]
 
-Parts: images, smallest, exact, engine, cluster, submit, pages, s3, reuse, outputs, quality, export, search, web.
+Parts: images, smallest, exact, engine, cluster, submit, pages, s3, reuse, outputs, quality, export, search, web, fleet.
 FOLDER holds the images (default ../shared/corpus, else Samples). Settings come from the environment, see
 Benchmarks/README.md.
 Exit codes: 0 all measured · 1 something could not be measured, or with BENCH_STRICT=1 a target is missed.
@@ -20,6 +20,7 @@ import cluster_jobs
 import engine_jobs
 import exact_pages
 import export_jobs
+import fleet_jobs
 import output_jobs
 import page_jobs
 import reuse_jobs
@@ -205,7 +206,7 @@ def add_image_rows(settings: Settings, report: Report, parts: list[str]) -> None
 
 
 PARTS = ["images", "smallest", "exact", "engine", "cluster", "submit", "pages", "s3", "reuse", "outputs", "quality",
-         "export", "search", "web"]
+         "export", "search", "web", "fleet"]
 
 
 def main() -> int:
@@ -251,6 +252,8 @@ def main() -> int:
         search_jobs.add_rows(settings, report)
     if "web" in parts:
         web_pages.add_rows(settings, report)
+    if "fleet" in parts:
+        fleet_jobs.add_rows(settings, report)
     report.publish(facts, "bench.md")
     verdicts = [row.verdict for row in report.rows]
     missed = any("missed" in verdict for verdict in verdicts) and os.environ.get("BENCH_STRICT", "") not in ("", "0")

@@ -18,7 +18,7 @@ test)
         wanted+=("tesseract-ocr-$language")
     done
     ;;
-bench) wanted=("${build[@]}" chromium parallel tesseract-ocr postgresql python3 python3-tesserocr) ;;
+bench) wanted=("${build[@]}" chromium parallel tesseract-ocr postgresql python3 python3-tesserocr zstd) ;;
 package) wanted=("${build[@]}" binutils dpkg-dev iproute2 lintian mmdebstrap procps python3 zstd) ;;
 bench-membership) wanted=("${build[@]}" iproute2 nftables python3) ;;
 samples)

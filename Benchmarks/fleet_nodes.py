@@ -1,0 +1,171 @@
+"""Many real nodes on loopback for the part `fleet`, and a web server with a tiny image for every name."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import json
+import signal
+import subprocess
+import threading
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any, cast
+
+from harness import Failed, Ran, Scratch, end_process, free_port, last_words, recogniser_environment, run, spawn
+from node_process import STATUS_ANSWERED
+
+SEED_COUNT = 3
+CONFIGURATION = """\
+[cloud]
+provider = "none"
+[worker]
+recycle_jobs = 1000000
+[work]
+workers = 1
+reuse = "off"
+[cluster]
+seeds = {seeds}
+"""
+
+
+def until(what: str, condition: Callable[[], object], limit_seconds: float, pause_seconds: float = 1) -> None:
+    """Polls until the condition holds. Raises Failed at the limit."""
+    deadline = time.monotonic() + limit_seconds
+    while not condition():
+        if time.monotonic() > deadline:
+            raise Failed(f"timed out after {limit_seconds:.0f} s waiting until {what}")
+        time.sleep(pause_seconds)
+
+
+class Fleet:
+    """`with Fleet(...) as fleet`: nodes with one worker each that all start at once."""
+
+    def __init__(self, binary: str, count: int, limit_seconds: float) -> None:
+        self.binary, self.count, self.limit_seconds = binary, count, limit_seconds
+        self.processes: list[subprocess.Popen[bytes]] = []
+        self.environment = {name: value for name, value in recogniser_environment().items()
+                            if not name.startswith("NODE_")}
+        self.cleanup = contextlib.ExitStack()
+
+    def __enter__(self) -> Fleet:
+        with self.cleanup as cleanup:
+            self.folder = cleanup.enter_context(Scratch())
+            cleanup.callback(self._kill)
+            self._start()
+            self.cleanup = cleanup.pop_all()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.cleanup.close()
+
+    def _kill(self) -> None:
+        for process in self.processes:
+            process.kill()
+        for process in self.processes:
+            end_process(process, signal.SIGKILL, 0)
+
+    def _start(self) -> None:
+        seed_ports = [free_port() for _ in range(min(SEED_COUNT, self.count))]
+        seeds = [f"127.0.0.1:{port}" for port in seed_ports] if self.count > 1 else []
+        (self.folder / "cluster.conf").write_text(CONFIGURATION.format(seeds=json.dumps(seeds)))
+        run([self.binary, "keygen", "key"], 60, cwd=self.folder, env=self.environment)
+        for index in range(self.count):
+            port = seed_ports[index] if index < len(seed_ports) else 0
+            with (self.folder / f"n{index}.log").open("wb") as log:
+                self.processes.append(spawn(
+                    [self.binary, "start", "--data-dir", str(self.folder / f"n{index}"), "--name", f"n{index}",
+                     "--key", str(self.folder / "key"), "--listen", f"127.0.0.1:{port}"],
+                    cwd=self.folder, env=self.environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log))
+        until("all nodes listen", self._listens, self.limit_seconds, 0.2)
+        until(f"{self.count} nodes have formed a cluster", self.is_settled, self.limit_seconds, 1 + self.count / 25)
+
+    def _listens(self) -> bool:
+        self.check_alive()
+        return all((self.folder / f"n{index}" / "node.sock").exists() for index in range(self.count))
+
+    def check_alive(self) -> None:
+        """Raises Failed if a node has exited."""
+        for index, process in enumerate(self.processes):
+            if process.poll() is not None:
+                with (self.folder / f"n{index}.log").open("rb") as log:
+                    raise Failed(f"node n{index} exited with status {process.returncode}: {last_words(log)}")
+
+    def command(self, *arguments: str, accept: tuple[int, ...] = (0,), **options: Any) -> Ran:
+        """Runs a command against the first node."""
+        return run([self.binary, *arguments, "--data-dir", str(self.folder / "n0")], self.limit_seconds,
+                   accept=accept, cwd=self.folder, env=self.environment, **options)
+
+    def is_settled(self) -> bool:
+        """Whether all nodes are members, the counts are complete, and every shard has all its replicas."""
+        self.check_alive()
+        answer = self.command("status", "--json", accept=tuple(range(256)))
+        if answer.code not in STATUS_ANSWERED or not answer.out.startswith(b"{"):
+            return False
+        status = json.loads(answer.out)
+        return bool(status["cluster"]["nodes_alive"] == self.count and status["work"]["complete"]
+                    and not status["cluster"]["under_replicated_shards"])
+
+    def submit(self, sources: list[str]) -> None:
+        """Submits the sources as batch `b`. Raises Failed unless each became a job."""
+        path = self.folder / "sources"
+        path.write_text("".join(f"{source}\n" for source in sources))
+        new = json.loads(self.command("submit", "-", "--batch", "b", "--json", stdin=path).out)["new"]
+        if new != len(sources):
+            raise Failed(f"{new:,} of {len(sources):,} sources became jobs")
+
+    def cpu_seconds(self) -> float:
+        """CPU time of all node processes, without their workers. Finer than the ticks of /proc/PID/stat."""
+        return sum(time.clock_gettime((~process.pid << 3) | 2) for process in self.processes)
+
+    def pss_bytes(self) -> list[int]:
+        """The proportional set size of each node process, without its worker."""
+        return [proc_number(process.pid, "smaps_rollup", "Pss:") * 1024 for process in self.processes]
+
+
+def proc_number(pid: int, file: str, label: str) -> int:
+    """The number after a label in a file below /proc/PID."""
+    for line in Path(f"/proc/{pid}/{file}").read_text().splitlines():
+        if line.startswith(label):
+            return int(line.split()[1])
+    raise Failed(f"process {pid} ended while it was measured")
+
+
+class ImageServer:
+    """`with ImageServer() as server`: serves a distinct blank image of 32 × 32 pixels under every path."""
+
+    def __init__(self) -> None:
+        self.port = free_port()
+        self.loop = asyncio.new_event_loop()
+        self.thread = threading.Thread(target=self.loop.run_forever, daemon=True)
+
+    def __enter__(self) -> ImageServer:
+        self.server = self.loop.run_until_complete(
+            self.loop.create_server(ImageProtocol, "127.0.0.1", self.port, backlog=1024))
+        self.thread.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.loop.call_soon_threadsafe(self.loop.stop)
+        self.thread.join()
+        self.server.close()
+        self.loop.close()
+
+    def sources(self, count: int) -> list[str]:
+        """The URLs of so many images, sorted."""
+        return [f"http://127.0.0.1:{self.port}/scans/{index:08}.pbm" for index in range(count)]
+
+
+class ImageProtocol(asyncio.Protocol):
+    """One keep-alive connection of `ImageServer`."""
+
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        self.transport = cast(asyncio.Transport, transport)
+        self.pending = b""
+
+    def data_received(self, data: bytes) -> None:
+        *requests, self.pending = (self.pending + data).split(b"\r\n\r\n")
+        for request in requests:
+            image = b"P4\n# %s\n32 32\n%s" % (request.split()[1], bytes(128))
+            self.transport.write(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(image), image))
