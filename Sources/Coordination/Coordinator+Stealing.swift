@@ -9,6 +9,8 @@ extension Coordinator {
     private static let busiestCount = 2
     /// Refusals in a row after which a thief takes its time although it knows others that may have work.
     private static let hurriedTries = 8
+    /// A refused thief waits longer in a larger cluster, so that idle nodes together ask as often as this many would.
+    private static let askingNodeCount: Int = 25
     /// After so long without any sign of work a thief waits for news of loads.
     private static let workMemory = Duration.seconds(60)
 
@@ -94,6 +96,7 @@ extension Coordinator {
             if let drawn, isWorthAsking(drawn) { return drawn }
             return members.alivePeers.filter(isWorthAsking).randomElement(using: &generator)
         }
+        let previous = sample.first { $0.id == thief.lastVictim }
         // One that drains is the most welcome victim.
         sample.sort { $0.id < $1.id }
         while sample.count > Self.sampleCount {
@@ -101,6 +104,10 @@ extension Coordinator {
         }
         sample.sort {
             ($0.isDraining ? 1 : 0, $0.seconds, $0.id) > ($1.isDraining ? 1 : 0, $1.seconds, $1.id)
+        }
+        // A new victim costs connections to it and to its replicas, so the last one is kept while it is about as busy.
+        if let previous, let best = sample.first, !best.isDraining, 2 * previous.seconds >= best.seconds {
+            return previous.id
         }
         return sample.prefix(Self.busiestCount).randomElement(using: &generator)?.id
     }
@@ -116,7 +123,11 @@ extension Coordinator {
     private mutating func refused(at now: Instant) {
         thief.refusals = min(thief.refusals + 1, Self.hurriedTries + 16)
         let doubled = timing.stealBackoffBase * Int(1 << max(0, thief.refusals - 1 - Self.hurriedTries))
-        timers[.stealing] = now + jittered(min(doubled, timing.stealBackoffCeiling))
+        let ceiling = timing.stealBackoffCeiling * max(1, members.alivePeers.count / Self.askingNodeCount)
+        // One that still has work need not ask again before half of it is done.
+        let spare = min(Duration.nanoseconds(waitingWork / Int64(2 * slots.count)), timing.lowWater / 2)
+        timers[.stealing] = now + jittered(max(min(doubled, ceiling), spare))
+        thief.lastVictim = nil
     }
 
     /// A victim's answer. Jobs that came too late, or to a node that takes none any more, go back.
@@ -139,7 +150,9 @@ extension Coordinator {
             refused(at: step.now)
             // Somebody else is worth a try at once, but not in a circle.
             let knowsAnother = !thief.hints.isEmpty || hasWaitingWork(at: step.now)
-            if knowsAnother, thief.refusals <= Self.hurriedTries { timers[.stealing] = step.now }
+            if knowsAnother, thief.refusals <= Self.hurriedTries, ownBacklog + heldBacklog < slots.count {
+                timers[.stealing] = step.now
+            }
             return
         }
         thief.lastWork = step.now
@@ -173,6 +186,7 @@ extension Coordinator {
             refused(at: step.now)
         } else {
             thief.refusals = 0
+            thief.lastVictim = victim
             timers[.stealing] = step.now
             counters.stolenIn += taken
             step.report(.stole(taken, from: victim))

@@ -12,6 +12,8 @@ struct Thief: Sendable {
 
     var asked: Asked?
     var refusals = 0
+    /// The node that granted the latest request, if any did.
+    var lastVictim: NodeID?
     /// Nodes that a victim said have work, or that this one found to have some.
     var hints: [NodeID] = []
     /// What this node was found to lack for jobs that there are; looked at anew at that time.
