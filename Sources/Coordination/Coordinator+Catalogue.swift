@@ -4,6 +4,15 @@
 import ClusterModel
 
 extension Coordinator {
+    /// In a cluster of up to this size every node talks to every other anyway.
+    private static let smallClusterCount: Int = 16
+    /// Members beyond its replica partners that a node greets until it has seen a catalogue.
+    private static let greetedCount: Int = 3
+    /// A large cluster compares catalogues this much less often, because each comparison needs a new connection.
+    private static let largeClusterFactor: Int = 3
+
+    private var isSmallCluster: Bool { members.alivePeers.count < Self.smallClusterCount }
+
     /// Reads settings, watches and digest from the ledger.
     mutating func readCatalogue(ledger: some Ledger) throws(LedgerError) {
         for name in ClusterSetting.Name.allCases {
@@ -137,10 +146,23 @@ extension Coordinator {
         }
     }
 
+    /// Offers the catalogue's digest to members that have joined or returned. In a large cluster only their replica partners
+    /// do, which connect to them anyway: otherwise every pair of nodes would need a TLS handshake.
+    mutating func greet(_ arrivals: Set<NodeID>, in step: inout Step<some Ledger>) {
+        var greeted = arrivals
+        if !isSmallCluster {
+            greeted.formIntersection(sharedShards().map(\.peer))
+            if !catalogue.isCompared, greeted.count < Self.greetedCount {
+                greeted.formUnion(arrivals.sorted().shuffled(using: &generator).prefix(Self.greetedCount))
+            }
+        }
+        for peer in greeted.sorted() { send(.catalogueDigest(catalogue.digest), to: peer, in: &step) }
+    }
+
     /// Compares the digest with that of a random member, now and then.
     mutating func compareCatalogue(in step: inout Step<some Ledger>) throws(LedgerError) {
         guard !timers.isAhead(.catalogue, at: step.now) else { return }
-        timers[.catalogue] = step.now + jittered(timing.catalogue)
+        timers[.catalogue] = step.now + jittered(timing.catalogue * (isSmallCluster ? 1 : Self.largeClusterFactor))
         guard let peer = members.alivePeers.randomElement(using: &generator) else { return }
         synchronise(with: [peer], in: &step)
     }

@@ -11,6 +11,9 @@ extension Coordinator {
     /// How often it is looked whether what was found to be missing has been sent.
     private static let bulkInterval = Duration.milliseconds(100)
 
+    /// With more peers than this that share shards with a node, routine comparisons become rarer.
+    private static let fewPartners: Int = 8
+
     // MARK: Asking
 
     /// Offers digests to the peers with whom this node shares shards: at once where something has to be found out, else
@@ -19,18 +22,21 @@ extension Coordinator {
         guard timers.isDue(.comparison, at: step.now) else { return }
         for (number, list) in comparisons.lists where list.until <= step.now { _ = comparisons.remove(number) }
         var nextDue = step.now + timing.comparison
-        for (peer, shared) in sharedShards() {
+        let partners = sharedShards()
+        for (peer, shared) in partners {
             if let offer = comparisons.offers[peer] {
                 if offer.until > step.now {
                     nextDue = min(nextDue, offer.until)
                     continue
                 }
                 comparisons.offers[peer] = nil
+                comparisons.next[peer] = comparisons.next[peer].map { min($0, step.now + timing.comparison) }
             }
             let isUrgent = shared.contains {
                 comparisons.unsynced[$0]?[peer] != nil || comparisons.lacking[$0]?.contains(peer) == true
             }
-            let time = comparisons.next[peer] ?? (isUrgent ? step.now : step.now + jittered(timing.comparison))
+            var time = comparisons.next[peer] ?? (isUrgent ? step.now : step.now + routinePause(partners.count))
+            if isUrgent { time = min(time, step.now + timing.resend / 2) }
             comparisons.next[peer] = time
             guard time <= step.now, isUrgent || node < peer else {
                 nextDue = min(nextDue, isUrgent || node < peer ? time : nextDue)
@@ -42,14 +48,30 @@ extension Coordinator {
                 nextDue = min(nextDue, step.now + Self.bulkInterval)
                 continue
             }
-            comparisons.next[peer] = step.now + jittered(isUrgent ? timing.resend / 4 : timing.comparison)
+            comparisons.next[peer] = step.now + (isUrgent ? jittered(timing.resend / 4) : routinePause(partners.count))
             try offer(shared, to: peer, in: &step)
             nextDue = min(nextDue, comparisons.next[peer] ?? nextDue)
         }
         timers[.comparison] = nextDue
     }
 
-    private mutating func sharedShards() -> [(peer: NodeID, shards: [ShardIndex])] {
+    /// The time until two replicas compare again without a reason. A node with many partners starts one such comparison
+    /// every two intervals on average, however large the cluster is.
+    private mutating func routinePause(_ partnerCount: Int) -> Duration {
+        guard partnerCount > Self.fewPartners else { return jittered(timing.comparison) }
+        return timing.comparison * Double.random(in: 1...Double(2 * partnerCount - 1), using: &generator)
+    }
+
+    /// A node has died, perhaps after it had sent records to only some of their replicas: the next routine comparisons are
+    /// not put off.
+    mutating func noteDeath(at now: Instant) {
+        for (peer, time) in comparisons.next.inOrder {
+            comparisons.next[peer] = min(time, now + jittered(timing.comparison))
+        }
+    }
+
+    /// Live peers that are replicas of a shard of this node, with those shards.
+    mutating func sharedShards() -> [(peer: NodeID, shards: [ShardIndex])] {
         if let known = comparisons.shared { return known }
         var shared: [NodeID: [ShardIndex]] = [:]
         for shard in ownShards.replica.shards {
@@ -64,6 +86,7 @@ extension Coordinator {
 
     /// Offers the digests of some shards to a peer.
     mutating func offer(_ shards: [ShardIndex], to peer: NodeID, in step: inout Step<some Ledger>) throws(LedgerError) {
+        try releaseBatch(to: peer, in: &step)
         var digests: [ShardIndex: RecordDigest] = [:]
         var offered: [ShardDigest] = []
         for shard in shards {
@@ -99,6 +122,7 @@ extension Coordinator {
                 handOver.confirm(shard, try step.ledger.digests(shard), by: peer)
             }
         }
+        var differs = false
         for theirs in answer.differing {
             guard offer.digests[theirs.shard] != nil, theirs.buckets.count == ShardLayout.bucketCount else { continue }
             if theirs.buckets.allSatisfy({ $0.count == 0 }) { comparisons.noteEqual(theirs.shard, with: peer) }
@@ -109,6 +133,7 @@ extension Coordinator {
                 comparisons.noteEqual(theirs.shard, bucket: bucket, with: peer)
                 if isHandOver { handOver.confirm(theirs.shard, bucket, mine[bucket], by: peer) }
             }
+            if mine == theirs.buckets { comparisons.noteComplete(theirs.shard, at: peer) } else { differs = true }
             if isHandOver, try !handsOverNow(theirs.shard, to: peer, in: &step) { continue }
             for bucket in mine.indices where mine[bucket] != theirs.buckets[bucket] {
                 if isHandOver, mine[bucket].count == 0 { continue }
@@ -116,7 +141,7 @@ extension Coordinator {
             }
         }
         // Not everything fits the window: the next comparison comes soon.
-        if !answer.differing.isEmpty { comparisons.next[peer] = step.now + Self.bulkInterval }
+        if differs { comparisons.next[peer] = step.now + Self.bulkInterval }
         timers[.comparison] = step.now
     }
 
@@ -197,6 +222,7 @@ extension Coordinator {
     mutating func handleDigests(
         _ offer: DigestOffer, from peer: NodeID, in step: inout Step<some Ledger>
     ) throws(LedgerError) {
+        try releaseBatch(to: peer, in: &step)
         var answer = DigestComparison(number: offer.number, equal: [], differing: [])
         for theirs in offer.shards.prefix(layout.count) where theirs.shard.rawValue < layout.count {
             // Only a replica can say that something is in safe hands.

@@ -255,7 +255,7 @@ extension Coordinator {
         }
         marked.record.attempts += 1
         marked.record.runner = runner
-        try store(marked.record, result: nil, in: &step)
+        try store(marked.record, result: nil, inBatch: mayBatchMark(marked.record), in: &step)
         return marked
     }
 

@@ -33,13 +33,8 @@ extension Coordinator {
             let next = after[id]
             if next?.isAlive != true || next?.boot != known.boot { forgetProcess(of: id) }
         }
-        for (id, known) in after.inOrder where id != node && known.isAlive {
-            let old = before[id]
-            if old?.isAlive != true || old?.boot != known.boot {
-                send(.catalogueDigest(catalogue.digest), to: id, in: &step)
-            }
-        }
         try replacePlacement(isFirst: isFirst, before: before, in: &step)
+        greet(returned(since: before), in: &step)
         if before.contains(where: { $0.value.isAlive && after[$0.key] == nil }) { noteDepartures(at: step.now) }
     }
 
@@ -56,6 +51,8 @@ extension Coordinator {
         if !isBroken(by: .keepLeaseOfDead) { leases.end { $0.thief == id } }
         peers[id] = nil
         comparisons.forget(id)
+        replicationBatch.acknowledgements[id] = nil
+        noteDeath(at: latest)
         handOver.forget(id)
         loads[id] = nil
         parkedSteals.removeAll { $0.thief == id }

@@ -42,23 +42,25 @@ extension Coordinator {
     mutating func replicate(in step: inout Step<some Ledger>) throws(LedgerError) {
         let owed = peers.areAllPending ? try step.ledger.outboxTargets().map(\.target) : []
         // Who is not there now is looked at again when the members change.
-        for target in peers.takePending(owed: owed, at: step.now)
-        where target != node && members.isAlive(target) {
-            var peer = peers[target] ?? PeerState()
-            if let due = peer.resendAt, due <= step.now {
-                peer.cursor = 0
-                peer.unanswered = 0
-                peer.resendAt = nil
-            }
-            try sendOwed(to: target, &peer, in: &step)
-            peers[target] = peer
+        for target in peers.takePending(owed: owed, at: step.now) { try replicate(to: target, in: &step) }
+    }
+
+    mutating func replicate(to target: NodeID, in step: inout Step<some Ledger>) throws(LedgerError) {
+        guard target != node, members.isAlive(target) else { return }
+        var peer = peers[target] ?? PeerState()
+        if let due = peer.resendAt, due <= step.now {
+            peer.cursor = 0
+            peer.unanswered = 0
+            peer.resendAt = nil
         }
+        try sendOwed(to: target, &peer, in: &step)
+        peers[target] = peer
     }
 
     private mutating func sendOwed(
         to target: NodeID, _ peer: inout PeerState, in step: inout Step<some Ledger>
     ) throws(LedgerError) {
-        while peer.unanswered < Limits.replicationWindowCount {
+        while !peer.isWindowFull {
             var copies: [RecordCopy] = []
             var byteCount = 0
             let entries = try step.ledger.outbox(
@@ -128,6 +130,7 @@ extension Coordinator {
         }
         if !droppable.isEmpty { _ = try step.ledger.drop(droppable) }
         guard var state = peers[peer] else { return }
+        if state.isWindowFull { peers.wake(peer) }
         state.unanswered = max(0, state.unanswered - receipts.count)
         var isWaiting = state.unanswered > 0
         if !isWaiting, let oldest = try step.ledger.outbox(to: peer, afterSequence: 0, limit: 1).first {
@@ -136,7 +139,6 @@ extension Coordinator {
         }
         state.resendAt = isWaiting ? step.now + timing.resend : nil
         peers[peer] = state
-        peers.wake(peer)
     }
 
     // MARK: Receiving
@@ -181,7 +183,7 @@ extension Coordinator {
                 try noteProgress(effect, in: &step)
             }
         }
-        if !receipts.isEmpty { send(.receipts(receipts), to: sender, in: &step) }
+        if !receipts.isEmpty { acknowledge(batch.copies, with: receipts, to: sender, in: &step) }
     }
 
     /// The sender's copy was older or incomplete: it is told, if it is to keep one.

@@ -41,7 +41,7 @@ extension Coordinator {
             if Record.diverges(before, current) {
                 step.report(.diverged(current.key, current.specification.source))
             }
-            try store(current, result: result, in: &step)
+            try store(current, result: result, inBatch: true, in: &step)
             counters.done += 1
             leases[current.key] = nil
         case .failed(let failure):
@@ -182,13 +182,15 @@ extension Coordinator {
     }
 
     /// Merges a record of this node's making, and notes to whom it is owed.
+    ///
+    /// - Parameter inBatch: nobody waits for the copies, so they may leave with the next batch.
     @discardableResult
     mutating func store(
-        _ record: Record, result: StoredResult?, in step: inout Step<some Ledger>
+        _ record: Record, result: StoredResult?, inBatch: Bool = false, in step: inout Step<some Ledger>
     ) throws(LedgerError) -> MergeEffect {
         let effect = try merge(record, result: result, ledger: step.ledger)
         if effect.changed, !(isBroken(by: .dropOutbox) && record.outcome == .done) {
-            try owe(record.key, ledger: step.ledger)
+            if inBatch { try oweInBatch(record.key, in: &step) } else { try owe(record.key, ledger: step.ledger) }
         }
         return effect
     }

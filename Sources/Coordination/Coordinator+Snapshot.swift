@@ -45,7 +45,8 @@ extension Coordinator {
             secondsToDrain: secondsToDrain, leased: leased, held: held.count, placement: placement,
             replicaShards: ownShards.replica, primaryShards: ownShards.primary, syncedShards: synced,
             strayShards: handOver.strays, outboxCount: outboxCount, unsunkCount: unsunk.count, drain: drainProgress,
-            watches: watches, servingNodes: servingNodes, links: links.report)
+            watches: watches, servingNodes: servingNodes, links: links.report,
+            inventoryDigest: inventories.digest ^ catalogue.digest)
     }
 
     /// What must hold after every step; checked by tests and the simulator. Returns the first violation.

@@ -73,6 +73,7 @@ package struct Coordinator: Sendable {
 
     // MARK: Data
     var peers = PeerStates()
+    var replicationBatch = ReplicationBatch()
     var comparisons = Comparisons()
     var handOver: HandOver
     var retargeting: Retargeting?
@@ -174,6 +175,7 @@ package struct Coordinator: Sendable {
 
     private mutating func handle(_ input: CoordinatorInput, in step: inout Step<some Ledger>) throws(LedgerError) {
         latest = step.now
+        if !input.mayOvertakeReceipts { try applyReceipts(in: &step) }
         switch input {
         case .openBatch(let request, let draft):
             step.reply(.batch(try open(draft, in: &step)), to: request)
@@ -235,7 +237,7 @@ package struct Coordinator: Sendable {
         switch message {
         case .linkProbe(let probe): handleProbe(probe, from: sender, in: &step)
         case .copies(let batch): try handleCopies(batch, from: sender, in: &step)
-        case .receipts(let receipts): try handleReceipts(receipts, from: sender, in: &step)
+        case .receipts(let receipts): try receive(receipts, from: sender, in: &step)
         case .digests(let offer): try handleDigests(offer, from: sender, in: &step)
         case .comparison(let answer): try handleComparison(answer, from: sender, in: &step)
         case .keys(let list): try handleKeys(list, from: sender, in: &step)
@@ -322,6 +324,7 @@ package struct Coordinator: Sendable {
         try continueProofs(in: &step)
         try askForSunk(in: &step)
         // What is owed by anything above leaves in this step: nothing else would wake the core for it.
+        try releaseBatch(in: &step)
         if hasPeers { try replicate(in: &step) }
         try settleAdmissions(in: &step)
         expireOperations(in: &step)
@@ -371,7 +374,7 @@ package struct Coordinator: Sendable {
     /// Whether a step is wanted when the time of a timer comes.
     private func isWaited(for timer: Timer) -> Bool {
         switch timer {
-        case .claiming, .retargeting: true
+        case .claiming, .retargeting, .batching: true
         case .languages: takesWork && !setAside.isEmpty
         case .stealing: hasPeers && takesWork && isStealing
         case .replacement, .leases, .renewal, .comparison, .handOver, .catalogue, .sinks: hasPeers

@@ -111,7 +111,9 @@ package struct CoordinatorTiming: Hashable, Sendable {
     package var takeOverGrace = Duration.seconds(20)
     /// How long a new primary leaves all jobs of a shard alone whose old primary is still there.
     package var settling = Duration.seconds(2)
-    /// How often replicas compare their digests.
+    /// The longest that a busy node collects results before it sends them to their replicas.
+    package var batching = Duration.seconds(3)
+    /// How often replicas compare their digests in a small cluster.
     package var comparison = Duration.seconds(10)
     /// How often the catalogue is compared with that of a random member.
     package var catalogue = Duration.seconds(10)

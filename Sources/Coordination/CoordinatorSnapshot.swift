@@ -108,6 +108,8 @@ package struct CoordinatorSnapshot: Hashable, Sendable {
     /// Nodes that are there and stay, sorted; none before the node has heard of members.
     package var servingNodes: [NodeID]
     package var links: LinkReport
+    /// Changes whenever a batch, its marks or its submissions do.
+    package var inventoryDigest: UInt64 = 0
 
     package var runningCount: Int { running.values.reduce(0, +) }
     package var leasedCount: Int { leased.values.reduce(0, +) }

@@ -17,6 +17,9 @@ struct PeerState: Sendable {
     private(set) var repairs: [JobKey] = []
     private var repairKeys: Set<JobKey> = []
 
+    /// Whether more copies have to wait for receipts.
+    var isWindowFull: Bool { unanswered >= Limits.replicationWindowCount }
+
     /// Returns whether there was room.
     mutating func addRepair(_ key: JobKey) -> Bool {
         guard repairs.count < Limits.repairCount else { return false }

@@ -18,6 +18,8 @@ enum Timer: Int, CaseIterable, Hashable, Sendable {
     case renewal
     /// Somebody is asked for work; not set while there is nobody to ask, or no need.
     case stealing
+    /// Batched records are sent, and batched receipts committed; not set while there are none.
+    case batching
     /// Replicas are offered digests.
     case comparison
     /// Shards that are not this node's any more are looked for and offered.

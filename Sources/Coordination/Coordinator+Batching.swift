@@ -1,0 +1,108 @@
+// Batches the replication of a busy node (docs/internals/coordination.md#replication).
+//
+// A node's jobs spread over all its peers, so in a large cluster each result would cost two calls and two commits per
+// replica. While the node has work, results therefore stay in the outbox for a moment and leave together, along with the
+// receipts for the peers' results. Receipts that arrive are committed with the next step that writes anyway. Whatever a
+// client or a peer waits for is sent at once.
+
+import ClusterModel
+
+/// Replication work that a busy node has put off.
+struct ReplicationBatch: Sendable {
+    /// Peers that are owed records which need not leave yet.
+    var targets: Set<NodeID> = []
+    /// Receipts for copies that this node has committed, by their sender.
+    var acknowledgements: [NodeID: [CopyReceipt]] = [:]
+    /// Receipts of peers, in order of arrival.
+    var receipts: [(peer: NodeID, receipts: [CopyReceipt])] = []
+}
+
+extension CoordinatorInput {
+    /// Whether the input neither writes as a rule nor depends on receipts that arrived before it.
+    var mayOvertakeReceipts: Bool {
+        switch self {
+        case .loads, .fetched(_, nil), .message(.receipts, _): true
+        default: false
+        }
+    }
+}
+
+extension Coordinator {
+    /// The delay grows with the cluster, so that a node makes about the same number of deliveries per second at any size.
+    private static let batchingPerPeer: Duration = .milliseconds(125)
+
+    private var batchingDelay: Duration { min(timing.batching, Self.batchingPerPeer * members.alivePeers.count) }
+
+    /// A node without work has nothing to wait for, and `wait` needs its last results.
+    private var isBatching: Bool { takesWork && !claims.isEmpty && batchingDelay > .zero }
+
+    /// Whether the mark of an attempt may reach the replicas late. It tells them that a job may have killed its node, so it is
+    /// urgent from the second attempt on, and while any death is recent.
+    func mayBatchMark(_ record: Record) -> Bool {
+        record.attempts == 1 && record.runner == node && timers[.replacement] == nil
+    }
+
+    /// Notes that the other replicas are owed a record, and sends it with the next batch.
+    mutating func oweInBatch(_ key: JobKey, in step: inout Step<some Ledger>) throws(LedgerError) {
+        for replica in placement.replicas(of: key) where replica != node {
+            try step.ledger.owe(key, to: replica)
+            replicationBatch.targets.insert(replica)
+            timers.start(.batching, at: step.now + batchingDelay)
+        }
+    }
+
+    /// Sends the receipts for a peer's copies: with the next batch if the copies are only the progress of first attempts.
+    mutating func acknowledge(
+        _ copies: [RecordCopy], with receipts: [CopyReceipt], to peer: NodeID, in step: inout Step<some Ledger>
+    ) {
+        let isProgress =
+            copies.allSatisfy { $0.sequence > 0 && $0.record.epoch == 0 && $0.record.attempts > 0 }
+            && copies.contains { $0.result != nil }
+        let count = replicationBatch.acknowledgements[peer, default: []].count + receipts.count
+        guard isBatching, isProgress, members.isServing(peer), count < Limits.replicationChunkCount else {
+            return send(.receipts(receipts), to: peer, in: &step)
+        }
+        replicationBatch.acknowledgements[peer, default: []] += receipts
+        timers.start(.batching, at: step.now + batchingDelay)
+    }
+
+    /// Takes a peer's receipts, now or with a later step.
+    mutating func receive(
+        _ receipts: [CopyReceipt], from peer: NodeID, in step: inout Step<some Ledger>
+    ) throws(LedgerError) {
+        replicationBatch.receipts.append((peer, receipts))
+        let isAwaited = !submissions.admitted.isEmpty || peers[peer]?.isWindowFull ?? true
+        if isBatching, !isAwaited, replicationBatch.receipts.count < Limits.stepInputCount {
+            timers.start(.batching, at: step.now + batchingDelay)
+        } else {
+            try applyReceipts(in: &step)
+        }
+    }
+
+    mutating func applyReceipts(in step: inout Step<some Ledger>) throws(LedgerError) {
+        guard !replicationBatch.receipts.isEmpty else { return }
+        let waiting = replicationBatch.receipts
+        replicationBatch.receipts = []
+        for (peer, receipts) in waiting { try handleReceipts(receipts, from: peer, in: &step) }
+    }
+
+    /// Ends the batch when its time has come or the node has run out of work.
+    mutating func releaseBatch(in step: inout Step<some Ledger>) throws(LedgerError) {
+        guard timers[.batching] != nil else { return }
+        // Copies whose receipts are here must not be sent again.
+        if peers.nextResend.map({ $0 <= step.now }) == true { try applyReceipts(in: &step) }
+        guard !isBatching || timers.isDue(.batching, at: step.now) else { return }
+        timers[.batching] = nil
+        try applyReceipts(in: &step)
+        for target in replicationBatch.targets { peers.wake(target) }
+        for (peer, receipts) in replicationBatch.acknowledgements.inOrder where members.isAlive(peer) {
+            send(.receipts(receipts), to: peer, in: &step)
+        }
+        replicationBatch = ReplicationBatch()
+    }
+
+    /// Sends a peer its part of the batch now. Digests that follow it do not differ merely because of the delay.
+    mutating func releaseBatch(to peer: NodeID, in step: inout Step<some Ledger>) throws(LedgerError) {
+        if replicationBatch.targets.remove(peer) != nil { try replicate(to: peer, in: &step) }
+    }
+}

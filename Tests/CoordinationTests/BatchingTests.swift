@@ -1,0 +1,111 @@
+// What a busy node puts off, and what a large cluster does not do between all pairs (docs/internals/coordination.md).
+
+import ClusterModel
+import Coordination
+import Ledger
+import Testing
+
+@Suite("Batched replication")
+struct BatchingTests {
+    /// Three nodes with one slot each. The first is primary of `count` jobs, and nobody steals them.
+    private func busyCluster(jobs count: Int) throws -> (cluster: MiniCluster, busy: MiniCluster.Member) {
+        let cluster = try MiniCluster(3, slots: 1)
+        let busy = cluster.members[0]
+        try cluster.open(at: busy)
+        try cluster.advance(.seconds(30))
+        let numbers = (0..<1_000).filter { cluster.primary(of: $0) === busy }
+        try cluster.submit(numbers.prefix(count), at: busy)
+        cluster.sent = []
+        return (cluster, busy)
+    }
+
+    private func finish(_ count: Int, at member: MiniCluster.Member, in cluster: MiniCluster) throws -> [JobKey] {
+        try (0..<count).map { _ in
+            let running = try #require(member.running.first)
+            try cluster.end(running, at: member)
+            return running.assignment.key
+        }
+    }
+
+    private func copyMessages(_ cluster: MiniCluster) -> Int {
+        cluster.sent.count { if case .copies = $0.message { true } else { false } }
+    }
+
+    private func isDoneEverywhere(_ keys: [JobKey], in cluster: MiniCluster) throws -> Bool {
+        try cluster.members.allSatisfy { member in
+            try keys.allSatisfy { try member.ledger.record($0)?.outcome == .done }
+        }
+    }
+
+    @Test func `results of a busy node reach each replica in one message`() throws {
+        let (cluster, busy) = try busyCluster(jobs: 20)
+        let keys = try finish(5, at: busy, in: cluster)
+        #expect(copyMessages(cluster) == 0)
+        try cluster.advance(.milliseconds(250))
+        #expect(copyMessages(cluster) == 2)
+        #expect(try isDoneEverywhere(keys, in: cluster))
+        try cluster.advance(.seconds(6))
+        #expect(try busy.ledger.outboxCount(nil) == 0)
+        #expect(copyMessages(cluster) == 2, "copies whose receipts were put off are not sent again")
+    }
+
+    @Test func `the last result of a node leaves at once`() throws {
+        let (cluster, busy) = try busyCluster(jobs: 3)
+        let keys = try finish(3, at: busy, in: cluster)
+        #expect(try isDoneEverywhere(keys, in: cluster))
+        #expect(try busy.ledger.outboxCount(nil) == 0)
+    }
+
+    @Test func `a drain does not wait for the batch`() throws {
+        let (cluster, busy) = try busyCluster(jobs: 20)
+        let keys = try finish(2, at: busy, in: cluster)
+        try cluster.step(busy, [.drain(DrainOrder(mode: .leave, deadline: .seconds(30)))])
+        try cluster.settle()
+        #expect(try isDoneEverywhere(keys, in: cluster))
+    }
+
+    @Test func `a submission to a busy node is confirmed without delay`() throws {
+        let (cluster, busy) = try busyCluster(jobs: 20)
+        _ = try finish(1, at: busy, in: cluster)
+        busy.replies = []
+        try cluster.submit(2_000..<2_030, at: busy)
+        let copies = busy.replies.compactMap {
+            if case .submitted(let admission) = $0 { admission.copies } else { nil }
+        }
+        #expect(copies == [3])
+    }
+
+    @Test func `after a death, replicas hear of an attempt as it starts`() throws {
+        let (cluster, busy) = try busyCluster(jobs: 20)
+        try cluster.crash(cluster.members[2])
+        _ = try finish(2, at: busy, in: cluster)
+        let started = try #require(busy.running.first).assignment.key
+        #expect(try cluster.members[1].ledger.record(started)?.attempts == 1)
+    }
+}
+
+@Suite("Traffic of a large cluster")
+struct LargeClusterTrafficTests {
+    @Test func `a newcomer gets the catalogue without meeting every member`() throws {
+        let cluster = try MiniCluster(40)
+        try cluster.open(at: cluster.members[0])
+        cluster.sent = []
+        let newcomer = cluster.addMember(40)
+        try cluster.tellMembers()
+        #expect(try newcomer.ledger.batch(MiniCluster.batch) != nil)
+        let met = Set(
+            cluster.sent.filter { $0.from == newcomer.id || $0.to == newcomer.id }.flatMap { [$0.from, $0.to] })
+        #expect(met.count < 15)
+    }
+
+    @Test func `idle comparisons do not grow with the number of partners`() throws {
+        // Every node is a replica of every shard, and so the partner of all others.
+        let cluster = try MiniCluster(20, replicas: 20)
+        try cluster.advance(.seconds(30))
+        cluster.sent = []
+        try cluster.advance(.seconds(600))
+        let offers = cluster.sent.filter { if case .digests = $0.message { true } else { false } }
+        #expect(offers.count < 20 * 600 / 15, "about one per node every 20 seconds")
+        #expect(Set(offers.map { [$0.from, $0.to] }).count == 20 * 19 / 2, "every pair still compares")
+    }
+}
