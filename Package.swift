@@ -384,7 +384,8 @@ let package = Package(
             name: "NodeTests",
             dependencies: [
                 "CloudMetadata", "ClusterModel", "ClusterConfiguration", "Coordination", "Dashboard", "ImageSources",
-                "MetadataFixture", "NodeCore", "NodeObservation", "NodeRuntime", "ObjectStorage", "PageFiles",
+                "Membership", "MetadataFixture", "NodeCore", "NodeObservation", "NodeRuntime", "ObjectStorage",
+                "PageFiles",
                 "Readers", "Results", "SystemSupport", "Transport", "Wire", "WorkerPool", "bare-loop", "bench-cluster",
                 "node",
                 .product(name: "Logging", package: "swift-log"),

@@ -254,12 +254,17 @@ extension Membership {
             return
         }
         guard member.load.map({ record.isNewer(than: $0) }) ?? true else { return }
+        if member.load?.figures.hasWork != false || record.figures.hasWork { loadNewsCount += 1 }
         _ = table.update(record.node) { member in
             member.load = record
             member.loadReceived = now
         }
         if member.status.isPresent { loads.insert(record.node, about: record.node) }
     }
+}
+
+extension LoadFigures {
+    fileprivate var hasWork: Bool { busy > 0 || backlog > 0 }
 }
 
 extension Array {

@@ -37,6 +37,9 @@ package struct Membership: Sendable {
     /// Whether a node of the cluster has answered since the start, or none was named.
     package internal(set) var isJoined = true
 
+    /// Rises with every load report of another member, except those that only say again that it has no work.
+    package internal(set) var loadNewsCount: UInt64 = 0
+
     let startedAt: Instant
     var table = MemberTable()
     var order = ProbeOrder()

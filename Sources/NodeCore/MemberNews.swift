@@ -7,7 +7,15 @@ package import Membership
 
 /// What a coordination core has been told of the members.
 package struct MemberNews: Sendable {
+    /// Each change recomputes the placement and starts comparisons with new partners. While a large cluster forms, arrivals
+    /// are therefore collected for this long per member. Other changes are never held back.
+    private static let arrivalPausePerMember: Duration = .milliseconds(20)
+    private static let smallClusterCount: Int = 16
+
     private var told: [ClusterMember] = []
+    private var lastTold: Instant = .origin
+    /// Whether arrivals wait for a later `take`.
+    package private(set) var isHoldingBack: Bool = false
 
     package init() {}
 
@@ -16,8 +24,12 @@ package struct MemberNews: Sendable {
     /// - Parameter now: the time of the membership core.
     package mutating func take(_ views: [MemberView], at now: Instant) -> CoordinatorInput? {
         let members = Self.members(views, at: now).steady(since: told)
-        guard members != told else { return nil }
+        isHoldingBack =
+            told.count >= Self.smallClusterCount && members.count > told.count
+            && now - lastTold < Self.arrivalPausePerMember * members.count && Set(members).isSuperset(of: told)
+        guard members != told, !isHoldingBack else { return nil }
         told = members
+        lastTold = now
         return .members(members)
     }
 

@@ -55,6 +55,7 @@ import Testing
             "Sources/NodeRuntime/Readers/SecondReaders.swift", "Task.sleep",
             "gives pages that are being read a bounded time to end"
         ),
+        ("Sources/NodeRuntime/Engine/SnapshotWaiters.swift", "Task.sleep", "bounds the wait for a snapshot"),
         ("Sources/NodeRuntime/Sinks/SinkKeeper.swift", "Task.sleep", "rate of checks for batches that have finished"),
         (
             "Sources/NodeRuntime/Submissions/AdminService+Listing.swift", "Task.sleep",

@@ -12,8 +12,8 @@ internal import SystemSupport
 final class SearchIndexer: Sendable {
     /// Results of one step: some 20 ms.
     private static let stepCount = 100
-    /// Between two looks at an index that was complete.
-    private static let interval = Duration.seconds(1)
+    /// Between two looks at an index that was complete. A commit costs as much as indexing many results.
+    private static let interval = Duration.seconds(5)
     /// After an error, such as a full disk.
     private static let patience = Duration.seconds(60)
 

@@ -53,6 +53,7 @@ package final class StepLoop: Sendable {
     let inbox = Inbox()
     /// Transactions of the ledger since the start.
     let commits = Tally()
+    let waiters = SnapshotWaiters()
     private let shared = Mutex(Shared())
     /// Raised when a step starts and when it ends, so it is odd during a step.
     private let stepEdges = Atomic<UInt64>(0)
@@ -304,6 +305,7 @@ package final class StepLoop: Sendable {
             shared.rate.note(snapshot.counters.done + snapshot.counters.failed, at: now)
         }
         onStep(snapshot)
+        waiters.publish(snapshot)
     }
 
     /// Begins or ends the time in which the ledger cannot be written. Whoever waits for a reply hears of it.

@@ -50,7 +50,11 @@ struct MemberNames {
 
 /// Runs a `Membership` core on its own OS thread.
 final class GossipLoop: Sendable {
+    /// Work for every second. It runs on the gossip thread and must not wait.
+    typealias Chore = @Sendable (Membership) -> Void
+
     private enum Item: Sendable {
+        case chore(Chore)
         case input(MembershipInput)
         case keyring(Keyring)
         /// Called with nil when the loop has ended.
@@ -68,6 +72,9 @@ final class GossipLoop: Sendable {
 
     /// Datagrams that one turn takes before it looks at the clock again.
     private static let turnDatagramCount = 4_096
+
+    /// Chores run in the first turn after the lower bound, so as a rule with a probe and without a wake-up of their own.
+    private static let choreInterval: ClosedRange<Duration> = .milliseconds(800)...(.milliseconds(1_200))
 
     private let socket: DatagramSocket
     private let hooks: GossipHooks
@@ -107,6 +114,12 @@ final class GossipLoop: Sendable {
 
     /// Accepts and uses these keys from the next turn on.
     func replace(keyring: Keyring) { put(.keyring(keyring)) }
+
+    /// Runs a chore at once, and then about every second until the loop ends.
+    func add(chore: @escaping Chore) { put(.chore(chore)) }
+
+    /// As `post`, for a chore: the loop is awake.
+    func postFromChore(_ input: MembershipInput) { shared.withLock { $0.items.append(.input(input)) } }
 
     private func put(_ item: Item) {
         shared.withLock { if !$0.hasEnded { $0.items.append(item) } }
@@ -189,6 +202,8 @@ final class GossipLoop: Sendable {
         defer { buffer.deallocate() }
         // Addresses whose latest datagram was sealed with another key than the one in use.
         var lagging: [Endpoint: ClusterKey] = [:]
+        var chores: [Chore] = []
+        var lastChores = now
         while true {
             for item in shared.withLock({ shared in
                 defer { shared.items = [] }
@@ -202,6 +217,9 @@ final class GossipLoop: Sendable {
                     primary = keyring.primary
                     lagging = [:]
                 case .inspect(let read): read((core, counts))
+                case .chore(let chore):
+                    chores.append(chore)
+                    chore(core)
                 }
             }
             receive(into: buffer, &core, &counts, &opener, &effects) { source, key in
@@ -218,8 +236,13 @@ final class GossipLoop: Sendable {
             if isChanged { hooks.onMembers(core.members) }
             effects.removeAll(keepingCapacity: true)
             hooks.onTurn(core, time)
+            if time - lastChores >= Self.choreInterval.lowerBound {
+                lastChores = time
+                for chore in chores { chore(core) }
+            }
             guard shared.withLock({ $0.items.isEmpty }) else { continue }
-            socket.wait(timeout: core.nextDeadline.map { max(.zero, $0 - now) })
+            let latest = lastChores + Self.choreInterval.upperBound
+            socket.wait(timeout: max(.zero, min(core.nextDeadline ?? latest, latest) - now))
         }
     }
 

@@ -6,37 +6,62 @@ internal import Coordination
 import Dispatch
 internal import Membership
 internal import NodeCore
+import Synchronization
 
-/// Reads the figures about once a second, on a queue of its own.
-///
-/// `@unchecked Sendable`: the timer is set once in the initialiser; everything else is immutable.
-final class LoadReporter: @unchecked Sendable {
-    private static let interval = DispatchTimeInterval.milliseconds(1_000)
+/// Reads the figures about once a second, on the gossip thread.
+final class LoadReporter: Sendable {
+    private struct State {
+        var lastTick: Instant?
+        var isTicking = false
+        var isStopped = false
+    }
 
-    private let timer: any DispatchSourceTimer
+    /// Between two calls of `onTick` while no slot works.
+    private static let idleInterval: Duration = .seconds(10)
 
-    /// - Parameter onTick: called each time, on the queue.
+    private let loop: StepLoop
+    private let departure: Departure
+    private let gossip: GossipLoop
+    private let costs: CostBook
+    private let onTick: @Sendable () -> Void
+    private let queue = DispatchQueue(label: "load")
+    private let state = Mutex(State())
+
+    /// - Parameter onTick: called on a queue where it may block: each time while slots work, and otherwise seldom.
     init(
         loop: StepLoop, departure: Departure, gossip: GossipLoop, costs: CostBook,
         onTick: @escaping @Sendable () -> Void = {}
     ) {
-        timer = DispatchSource.makeTimerSource(queue: DispatchQueue(label: "load"))
-        timer.setEventHandler {
+        self.loop = loop
+        self.departure = departure
+        self.gossip = gossip
+        self.costs = costs
+        self.onTick = onTick
+    }
+
+    func start() { gossip.add { [self] _ in report() } }
+
+    func stop() { state.withLock { $0.isStopped = true } }
+
+    private func report() {
+        guard !state.withLock({ $0.isStopped }), let snapshot = loop.snapshot else { return }
+        var figures = LoadFigures(
+            of: snapshot, busy: snapshot.busySlots, isDraining: snapshot.drain != nil,
+            deadlineSeconds: departure.remainingSeconds)
+        let cost = costs.own(at: .now)
+        (figures.costPerHour, figures.costSoFar) = (cost.perHour, cost.spent)
+        gossip.postFromChore(.load(figures))
+        let now = gossip.now
+        let isDue = state.withLock { state in
+            let isRecent = state.lastTick.map { now - $0 < Self.idleInterval } ?? false
+            guard !state.isTicking, snapshot.busySlots > 0 || !isRecent else { return false }
+            (state.lastTick, state.isTicking) = (now, true)
+            return true
+        }
+        guard isDue else { return }
+        queue.async { [self] in
             onTick()
-            guard let snapshot = loop.snapshot else { return }
-            var figures = LoadFigures(
-                of: snapshot, busy: snapshot.busySlots, isDraining: snapshot.drain != nil,
-                deadlineSeconds: departure.remainingSeconds)
-            let cost = costs.own(at: .now)
-            (figures.costPerHour, figures.costSoFar) = (cost.perHour, cost.spent)
-            gossip.post(.load(figures))
+            state.withLock { $0.isTicking = false }
         }
     }
-
-    func start() {
-        timer.schedule(deadline: .now(), repeating: Self.interval, leeway: .milliseconds(100))
-        timer.resume()
-    }
-
-    func stop() { timer.cancel() }
 }

@@ -1,7 +1,7 @@
 // From the membership core to the coordination core: who is there, and how busy they are; and to everybody else where a
 // member is reached.
 //
-// Changes are told at once, loads once a second. A node that may find others tells nothing before it has joined them, or
+// Changes are told at once, loads once a second while any member has work. A node that may find others tells nothing before it has joined them, or
 // has looked for them in vain for a while: its coordinator claims nothing until then (what it remembers as its own may
 // long be somebody else's).
 
@@ -13,16 +13,18 @@ internal import NodeCore
 import Synchronization
 
 /// Feeds a coordinator with what membership knows.
-///
-/// `@unchecked Sendable`: the timer is set once in the initialiser; everything else is guarded or immutable.
-final class MemberFeed: @unchecked Sendable {
+final class MemberFeed: Sendable {
     private struct State {
         var views: [NodeID: MemberView] = [:]
         var isOpen: Bool
         var news = MemberNews()
+        /// The membership core's digest and count of load news at the latest refresh, and when that was.
+        var refreshed: (digest: UInt64, loadNews: UInt64, at: Instant)?
+        var isStopped = false
     }
 
-    private static let loadInterval = DispatchTimeInterval.seconds(1)
+    /// How often the members of an idle cluster are read, for their costs.
+    private static let idleInterval: Duration = .seconds(10)
     /// How long a node looks for the others before it takes itself for the only one.
     private static let joinPatience = DispatchTimeInterval.seconds(5)
 
@@ -32,8 +34,6 @@ final class MemberFeed: @unchecked Sendable {
     private let departure: Departure
     /// The time of the membership core.
     private let now: @Sendable () -> Instant
-    private let queue = DispatchQueue(label: "members")
-    private let timer: any DispatchSourceTimer
 
     /// - Parameters:
     ///   - isAlone: there is nobody to look for.
@@ -50,30 +50,37 @@ final class MemberFeed: @unchecked Sendable {
         self.costs = costs
         self.departure = departure
         self.tell = tell
-        timer = DispatchSource.makeTimerSource(queue: queue)
     }
 
     /// Begins to tell loads, and counts the time that is given to joining.
     func start(_ gossip: GossipLoop) {
-        timer.setEventHandler { [self] in
-            Task {
-                let look = await gossip.inspect { core, _ in core.members }
-                guard let members = look else { return }
-                take(members)
-                for member in members {
-                    guard let figures = member.load?.figures else { continue }
-                    costs.note(
-                        MachineCost(perHour: figures.costPerHour, spent: figures.costSoFar), of: member.identity.id)
-                }
-                tell(.loads(MemberNews.loads(members, at: gossip.now)))
-            }
-        }
-        timer.schedule(deadline: .now(), repeating: Self.loadInterval, leeway: .milliseconds(100))
-        timer.resume()
-        queue.asyncAfter(deadline: .now() + Self.joinPatience) { [self] in open() }
+        gossip.add { [self] core in refresh(core) }
+        DispatchQueue.global().asyncAfter(deadline: .now() + Self.joinPatience) { [self] in open() }
     }
 
-    func stop() { timer.cancel() }
+    func stop() { state.withLock { $0.isStopped = true } }
+
+    /// Reading all members costs time in proportion to their number, so it is skipped while nothing has changed.
+    private func refresh(_ core: Membership) {
+        let time = now()
+        let isDue = state.withLock { state in
+            if let last = state.refreshed, last.digest == core.digest, last.loadNews == core.loadNewsCount,
+                time - last.at < Self.idleInterval, !state.news.isHoldingBack
+            {
+                return false
+            }
+            state.refreshed = (core.digest, core.loadNewsCount, time)
+            return !state.isStopped
+        }
+        guard isDue else { return }
+        let members = core.members
+        take(members)
+        for member in members {
+            guard let figures = member.load?.figures else { continue }
+            costs.note(MachineCost(perHour: figures.costPerHour, spent: figures.costSoFar), of: member.identity.id)
+        }
+        tell(.loads(MemberNews.loads(members, at: time)))
+    }
 
     /// The first join has succeeded, or was looked for for long enough.
     func open() {
@@ -81,7 +88,7 @@ final class MemberFeed: @unchecked Sendable {
         takeAgain()
     }
 
-    /// Takes the members as they are now. Called on the gossip thread after a change, and by the timer.
+    /// Takes the members as they are now. Called on the gossip thread after a change.
     func take(_ members: [MemberView]) {
         state.withLock { state in
             state.views = Dictionary(members.map { ($0.identity.id, $0) }, uniquingKeysWith: { first, _ in first })

@@ -139,11 +139,9 @@ extension ClusterQuestions {
         return status
     }
 
-    /// Between two looks at a ledger that nobody shares, and at a whole cluster: its every node is asked.
-    private static let ownLook = Duration.milliseconds(50)
-    private static let longestLook = Duration.milliseconds(500)
-    private static let clusterLook = Duration.milliseconds(200)
-    private static let clusterLookPerNode = Duration.milliseconds(2)
+    /// The shortest and the longest pause between two looks at a ledger that nobody shares.
+    private static let ownLook = WaitPace.shortest
+    private static let longestLook = WaitPace.longestInSmallCluster
 
     /// How long a loss must show before `wait` gives up: a node that has the jobs may not have reported them yet, and a repair
     /// needs a moment to start.
@@ -187,14 +185,10 @@ extension ClusterQuestions {
                 lastWrite = .now
             }
             if hasEnded { return }
-            let look =
-                isShared
-                ? max(Self.clusterLook, Self.clusterLookPerNode * survey.members.count) : Self.ownLook
-            // Half a per cent late at most: looks cost as much as a node's other work when jobs take long.
-            let unhurried = min((ContinuousClock.now - begin) / 200, Self.longestLook)
-            // Nor is there a hurry while most of the work is still to be done.
-            let far = min(.seconds(min(progress.etaSeconds, 60) / 8), Self.longestLook)
-            try await Task.sleep(for: isFinished ? Self.ownLook : max(look, unhurried, far))
+            let pause = WaitPace.pause(
+                nodeCount: survey.members.count { $0.status != .left }, waited: .now - begin,
+                remaining: progress.hasEtaSeconds ? .seconds(min(progress.etaSeconds, 86_400)) : nil)
+            try await Task.sleep(for: isFinished ? Self.ownLook : pause)
             // A node alone has no news while nothing begins or ends.
             let idle = ContinuousClock.now
             while !isShared, progress.pending + progress.running > 0, OwnWork(loop.snapshot) == seen,

@@ -151,6 +151,8 @@ extension ClusterQuestions {
     static let reportPatience = Duration.seconds(2)
     /// The same for a member that is unlikely to answer, and whose shards others answer for.
     private static let shortPatience = Duration.milliseconds(500)
+    /// Added for each member asked: the first survey makes a TLS handshake with all of them at once.
+    private static let reportPatiencePerMember: Duration = .milliseconds(20)
 
     /// Asks every present member once. Only what this node itself cannot read is an error.
     ///
@@ -227,6 +229,7 @@ extension ClusterQuestions {
         let none = ShardSet(layout: facts.layout)
         let clients = cluster.value?.clients
         clients?.reserveConnections(members.count)
+        let patience = Self.reportPatience + Self.reportPatiencePerMember * members.count
         return try await withThrowingTaskGroup(of: (NodeID, Ocr_V1_ReportResponse?).self) { group in
             if let clients {
                 for member in members {
@@ -236,7 +239,7 @@ extension ClusterQuestions {
                     group.addTask { [request] in
                         let answer = await clients.ask(
                             PeerMethod.Report.self, request, at: member.facts.endpoint, member: id,
-                            timeout: impatientWith.contains(id) ? Self.shortPatience : Self.reportPatience)
+                            timeout: impatientWith.contains(id) ? Self.shortPatience : patience)
                         return (id, try? answer.get())
                     }
                 }

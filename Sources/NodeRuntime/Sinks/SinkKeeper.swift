@@ -61,6 +61,7 @@ final class SinkKeeper: Sendable {
             var pause = Self.interval
             var nextTry = ContinuousClock.now
             while (try? await Task.sleep(for: Self.interval)) != nil {
+                await service.loop.waiters.wait(atMost: Self.longestPause) { $0.primaryShards.contains(ShardIndex(0)) }
                 await service.sinkIndexes.removeUnused()
                 guard service.loop.snapshot?.primaryShards.contains(ShardIndex(0)) == true,
                     let due = try? await service.unclosedSinks().filter({ !$0.found.hasPending }), !due.isEmpty,

@@ -104,6 +104,9 @@ final class SinkWriter: Sendable {
                 await look()
                 let rest = max(Self.lookInterval, (.now - begin) * Self.restFactor)
                 do { try await Task.sleep(for: rest) } catch { return }
+                guard loop.snapshot?.unsunkCount == 0 else { continue }
+                state.withLock { forget(except: [], &$0) }
+                await loop.waiters.wait { $0.unsunkCount > 0 }
             }
         }
         state.withLock { $0.task = task }

@@ -34,8 +34,8 @@ final class SubmissionTasks: Sendable {
         var orphans: [Key: ContinuousClock.Instant] = [:]
         var followers: [Follower] = []
         var serving: [NodeID] = []
-        /// The ledger's number of commits when the records were last read, and when that was.
-        var commits: UInt64?
+        /// The digest of the inventories when the records were last read, and when that was.
+        var digest: UInt64?
         var lastRead: ContinuousClock.Instant = .now
         var isAuditor = false
         var auditPause: Duration = SubmissionTasks.shortestAuditPause
@@ -76,9 +76,13 @@ final class SubmissionTasks: Sendable {
                 let (reader, before, layout) = (service.own.reader, known, service.facts.layout)
                 // The step loop reports a ledger that cannot be read.
                 let now = try? await service.own.reads.run { try reader.openTasks(updating: before, layout: layout) }
-                guard let now else { continue }
-                known = now
-                reconcile(now, service)
+                if let now {
+                    known = now
+                    reconcile(now, service)
+                } else {
+                    state.withLock { $0.digest = nil }
+                }
+                loop.waiters.check()
             }
         }
         state.withLock { $0.supervision = task }
@@ -98,11 +102,24 @@ final class SubmissionTasks: Sendable {
     func wake() { wakeUps.continuation.yield() }
 
     /// Asks for an audit, because a question has found a loss that no repair has seen.
-    func prompt() { state.withLock { $0.nextAudit = .now } }
+    func prompt() {
+        state.withLock { $0.nextAudit = .now }
+        loop.waiters.check()
+    }
 
-    /// Does what is due. Reads nothing while the ledger and the members stay the same.
+    /// Nil while no audit is planned.
+    var timeToAudit: Duration? { state.withLock { $0.nextAudit }.map { max(.zero, $0 - .now) } }
+
+    /// Whether `look` has something to do, or will have soon.
+    func needsLook(_ snapshot: CoordinatorSnapshot) -> Bool {
+        state.withLock { state in
+            state.digest != snapshot.inventoryDigest || state.serving != snapshot.servingNodes
+                || !state.orphans.isEmpty || state.audit != nil || state.nextAudit.map { $0 <= .now } == true
+        }
+    }
+
+    /// Does what is due. Reads nothing while the inventories and the members stay the same.
     func look(_ snapshot: CoordinatorSnapshot, _ service: AdminService) {
-        let commits = loop.commits.value
         let now = ContinuousClock.now
         let isDue = state.withLock { state in
             let hasChanged = state.serving != snapshot.servingNodes
@@ -116,9 +133,9 @@ final class SubmissionTasks: Sendable {
                 state.nextAudit = nil
                 state.audit = Task { await audit(service) }
             }
-            let mayHaveNews = state.commits != commits || !state.orphans.isEmpty
+            let mayHaveNews = state.digest != snapshot.inventoryDigest || !state.orphans.isEmpty
             guard hasChanged || mayHaveNews && now - state.lastRead >= Self.readInterval else { return false }
-            state.commits = commits
+            state.digest = snapshot.inventoryDigest
             state.lastRead = now
             return true
         }

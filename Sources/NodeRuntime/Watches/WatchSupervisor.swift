@@ -64,6 +64,10 @@ final class WatchSupervisor: Sendable {
             while !Task.isCancelled {
                 look(service)
                 do { try await Task.sleep(for: Self.lookInterval) } catch { return }
+                guard state.withLock({ $0.running.isEmpty && $0.failures.isEmpty }) else { continue }
+                await loop.waiters.wait(atMost: tasks.timeToAudit) { [tasks] snapshot in
+                    snapshot.watches.contains(where: \.isRunning) || tasks.needsLook(snapshot)
+                }
             }
         }
         state.withLock { $0.task = task }
