@@ -11,8 +11,8 @@ import ClusterModel
 struct ReplicationBatch: Sendable {
     /// Peers that are owed records which need not leave yet.
     var targets: Set<NodeID> = []
-    /// Receipts for copies that this node has committed, by their sender.
-    var acknowledgements: [NodeID: [CopyReceipt]] = [:]
+    /// For each sender, the receipts for its messages that this node has committed.
+    var acknowledgements: [NodeID: [[CopyReceipt]]] = [:]
     /// Receipts of peers, in order of arrival.
     var receipts: [(peer: NodeID, receipts: [CopyReceipt])] = []
 }
@@ -24,6 +24,14 @@ extension CoordinatorInput {
         case .loads, .fetched(_, nil), .message(.receipts, _): true
         default: false
         }
+    }
+}
+
+extension CopyBatch {
+    /// Whether these are only results and attempts of work in progress, whose receipts no client waits for.
+    fileprivate var isProgress: Bool {
+        copies.contains { $0.result != nil }
+            && copies.allSatisfy { $0.sequence > 0 && $0.record.epoch == 0 && $0.record.attempts > 0 }
     }
 }
 
@@ -51,19 +59,23 @@ extension Coordinator {
         }
     }
 
-    /// Sends the receipts for a peer's copies: with the next batch if the copies are only the progress of first attempts.
+    /// Sends the receipts for a peer's copies, now or with the next batch.
     mutating func acknowledge(
-        _ copies: [RecordCopy], with receipts: [CopyReceipt], to peer: NodeID, in step: inout Step<some Ledger>
+        _ batch: CopyBatch, with receipts: [CopyReceipt], to peer: NodeID, in step: inout Step<some Ledger>
     ) {
-        let isProgress =
-            copies.allSatisfy { $0.sequence > 0 && $0.record.epoch == 0 && $0.record.attempts > 0 }
-            && copies.contains { $0.result != nil }
-        let count = replicationBatch.acknowledgements[peer, default: []].count + receipts.count
-        guard isBatching, isProgress, members.isServing(peer), count < Limits.replicationChunkCount else {
+        let count = replicationBatch.acknowledgements[peer, default: []].reduce(receipts.count) { $0 + $1.count }
+        // The sender's window must not fill with copies that are committed here.
+        guard isBatching, batch.isProgress, members.isServing(peer), count < Limits.replicationChunkCount else {
             return send(.receipts(receipts), to: peer, in: &step)
         }
-        replicationBatch.acknowledgements[peer, default: []] += receipts
+        replicationBatch.acknowledgements[peer, default: []].append(receipts)
         timers.start(.batching, at: step.now + batchingDelay)
+    }
+
+    /// How long a healthy peer may keep its answer to a message back.
+    func answerDelay(of message: CoordinationMessage) -> Duration {
+        guard case .copies(let batch) = message, batch.isProgress else { return .zero }
+        return batchingDelay
     }
 
     /// Takes a peer's receipts, now or with a later step.
@@ -95,8 +107,8 @@ extension Coordinator {
         timers[.batching] = nil
         try applyReceipts(in: &step)
         for target in replicationBatch.targets { peers.wake(target) }
-        for (peer, receipts) in replicationBatch.acknowledgements.inOrder where members.isAlive(peer) {
-            send(.receipts(receipts), to: peer, in: &step)
+        for (peer, messages) in replicationBatch.acknowledgements.inOrder where members.isAlive(peer) {
+            for receipts in messages { send(.receipts(receipts), to: peer, in: &step) }
         }
         replicationBatch = ReplicationBatch()
     }

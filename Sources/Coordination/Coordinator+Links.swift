@@ -17,7 +17,7 @@ extension Coordinator {
 
     mutating func watchLink(sending message: CoordinationMessage, to peer: NodeID, at now: Instant) {
         guard let exchange = LinkExchange(request: message), isWatched(peer) else { return }
-        links.noteRequest(exchange, to: peer, at: now)
+        links.noteRequest(exchange, to: peer, at: now + answerDelay(of: message))
     }
 
     mutating func watchLink(receiving message: CoordinationMessage, from peer: NodeID) {

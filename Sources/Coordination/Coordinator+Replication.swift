@@ -183,7 +183,7 @@ extension Coordinator {
                 try noteProgress(effect, in: &step)
             }
         }
-        if !receipts.isEmpty { acknowledge(batch.copies, with: receipts, to: sender, in: &step) }
+        if !receipts.isEmpty { acknowledge(batch, with: receipts, to: sender, in: &step) }
     }
 
     /// The sender's copy was older or incomplete: it is told, if it is to keep one.

@@ -200,9 +200,9 @@ import Wire
     @Test func `one delivery at a time, with all that has gathered meanwhile`() async throws {
         let wire = Wire()
         let post = PeerPost { messages, _ in await wire.deliver(messages) }
-        post.post(.catalogueDigest(0), to: peer)
+        post.post([.catalogueDigest(0)], to: peer)
         #expect(try await wire.deliveries.next() == [.catalogueDigest(0)])
-        for number in 1...5 { post.post(.catalogueDigest(UInt64(number)), to: peer) }
+        for number in 1...5 { post.post([.catalogueDigest(UInt64(number))], to: peer) }
         try await wire.answers.send(.taken)
         #expect(try await wire.deliveries.next() == (1...5).map { .catalogueDigest(UInt64($0)) })
         try await wire.answers.send(.taken)
@@ -211,11 +211,11 @@ import Wire
     @Test func `a busy peer gets the same again, a failed delivery is not repeated`() async throws {
         let wire = Wire()
         let post = PeerPost { messages, _ in await wire.deliver(messages) }
-        post.post(.catalogueDigest(1), to: peer)
+        post.post([.catalogueDigest(1)], to: peer)
         #expect(try await wire.deliveries.next() == [.catalogueDigest(1)])
         try await wire.answers.send(.busy)
         #expect(try await wire.deliveries.next() == [.catalogueDigest(1)])
-        post.post(.catalogueDigest(2), to: peer)
+        post.post([.catalogueDigest(2)], to: peer)
         try await wire.answers.send(.failed)
         #expect(try await wire.deliveries.next() == [.catalogueDigest(2)])
         try await wire.answers.send(.taken)
@@ -224,10 +224,10 @@ import Wire
     @Test func `a full queue loses its oldest messages`() async throws {
         let wire = Wire()
         let post = PeerPost { messages, _ in await wire.deliver(messages) }
-        post.post(.catalogueDigest(0), to: peer)
+        post.post([.catalogueDigest(0)], to: peer)
         _ = try await wire.deliveries.next()
         let count = Limits.postMessageCount + 10
-        for number in 1...count { post.post(.catalogueDigest(UInt64(number)), to: peer) }
+        for number in 1...count { post.post([.catalogueDigest(UInt64(number))], to: peer) }
         #expect(post.counts.dropped == 10)
         try await wire.answers.send(.taken)
         let next = try await wire.deliveries.next()

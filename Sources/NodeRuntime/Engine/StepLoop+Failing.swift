@@ -64,7 +64,7 @@ extension StepLoop {
             try core.handle(.drain(drain), at: now, ledger: ledger, into: &effects)
         }
         if commits { try ledger.commit() } else { ledger.rollback() }
-        if commits { for case .send(let peer, let message) in effects { self.send(peer, message) } }
+        if commits { sendMessages(of: effects) }
         return core
     }
 
@@ -88,7 +88,7 @@ extension StepLoop {
         }
         parts.ledger.rollback()
         publish(reader.snapshot)
-        for case .send(let peer, let message) in effects.filter(\.isWithoutCommit) { self.send(peer, message) }
+        sendMessages(of: effects.filter(\.isWithoutCommit))
     }
 
     private func canWrite(_ ledger: any Ledger) throws(LedgerError) -> Bool {

@@ -57,7 +57,7 @@ package final class StepLoop: Sendable {
     private let shared = Mutex(Shared())
     /// Raised when a step starts and when it ends, so it is odd during a step.
     private let stepEdges = Atomic<UInt64>(0)
-    let send: @Sendable (NodeID, CoordinationMessage) -> Void
+    private let send: @Sendable (NodeID, [CoordinationMessage]) -> Void
     private let onEvent: @Sendable (CoordinatorEvent) -> Void
     private let onStep: @Sendable (CoordinatorSnapshot) -> Void
     private let onFailing: @Sendable (LedgerError?) -> Void
@@ -67,14 +67,14 @@ package final class StepLoop: Sendable {
     let steals = StealTimes()
 
     /// - Parameters:
-    ///   - send: takes a message for another node; called on the loop's thread after the commit, must not wait. What it
+    ///   - send: takes a step's messages for another node; called on the loop's thread after the commit, must not wait. What it
     ///     loses is asked for again.
     ///   - onEvent: called on the loop's thread after the commit of the step that made the event.
     ///   - onStep: called on the loop's thread after each step, before its events.
     ///   - onFailing: called when the ledger cannot be written but read, with the reason, and with nil when it can again.
     ///   - onFailure: called once when the ledger failed for good; nothing that was not committed has been told to anybody.
     package init(
-        send: @escaping @Sendable (NodeID, CoordinationMessage) -> Void,
+        send: @escaping @Sendable (NodeID, [CoordinationMessage]) -> Void,
         onEvent: @escaping @Sendable (CoordinatorEvent) -> Void,
         onStep: @escaping @Sendable (CoordinatorSnapshot) -> Void = { _ in },
         onFailing: @escaping @Sendable (LedgerError?) -> Void = { _ in },
@@ -255,7 +255,18 @@ package final class StepLoop: Sendable {
         try ledger.commit()
         commits.add(1)
         publish(coordinator.snapshot)
+        sendMessages(of: effects)
         for effect in effects { release(effect, executor) }
+    }
+
+    /// Hands over the messages among the effects, those for one peer together and in order.
+    func sendMessages(of effects: [CoordinatorEffect]) {
+        var byPeer: [NodeID: [CoordinationMessage]] = [:]
+        for case .send(let peer, let message) in effects {
+            if case .steal(let request) = message { steals.sent(request.number, at: now) }
+            byPeer[peer, default: []].append(message)
+        }
+        for (peer, messages) in byPeer { send(peer, messages) }
     }
 
     private func markStepEdge() { stepEdges.wrappingAdd(1, ordering: .relaxed) }
@@ -350,9 +361,7 @@ package final class StepLoop: Sendable {
             shared.withLock { $0.replies.removeValue(forKey: request) }?.resume(returning: reply)
         case .event(let event): onEvent(event)
         case .interrupt(let slot): executor.interrupt(slot)
-        case .send(let peer, let message):
-            if case .steal(let request) = message { steals.sent(request.number, at: now) }
-            send(peer, message)
+        case .send: break
         }
     }
 

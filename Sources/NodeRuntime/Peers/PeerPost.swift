@@ -59,15 +59,17 @@ final class PeerPost: Sendable {
 
     var counts: PostCounts { state.withLock { $0.counts } }
 
-    /// Queues a message. Called on the step loop's thread.
-    func post(_ message: CoordinationMessage, to peer: NodeID) {
-        let letter = Letter(message: message, byteCount: message.approximateByteCount)
+    /// Queues messages together, so that they share a call. Called on the step loop's thread.
+    func post(_ messages: [CoordinationMessage], to peer: NodeID) {
+        let letters = messages.map { Letter(message: $0, byteCount: $0.approximateByteCount) }
         let starts = state.withLock { state in
-            if !message.isLinkProbe {
-                state.outboxes[peer, default: Outbox()].letters.append(letter)
-                state.outboxes[peer]?.byteCount += letter.byteCount
-            } else if state.outboxes[peer]?.probes.contains(message) != true {
-                state.outboxes[peer, default: Outbox()].probes.append(message)
+            for letter in letters {
+                if !letter.message.isLinkProbe {
+                    state.outboxes[peer, default: Outbox()].letters.append(letter)
+                    state.outboxes[peer]?.byteCount += letter.byteCount
+                } else if state.outboxes[peer]?.probes.contains(letter.message) != true {
+                    state.outboxes[peer, default: Outbox()].probes.append(letter.message)
+                }
             }
             state.counts.dropped += Self.shorten(&state.outboxes[peer, default: Outbox()])
             let starts = state.outboxes[peer]?.isDelivering == false
