@@ -47,6 +47,9 @@ extension Coordinator {
             var record = try overdue(for: thief, in: &step)
         else { return nil }
         let key = record.key
+        let lacked = Set(parkedSteals.first { $0.thief == thief }?.request.lacked ?? [])
+        let job = try entry(of: record, at: QueuePosition(priority: 0, sequence: 0), ledger: step.ledger)
+        guard job.suits(lacking: lacked) else { return nil }
         record.attempts += 1
         try store(record, result: nil, in: &step)
         leases.backups[key] = Lease(

@@ -45,6 +45,7 @@ extension Coordinator {
 
     /// Gives work to slots, the emptiest first, until every slot has its depth or nothing is left.
     mutating func dispatch(in step: inout Step<some Ledger>) throws(LedgerError) {
+        avoidClosedSlots(in: &step)
         let readAhead = configuration.readAhead
         // While a thief waits for a job that lies un-started in a slot, no slot gets another one to keep.
         let keepsOne = !parkedSteals.isEmpty
@@ -53,6 +54,7 @@ extension Coordinator {
             // Whether a slot wants more than this level.
             var isHigher = false
             for index in slots.all.indices {
+                guard !slots.all[index].isClosed else { continue }
                 let depth = keepsOne ? 1 : slots.all[index].depth(readAhead: readAhead)
                 if depth > level + 1 { isHigher = true }
                 guard slots.all[index].assignments.count == level, level < depth else { continue }
@@ -69,6 +71,15 @@ extension Coordinator {
         }
     }
 
+    /// Takes jobs back from slots whose workers cannot start.
+    private mutating func avoidClosedSlots(in step: inout Step<some Ledger>) {
+        let closed = configuration.closedSlots()
+        for slot in slots.close(closed) { step.effects.append(.recall(slot)) }
+        guard closed.count >= slots.count else { return }
+        giveBackFetches(in: &step)
+        giveBackHeld(in: &step)
+    }
+
     /// Whether so little is waiting that it is better kept for whoever is free first, here or elsewhere, than laid behind
     /// a job of which nobody knows how long it takes. Then a slot waits for a commit between two jobs.
     mutating func isLastWork(ledger: some Ledger) throws(LedgerError) -> Bool {
@@ -78,7 +89,7 @@ extension Coordinator {
 
     /// Nothing is waiting: a slot with more than one assignment gives one up for each slot that has none.
     private mutating func recallForIdleSlots(in step: inout Step<some Ledger>) {
-        _ = recall(slots.idleCount - slots.recalledCount, in: &step)
+        _ = recall(slots.readyCount - slots.recalledCount, in: &step)
     }
 
     /// Asks slots with more than one assignment to give one back. Returns how many were asked.
@@ -167,8 +178,10 @@ extension Coordinator {
     ) throws(LedgerError) -> MarkedJob? {
         guard !isHoldingBack(at: step.now) else { return nil }
         let (unsuited, now) = (unsuited, step.now)
+        let folders: Fetches? = fetches.folders.isEmpty ? nil : fetches
         func isWanted(_ entry: QueueEntry) -> Bool {
             !unsuited.isLeft(entry.key, by: runner, at: now) && isSuitable(entry)
+                && (folders?.mayTry(entry.source, at: now) ?? true)
         }
         var hasSwept = false
         while true {
@@ -218,6 +231,7 @@ extension Coordinator {
                 try giveUpInterrupted(record, in: &step)
                 continue
             }
+            fetches.noteTry(entry.source, at: step.now)
             return MarkedJob(record: record, batch: batch, entry: entry, isSuspect: isSuspect)
         }
     }

@@ -32,7 +32,8 @@ extension Coordinator {
         let profile = try catalogue.jobProfile(of: record.specification.batch, ledger: ledger)
         return QueueEntry(
             key: record.key, position: position, language: record.specification.language, models: profile.models,
-            place: place(of: record.specification), reader: profile.reader)
+            place: place(of: record.specification), reader: profile.reader, support: JobNeed.support(for: profile),
+            source: record.specification.source)
     }
 
     /// What keeps this node from beginning a job now; nil when nothing does.
@@ -40,6 +41,8 @@ extension Coordinator {
         if !configuration.canRead(entry.language, entry.models), !isBroken(by: .takeWhatCannotBeRead) {
             return .language(entry.language, entry.models)
         }
+        if let need = entry.support.first(where: { !canMeet($0) }) { return need }
+        if let folder = fetches.folder(of: entry.source) { return .place(folder) }
         if let reader = entry.reader, !hasTurn(at: reader, fetching: entry.place != nil) { return .reader(reader) }
         if let place = entry.place, fetches.isQuiet(place, at: latest) { return .place(place) }
         return nil
@@ -59,6 +62,7 @@ extension Coordinator {
         guard !isBroken(by: .takeWhatCannotBeRead) else { return nil }
         let language = JobNeed.language(record.specification.language, profile.models)
         if !canMeet(language) { return language }
+        if let need = JobNeed.support(for: profile).first(where: { !canMeet($0) }) { return need }
         return profile.reader.map(JobNeed.reader).flatMap { canMeet($0) ? nil : $0 }
     }
 
@@ -83,18 +87,36 @@ extension Coordinator {
         return !stuck.isEmpty
     }
 
-    /// Remembers that a job could not be done at a node for reasons of that node.
+    /// Remembers that a job could not be done at a node, perhaps for reasons of that node.
     mutating func noteUnsuited(_ record: Record, at now: Instant) {
         guard let runner = record.runner, let failure = record.lastFailure, failure.attempt == record.attempts,
-            failure.failure.code.maySucceedElsewhere, hasPeers
+            failure.failure.code.mayBeOfMachine, hasPeers
         else { return }
         unsuited.insert(record.key, at: runner, until: now + configuration.unreachableWait + Self.unsuitedTime)
+    }
+
+    /// The folder that a failure to read this source blames.
+    private func blamedFolder(_ failure: Failure, _ source: SourceReference) -> SourcePlace? {
+        guard failure.code == .sourceUnreachable, let path = configuration.unavailableFolder(failure, source) else {
+            return nil
+        }
+        return .host(path)
+    }
+
+    /// Learns from the end of a job whether the folder of its file is available.
+    mutating func noteFolder(of source: SourceReference, _ outcome: WorkOutcome, at now: Instant) {
+        if case .failed(let failure) = outcome, failure.code == .sourceUnreachable {
+            if let folder = blamedFolder(failure, source) { fetches.noteUnavailable(folder, failure, at: now) }
+        } else if outcome != .returned {
+            fetches.noteAvailable(source)
+        }
     }
 
     // MARK: Lanes
 
     /// Brings back what can be begun again, and reads more of what others take.
     mutating func tendLanes(in step: inout Step<some Ledger>) throws(LedgerError) {
+        fetches.forgetUntriedFolders(at: step.now)
         guard !setAside.isEmpty else {
             timers[.languages] = nil
             return
@@ -123,7 +145,7 @@ extension Coordinator {
         var entries: [QueueEntry] = []
         for queued in read where isQueueable(queued.record.key) && !queue.contains(queued.record.key) {
             let entry = try entry(of: queued.record, at: queued.position, ledger: step.ledger)
-            if entry.needs.contains(need) { entries.append(entry) }
+            if entry.has(need) { entries.append(entry) }
         }
         setAside.refill(need, entries, last: read.count < limit ? nil : read.last?.position)
     }
@@ -157,7 +179,7 @@ extension Coordinator {
                 let profile = batch.jobProfile
                 let needs: [JobNeed] =
                     [.language(batch.language, profile.models)] + (profile.reader.map { [.reader($0)] } ?? [])
-                for need in needs where !canMeet(need) { thief.lacked.insert(need) }
+                for need in needs + JobNeed.support(for: profile) where !canMeet(need) { thief.lacked.insert(need) }
             }
         }
         // A place that may be tried again is none of them: only a job from there shows whether it answers.
@@ -273,7 +295,8 @@ extension Coordinator {
             _ = fetches.arrive(assignment, at: step.now)
             return
         }
-        guard fetches.fail(assignment, failure, at: step.now) else { return }
+        let isOfFolder = blamedFolder(failure, assignment.specification.source) != nil
+        guard fetches.fail(assignment, failure, isOfFolder: isOfFolder, at: step.now) else { return }
         try finish(nil, assignment, .failed(failure), in: &step)
     }
 
@@ -370,10 +393,9 @@ extension Coordinator {
         }
         let (book, node) = (fetches, node)
         let stuck = held.removeAll { job in
-            job.record.specification.place(for: node).map {
-                book.isQuiet($0, at: step.now) && !book.hasRoom($0, at: step.now)
-            }
-                ?? false
+            guard book.mayTry(job.record.specification.source, at: step.now) else { return true }
+            guard let place = job.record.specification.place(for: node) else { return false }
+            return book.isQuiet(place, at: step.now) && !book.hasRoom(place, at: step.now)
         }
         giveBack(stuck, in: &step)
     }
@@ -422,5 +444,15 @@ extension Coordinator {
             if wait.count > 0 || wait.hasMore { waits.append(wait) }
         }
         return waits
+    }
+}
+
+extension Failure.Code {
+    /// Whether the machine may be the cause, so that the next attempt is better made on another.
+    fileprivate var mayBeOfMachine: Bool {
+        switch self {
+        case .workerCrashed, .workerKilled, .workerProtocol, .engineError, .sourceUnreadable: true
+        default: maySucceedElsewhere
+        }
     }
 }

@@ -12,6 +12,7 @@ extension Coordinator {
     ) throws(LedgerError) {
         let claim = release(slot, assignment, didRun: outcome != .returned, at: step.now)
         let job = held.remove(assignment.key)
+        noteFolder(of: assignment.specification.source, outcome, at: step.now)
         guard let batch = try step.ledger.batch(assignment.specification.batch), !batch.isRemoved else {
             return
         }
@@ -157,7 +158,8 @@ extension Coordinator {
         }
         // Without room it is not remembered here: the ledger is read again for it.
         let entry = try entry(of: record, at: place, ledger: step.ledger)
-        deferred.insert(entry, due: step.now + wait, isUnreachable: isUnreachable)
+        deferred.insert(
+            entry, due: step.now + wait, isUnreachable: isUnreachable, folder: fetches.folder(of: entry.source))
         return wait
     }
 

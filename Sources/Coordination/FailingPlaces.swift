@@ -19,7 +19,8 @@ package struct FailingPlaces: Sendable {
     /// A record as it is shown, never stored: a pending one without a reason of its own has that of its place.
     package func explaining(_ record: Record) -> Record {
         guard !failures.isEmpty, record.outcome == .pending, record.lastFailure == nil,
-            let place = record.specification.place(for: node), let failure = failures[place]
+            let place = failures.keys.filter({ $0.isFolder(of: record.specification.source) }).min()
+                ?? record.specification.place(for: node), let failure = failures[place]
         else { return record }
         var shown = record
         shown.lastFailure = AttemptFailure(attempt: record.attempts, failure: failure)

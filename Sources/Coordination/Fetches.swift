@@ -32,6 +32,9 @@ struct PlaceState: Hashable, Sendable {
         failureCount += 1
     }
 
+    /// Keeps further jobs from trying the place while one does.
+    mutating func beginTry(at now: Instant) { retryAt = now + Self.retryPause }
+
     /// The place has answered.
     mutating func forgive() {
         (failure, failingSince, failureCount, retryAt) = (nil, nil, 0, nil)
@@ -65,6 +68,8 @@ struct Fetches: Sendable {
     /// Those that are here, in the order in which they came; second readers' jobs first.
     private(set) var here: [JobKey] = []
     private(set) var places: [SourcePlace: PlaceState] = [:]
+    /// The places that are unavailable folders, sorted.
+    private(set) var folders: [SourcePlace] = []
     /// What was given up, to be told to whoever fetches.
     private(set) var abandoned: [Assignment] = []
 
@@ -134,12 +139,53 @@ struct Fetches: Sendable {
             .max { ($0.since, $0.assignment.key) < ($1.since, $1.assignment.key) }?.assignment.key
     }
 
+    // MARK: Folders
+
+    private static let folderCount: Int = 64
+    /// A folder that no job has tried for so long has none left.
+    private static let folderMemory: Duration = .seconds(600)
+
+    /// The unavailable folder that has this file.
+    func folder(of source: SourceReference?) -> SourcePlace? { folders.first { $0.isFolder(of: source) } }
+
+    /// False while the file's folder is unavailable and its next try is not due.
+    func mayTry(_ source: SourceReference?, at now: Instant) -> Bool {
+        guard let folder = folder(of: source), let retryAt = places[folder]?.retryAt else { return true }
+        return now >= retryAt
+    }
+
+    mutating func noteTry(_ source: SourceReference?, at now: Instant) {
+        if let folder = folder(of: source) { places[folder]?.beginTry(at: now) }
+    }
+
+    mutating func noteUnavailable(_ folder: SourcePlace, _ failure: Failure, at now: Instant) {
+        if !folders.contains(folder) {
+            guard folders.count < Self.folderCount else { return }
+            folders = (folders + [folder]).sorted()
+        }
+        places[folder, default: PlaceState(quietSince: now)].fail(failure, at: now)
+    }
+
+    /// The folders above this file are available.
+    mutating func noteAvailable(_ source: SourceReference) {
+        for folder in folders where folder.isFolder(of: source) { forget(folder) }
+    }
+
+    mutating func forgetUntriedFolders(at now: Instant) {
+        for folder in folders where now - (places[folder]?.retryAt ?? now) > Self.folderMemory { forget(folder) }
+    }
+
+    private mutating func forget(_ folder: SourcePlace) {
+        places[folder] = nil
+        folders.removeAll { $0 == folder }
+    }
+
     // MARK: Fetches
 
     mutating func begin(_ fetch: Fetch) {
         byKey[fetch.assignment.key] = fetch
         if places[fetch.place] == nil, places.count >= Self.placeCount {
-            places = places.filter { $0.value.underWay > 0 }
+            places = places.filter { $0.value.underWay > 0 || $0.key.isFolder }
         }
         var state = places[fetch.place] ?? PlaceState(quietSince: fetch.since)
         if state.underWay == 0 { state.quietSince = fetch.since }
@@ -151,6 +197,7 @@ struct Fetches: Sendable {
     mutating func arrive(_ assignment: Assignment, at now: Instant) -> Bool {
         guard let fetch = byKey[assignment.key], fetch.assignment == assignment, !fetch.isHere else { return false }
         byKey[assignment.key]?.isHere = true
+        noteAvailable(assignment.specification.source)
         let index = fetch.entry.reader == nil ? nil : here.firstIndex { byKey[$0]?.entry.reader == nil }
         here.insert(assignment.key, at: index ?? here.endIndex)
         end(fetch, at: now) { state in
@@ -162,12 +209,12 @@ struct Fetches: Sendable {
     }
 
     /// There is no file. Returns false for one that nobody waits for any more.
-    mutating func fail(_ assignment: Assignment, _ failure: Failure, at now: Instant) -> Bool {
+    mutating func fail(_ assignment: Assignment, _ failure: Failure, isOfFolder: Bool, at now: Instant) -> Bool {
         guard let fetch = byKey[assignment.key], fetch.assignment == assignment, !fetch.isHere else { return false }
         byKey[assignment.key] = nil
         end(fetch, at: now) { state in
             // Whoever says that a file is missing has answered.
-            guard failure.code == .sourceUnreachable else {
+            guard failure.code == .sourceUnreachable, !isOfFolder else {
                 return state.forgive()
             }
             state.fail(failure, at: now)

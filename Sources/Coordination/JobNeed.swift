@@ -4,12 +4,26 @@ import ClusterModel
 
 /// Something that a node may lack while others have it: it leaves such jobs to them.
 package enum JobNeed: Hashable, Comparable, Sendable {
-    /// Models of a language as it is specified ("deu+eng"), of one of the two sets.
+    /// Models of a language as it is specified ("deu+eng"), of one of the two sets; or `orientationModel` or `documentFont`.
     case language(String, Profile.ModelSet)
     /// A second reader, by its name.
     case reader(String)
     /// An answer of the place from which the file comes.
     case place(SourcePlace)
+
+    package static let orientationModel: String = "osd"
+    package static let documentFont: String = "pdf.ttf"
+
+    /// The files that jobs of a profile need besides the models of their language.
+    package static func support(for profile: Profile) -> [JobNeed] {
+        var needs: [JobNeed] = []
+        if profile.needsDetector { needs.append(.language(orientationModel, .fast)) }
+        if profile.pageSegmentationMode == 1 || profile.pageSegmentationMode == 12 {
+            needs.append(.language(orientationModel, profile.models))
+        }
+        if profile.outputs.contains(.pdf) { needs.append(.language(documentFont, .fast)) }
+        return needs
+    }
 
     /// How a thief names it: the same text at every node, at most `Limits.stealNeedByteCount` bytes.
     package var text: String {
@@ -36,11 +50,35 @@ package enum JobNeed: Hashable, Comparable, Sendable {
 
 extension QueueEntry {
     var needs: [JobNeed] {
-        [.language(language, models)] + (place.map { [.place($0)] } ?? []) + (reader.map { [.reader($0)] } ?? [])
+        var needs: [JobNeed] = [.language(language, models)] + support
+        if let place { needs.append(.place(place)) }
+        if let reader { needs.append(.reader(reader)) }
+        return needs
+    }
+
+    func has(_ need: JobNeed) -> Bool {
+        if case .place(let place) = need, place.isFolder(of: source) { return true }
+        return needs.contains(need)
     }
 
     /// Whether a node that lacks these can run the job.
     func suits(lacking needs: Set<String>) -> Bool {
-        needs.isEmpty || !self.needs.contains { needs.contains($0.text) }
+        guard !needs.isEmpty else { return true }
+        if self.needs.contains(where: { needs.contains($0.text) }) { return false }
+        let prefix = JobNeed.place(.host("")).text
+        return !needs.contains { text in
+            text.hasPrefix(prefix) && SourcePlace.host(String(text.dropFirst(prefix.count))).isFolder(of: source)
+        }
+    }
+}
+
+// A folder whose files have vanished is treated like a host that does not answer. Its name is its path.
+extension SourcePlace {
+    var isFolder: Bool { if case .host(let name) = self { name.utf8.first == UInt8(ascii: "/") } else { false } }
+
+    /// Whether this is a folder and the source is below it.
+    func isFolder(of source: SourceReference?) -> Bool {
+        guard isFolder, case .host(let path) = self, let bytes = source?.bytes else { return false }
+        return bytes.starts(with: path.utf8) && bytes.dropFirst(path.utf8.count).first == UInt8(ascii: "/")
     }
 }

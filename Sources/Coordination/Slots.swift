@@ -19,6 +19,8 @@ struct Slot: Sendable {
     var holdsSuspect = false
     /// Whether one of its jobs is a second reader's: nothing is to wait behind a page that takes minutes.
     var holdsReading = false
+    /// Whether its worker cannot start.
+    var isClosed = false
 
     /// How many assignments it may hold: the running one and enough short ones to cover `readAhead`.
     func depth(readAhead: Duration) -> Int {
@@ -91,6 +93,21 @@ struct Slots: Sendable {
         changed.startedAt = changed.assignments.isEmpty ? nil : now
         if changed.assignments.isEmpty { changed.holdsSuspect = false }
     }
+
+    /// Closes these slots and opens the others. Returns the closed ones that are to give an assignment back.
+    mutating func close(_ closed: Set<SlotIndex>) -> [SlotIndex] {
+        var asked: [SlotIndex] = []
+        for index in all.indices {
+            all[index].isClosed = closed.contains(SlotIndex(index))
+            guard all[index].isClosed, !all[index].assignments.isEmpty, !all[index].recallPending else { continue }
+            all[index].recallPending = true
+            asked.append(SlotIndex(index))
+        }
+        return asked
+    }
+
+    /// Idle slots that could run a job.
+    var readyCount: Int { all.count { $0.assignments.isEmpty && !$0.isClosed } }
 
     /// Chooses slots with more than one assignment that are to give one back: at most so many.
     mutating func recall(_ count: Int) -> [SlotIndex] {

@@ -13,6 +13,9 @@ struct QueueEntry: Hashable, Sendable {
     let place: SourcePlace?
     /// The second reader that reads it; nil for a first reading.
     var reader: String?
+    /// See `JobNeed.support`.
+    var support: [JobNeed] = []
+    var source: SourceReference?
 }
 
 /// A sorted window over the pending records: at most 2 × `Limits.queueWindowCount` entries, whatever the backlog.
@@ -133,6 +136,8 @@ struct DeferredJobs: Sendable {
         let due: Instant
         let entry: QueueEntry
         let isUnreachable: Bool
+        /// The unavailable folder that has its file.
+        let folder: SourcePlace?
     }
 
     private var byKey: [JobKey: Place] = [:]
@@ -150,14 +155,14 @@ struct DeferredJobs: Sendable {
 
     func contains(_ key: JobKey) -> Bool { byKey[key] != nil }
 
-    mutating func insert(_ entry: QueueEntry, due: Instant, isUnreachable: Bool = false) {
+    mutating func insert(_ entry: QueueEntry, due: Instant, isUnreachable: Bool = false, folder: SourcePlace? = nil) {
         guard byKey.count < Limits.deferredCount else {
             hasForgotten = true
             return
         }
         remove(entry.key)
-        byKey[entry.key] = Place(due: due, entry: entry, isUnreachable: isUnreachable)
-        if isUnreachable { countUnreachable(entry, 1) }
+        byKey[entry.key] = Place(due: due, entry: entry, isUnreachable: isUnreachable, folder: folder)
+        if isUnreachable { countUnreachable(at: folder ?? entry.place, 1) }
         let next = Due(instant: due, key: entry.key)
         let index = order.firstIndex { $0 < next } ?? order.endIndex
         order.insert(next, at: index)
@@ -181,13 +186,13 @@ struct DeferredJobs: Sendable {
 
     private mutating func forget(_ key: JobKey) -> Place? {
         let found = byKey.removeValue(forKey: key)
-        if let found, found.isUnreachable { countUnreachable(found.entry, -1) }
+        if let found, found.isUnreachable { countUnreachable(at: found.folder ?? found.entry.place, -1) }
         return found
     }
 
-    private mutating func countUnreachable(_ entry: QueueEntry, _ change: Int) {
+    private mutating func countUnreachable(at place: SourcePlace?, _ change: Int) {
         unreachableCount += change
-        guard let place = entry.place else { return }
+        guard let place else { return }
         let count = unreachable[place, default: 0] + change
         unreachable[place] = count > 0 ? count : nil
     }

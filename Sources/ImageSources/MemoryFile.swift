@@ -1,7 +1,8 @@
 // An image that came from another machine, in memory. A worker gets its descriptor as it would get that of a file.
+// Errors are the machine's fault, not the job's: they use no attempt.
 
 import CMemoryFile
-internal import ClusterModel
+package import ClusterModel
 import Glibc
 
 /// A file without a name, written once. After `seal` nobody can change it, a worker that has its descriptor included.
@@ -13,7 +14,7 @@ struct MemoryFile: ~Copyable {
         descriptor = memory_file_create("image")
         guard descriptor >= 0 else {
             throw Failure(
-                .outOfMemory, "cannot create an in-memory file for an image: \(String(cString: strerror(errno)))")
+                .sourceUnreachable, "cannot create an in-memory file for an image: \(String(cString: strerror(errno)))")
         }
     }
 
@@ -27,7 +28,7 @@ struct MemoryFile: ~Copyable {
                 descriptor, bytes.baseAddress.map { $0 + written }, bytes.count - written, off_t(byteCount))
             if count < 0, errno == EINTR { continue }
             guard count > 0 else {
-                throw Failure(.outOfMemory, "no memory for an image: \(String(cString: strerror(errno)))")
+                throw Failure(.sourceUnreachable, "no memory for an image: \(String(cString: strerror(errno)))")
             }
             written += count
             byteCount += Int64(count)
@@ -37,14 +38,23 @@ struct MemoryFile: ~Copyable {
     /// The file, unchangeable from now on.
     consuming func sealed() throws(Failure) -> OpenFile {
         guard memory_file_seal(descriptor) == 0 else {
-            throw Failure(.outOfMemory, "cannot seal a file in memory: \(String(cString: strerror(errno)))")
+            throw Failure(.sourceUnreachable, "cannot seal a file in memory: \(String(cString: strerror(errno)))")
         }
         let own = fcntl(descriptor, F_DUPFD_CLOEXEC, 0)
         guard own >= 0, let facts = FileFacts(of: own) else {
             let cause = String(cString: strerror(errno))
             if own >= 0 { close(own) }
-            throw Failure(.outOfMemory, "no file descriptor for an image: \(cause)")
+            throw Failure(.sourceUnreachable, "no file descriptor for an image: \(cause)")
         }
         return OpenFile(descriptor: own, facts: facts)
+    }
+}
+
+extension OpenFile {
+    /// A sealed file in memory with these bytes.
+    package static func holding(_ bytes: UnsafeRawBufferPointer) throws(Failure) -> OpenFile {
+        var file = try MemoryFile()
+        try file.append(bytes)
+        return try file.sealed()
     }
 }

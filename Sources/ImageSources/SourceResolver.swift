@@ -79,6 +79,7 @@ package struct SourceResolver: Sendable {
     let neighbourhood: Neighbourhood
     package let directories: SharedDirectories
     let digests: DigestCache
+    let ownFiles = VanishedFolders()
 
     /// Times that a file is asked for anew because it is larger than was said.
     private static let sizeAttemptCount = 3
@@ -112,7 +113,7 @@ package struct SourceResolver: Sendable {
             return fetchRemote(specification, cancellation: cancellation, grant: grant)
         }
         guard let origin = specification.origin, origin != node, specification.source.isPath else {
-            return FileSource.openFile(specification.source, maximumBytes: maximumBytes)
+            return ownFiles.open(specification.source, maximumBytes: maximumBytes)
                 .map { ResolvedSource($0, way: .local) }
         }
         if let copy = spool?.open(key, specification.fingerprint), copy.facts.byteCount <= maximumBytes {

@@ -94,7 +94,7 @@ package struct SourceServer: Sendable {
             return .failure(.notHere("its ledger cannot be read: \(error)"))
         }
         if isOrigin {
-            return FileSource.openFile(request.source, maximumBytes: resolver.maximumBytes)
+            return resolver.ownFiles.open(request.source, maximumBytes: resolver.maximumBytes)
                 .mapError { .failed($0) }
                 .flatMap { serve($0, request) }
         }

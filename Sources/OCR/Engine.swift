@@ -21,7 +21,7 @@ final class Engine {
 
     /// Loads the models.
     ///
-    /// - Throws: `languageUnavailable` if a model is missing, `engineError` if Tesseract refuses one.
+    /// - Throws: `languageUnavailable` if a model is missing, or Tesseract refuses one.
     init(language: String, tessdata: String) throws(Failure) {
         let missing = ModelDirectory.missing(specification: language, in: tessdata)
         guard missing.isEmpty else {
@@ -32,11 +32,16 @@ final class Engine {
         }
         var message = [CChar](repeating: 0, count: 200)
         guard let handle = ocr_engine_create(tessdata, language, &message, message.count) else {
-            throw Failure(.engineError, "\(language): \(ImageDecoder.text(message))")
+            throw Failure(.languageUnavailable, "\(language): \(ImageDecoder.text(message))")
         }
         var names = [CChar](repeating: 0, count: 4_096)
         ocr_engine_languages(handle, &names, names.count)
-        do {
+        do throws(Failure) {
+            // Tesseract continues without a model of "deu+eng" that it cannot load.
+            let loaded = ImageDecoder.text(names).split(separator: "+")
+            if let absent = language.split(separator: "+").first(where: { !loaded.contains($0) }) {
+                throw Failure(.languageUnavailable, "\(absent): Tesseract cannot load the model")
+            }
             models = try Self.digests(of: ImageDecoder.text(names), in: tessdata)
         } catch {
             // Nothing else frees the handle: an initialiser that throws before all is set runs no deinit.

@@ -119,7 +119,8 @@ package enum ModelDirectory {
             modifiedNanoseconds: Int64(facts.st_mtim.tv_nsec))
     }
 
-    private static func path(of language: String, in directory: String) -> String {
+    /// The file of a model.
+    package static func path(of language: String, in directory: String) -> String {
         "\(directory)/\(language)\(suffix)"
     }
 

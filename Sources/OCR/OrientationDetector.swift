@@ -20,7 +20,7 @@ final class OrientationDetector {
     let model: String
     private let handle: OpaquePointer
 
-    /// - Throws: `languageUnavailable` if the model is missing, `engineError` if Tesseract refuses it.
+    /// - Throws: `languageUnavailable` if the model is missing, or Tesseract refuses it.
     init(tessdata: String) throws(Failure) {
         guard ModelDirectory.hasOrientationModel(in: tessdata) else {
             throw ModelDirectory.orientationModelMissing(in: tessdata, for: "finding out how pages lie")
@@ -28,7 +28,7 @@ final class OrientationDetector {
         model = "osd:\(try ModelDirectory.digest(of: "osd", in: tessdata))"
         var message = [CChar](repeating: 0, count: 200)
         guard let handle = ocr_detector_create(tessdata, &message, message.count) else {
-            throw Failure(.engineError, "osd: \(ImageDecoder.text(message))")
+            throw Failure(.languageUnavailable, "osd: \(ImageDecoder.text(message))")
         }
         self.handle = handle
     }

@@ -18,6 +18,8 @@ package final class Recogniser {
     /// The one used last comes first.
     private var engines: [Engine] = []
     private var detector: OrientationDetector?
+    /// Directories whose model `osd` is known to load.
+    private var soundDetectors: Set<String> = []
     /// Digests of what `auto…` chooses from, by specification.
     private var candidateDigests: [String: String] = [:]
 
@@ -164,6 +166,10 @@ package final class Recogniser {
         // Without this model Tesseract would skip the detection that was asked for, with a warning that nobody sees.
         if mode == 1 || mode == 12, !ModelDirectory.hasOrientationModel(in: directory) {
             throw ModelDirectory.orientationModelMissing(in: directory, for: "page segmentation mode \(mode)")
+        }
+        if mode == 1 || mode == 12, !soundDetectors.contains(directory) {
+            _ = try OrientationDetector(tessdata: directory)
+            soundDetectors.insert(directory)
         }
         if LanguageSpecification.isAutomatic(language) || profile.needsDetector,
             !ModelDirectory.hasOrientationModel(in: tessdata)

@@ -79,6 +79,18 @@ package struct ExportTally: Codable, Hashable, Sendable {
         counts[isKnown ? name : "other", default: 0] += 1
     }
 
+    /// Names under which the results were made with different model files, sorted.
+    private var mixedModels: [String] {
+        var digests: [String: Set<String>] = [:]
+        for list in models.keys {
+            for model in list.split(separator: ",") {
+                let parts = model.split(separator: ":").map(String.init)
+                if parts.count == 2 { digests[parts[0], default: []].insert(parts[1]) }
+            }
+        }
+        return digests.filter { $0.value.count > 1 }.keys.sorted()
+    }
+
     /// Members of the manifest.
     var members: [(String, JSONValue)] {
         func list(_ counts: [String: Int], _ name: String, _ counted: String) -> JSONValue {
@@ -99,7 +111,8 @@ package struct ExportTally: Codable, Hashable, Sendable {
             ("blank_pages", JSONValue(blank)), ("damaged_pages", JSONValue(damaged ?? 0)),
             ("unread_pages", JSONValue(unread ?? 0)),
             ("engines", list(engines, "engine", "results")),
-            ("models", list(models, "models", "results")), ("profiles", list(profiles, "profile", "results")),
+            ("models", list(models, "models", "results")), ("mixed_models", .array(mixedModels.map { .text($0) })),
+            ("profiles", list(profiles, "profile", "results")),
             ("languages", list(languages, "language", "jobs")),
             ("readers", list(readers ?? [:], "reader", "pages")), ("spent", .double(Double(spentMicros ?? 0) / 1e6)),
         ]

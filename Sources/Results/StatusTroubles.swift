@@ -29,9 +29,11 @@ extension StatusReport {
 
     /// The worst first.
     package var troubles: [Trouble] {
-        batchTroubles + disks + healthTroubles + fillingDisks + absences + unanswered + languages + readers + places
-            + network + settings
-            + failures
+        let groups: [[Trouble]] = [
+            batchTroubles, disks, healthTroubles, Self.machineTroubles(on: present), fillingDisks, absences, unanswered,
+            languages, readers, places, network, settings, failures,
+        ]
+        return groups.flatMap { $0 }
     }
 
     private var present: [Ocr_V1_NodeStatus] {
@@ -141,7 +143,11 @@ extension StatusReport {
                 }
                     && (found.wait.isBest || names.allSatisfy { node.languages.contains($0) })
             }
-            guard !hasReader else { return nil }
+            let isSupport = names == ["osd"] || names == ["pdf.ttf"]
+            let lackingCount = present.count { node in node.waits.contains { $0.what == found.wait.what } }
+            // A broken model is a problem of its own, with another fix.
+            guard !hasReader, !isSupport || lackingCount == present.count, Self.machineObstacle(on: present) == nil
+            else { return nil }
             let models = found.wait.isBest ? " (tessdata_best)" : ""
             return Trouble(
                 text: "\(Self.count(found.jobs, hasMore: found.hasMore)): no node has the language "
@@ -178,7 +184,8 @@ extension StatusReport {
             return Trouble(
                 text: "\(Self.count(found.jobs, hasMore: found.hasMore)) for files from "
                     + "\(HumanText.printable(found.wait.what)): \(reason)",
-                cure: "they resume when it responds; `node cancel --batch NAME` cancels them")
+                cure: (found.wait.what.hasPrefix("/") ? "mount or restore the folder" : "they resume when it responds")
+                    + "; `node cancel --batch NAME` cancels them")
         }
     }
 

@@ -268,6 +268,12 @@ struct DoctorCommand: AsyncParsableCommand {
         }
         findings += betterModels(configuration, beside: tessdata)
         findings.append(orientation(configuration, languages))
+        let workers = RunOptions.workers(configuration, slotCount: 1, tessdata: tessdata)
+        do {
+            findings += try await BlockingQueue("doctor").run { ModelChecks.findings(workers) }
+        } catch {
+            findings.append(Finding("models", .fail, "they could not be tested: \(error)"))
+        }
         findings += await worker(configuration, tessdata)
         return findings
     }

@@ -143,7 +143,7 @@ extension NodeAnswers {
         node.joinTrouble = cluster.value?.joinTrouble ?? ""
         node.addressTrouble = cluster.value?.addressTrouble ?? ""
         node.keylessMembers = cluster.value?.keylessMembers ?? []
-        node.waits = snapshot.waits.map(waiting)
+        node.waits = snapshot.waits.map(waiting) + workers.note.faults.status
         node.readers = workers.readers()
         let cost = costs.own(at: .now)
         if cost.perHour > 0 || cost.spent > 0 {

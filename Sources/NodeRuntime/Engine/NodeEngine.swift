@@ -6,6 +6,7 @@ internal import ClusterModel
 internal import Coordination
 internal import Dashboard
 import Foundation
+import ImageSources
 internal import Ledger
 internal import Logging
 import OCR
@@ -69,7 +70,8 @@ struct NodeEngine: Sendable {
                 return StepLoop.Parts(
                     ledger: ledger,
                     coordinator: Coordinator(
-                        configuration: configuration(parts, ledger, boot, engine.secondReaders, isAlone: isAlone)),
+                        configuration: configuration(
+                            parts, ledger, boot, engine.secondReaders, engine.workerNote.faults, isAlone: isAlone)),
                     executor: engine.executor, close: { () throws(LedgerError) in try ledger.close(unlocks: false) },
                     hasRoom: { DiskRoom.isThere(in: options.dataDirectory) })
             }
@@ -87,7 +89,12 @@ struct NodeEngine: Sendable {
         self.loop = loop
         directory = ledger.dataDirectory
         reader = try LedgerReader(directory: options.dataDirectory) { [ending = parts.ending] in ending.sawDamage($0) }
-        workerNote = WorkerNote(parts.logger)
+        let faults = MachineFaults(options.workers, logger: parts.logger) { [standing = parts.standing] hasNoWorker in
+            standing.note(symptom: hasNoWorker ? .failingWorkers : nil)
+            // Any input makes the core look at its slots.
+            loop.post(.loads([]))
+        }
+        workerNote = WorkerNote(parts.logger, faults: faults)
         gauges = MachineGauges(directory: options.dataDirectory) { loop.commits.value }
         sources = try NodeSources(
             options, node: ledger.nodeID, loop: loop, reader: reader, cluster: parts.cluster, logger: parts.logger)
@@ -98,7 +105,7 @@ struct NodeEngine: Sendable {
             ?? PrefetchingExecutor(
                 pool: Self.pool(
                     options, node: ledger.nodeID, loop, sources, workerNote, gauges, secondReaders, parts.logger),
-                prefetcher: sources.prefetcher, reuse: sources.reuse, secondReaders: secondReaders,
+                prefetcher: sources.prefetcher, reuse: sources.reuse, secondReaders: secondReaders, faults: faults,
                 fetchCount: PrefetchingExecutor.fetchCount(slots: options.workers.slots),
                 onFetched: { loop.post(.fetched($0, $1)) })
         var facts = NodeFacts(
@@ -141,7 +148,7 @@ struct NodeEngine: Sendable {
 
     private static func configuration(
         _ parts: NodeEngineParts, _ ledger: SQLiteLedger, _ boot: Boot, _ secondReaders: SecondReaders,
-        isAlone: Bool
+        _ faults: MachineFaults, isAlone: Bool
     ) -> CoordinatorConfiguration {
         let options = parts.options
         var configuration = CoordinatorConfiguration(
@@ -153,12 +160,9 @@ struct NodeEngine: Sendable {
         configuration.sourcePatience = options.sourcePatience
         if parts.makeExecutor == nil {
             configuration.fetchCount = PrefetchingExecutor.fetchCount(slots: options.workers.slots)
-            var directories: [Profile.ModelSet: String] = [:]
-            for models in Profile.ModelSet.allCases {
-                directories[models] = models == .best ? options.workers.bestTessdata : options.workers.tessdata
-            }
-            let languages = ReadableLanguages(directories)
-            configuration.canRead = { languages.contains($0, $1) }
+            configuration.canRead = { faults.canRead($0, $1) }
+            configuration.closedSlots = { faults.closedSlots }
+            configuration.unavailableFolder = { VanishedFolders.folder(blamedBy: $0, above: $1) }
             configuration.readerTurns = { secondReaders.turns(at: $0) }
             configuration.isDoubtful = { result, language, reader in
                 secondReaders.mayRead(language, by: reader)
@@ -201,7 +205,8 @@ struct NodeEngine: Sendable {
                 // Only a sink makes a remainder of a result, never a worker.
                 return result.isWhole && ResultCodec.digest(of: result) == stored.digest
             },
-            onOutcome: { slot, assignment, outcome, milliseconds in
+            onOutcome: { slot, assignment, reported, milliseconds in
+                let outcome = workerNote.faults.judge(reported, of: assignment)
                 // Each result is read once more for them: not where nobody can see them.
                 if servesFigures, let pages = Self.pageCount(of: outcome) {
                     gauges.note(milliseconds: milliseconds, pageCount: pages)

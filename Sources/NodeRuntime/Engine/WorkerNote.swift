@@ -12,7 +12,12 @@ final class WorkerNote: Sendable {
     private let reports = Mutex(Reports())
     private let logger: Logger
 
-    init(_ logger: Logger) { self.logger = logger }
+    let faults: MachineFaults
+
+    init(_ logger: Logger, faults: MachineFaults) {
+        self.logger = logger
+        self.faults = faults
+    }
 
     /// What confines them, as the latest of them said; nil before the first did.
     var sandbox: String? { reports.withLock { $0.sandbox?.text } }
@@ -22,6 +27,7 @@ final class WorkerNote: Sendable {
 
     /// Takes an event of the pool; what was not so before is logged.
     func note(_ event: WorkerEvent) {
+        faults.note(event)
         switch event {
         case .started(_, _, let sandbox, let engine):
             let old = reports.withLock { reports in

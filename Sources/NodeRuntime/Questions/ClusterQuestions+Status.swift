@@ -264,7 +264,10 @@ extension ClusterQuestions {
     /// Only nodes with a symptom: silence between two nodes either ends or becomes one within seconds.
     private static func nodeProblems(_ survey: ClusterSurvey) -> [String] {
         let unhealthy = survey.members.filter { $0.facts.isPassedOver || $0.facts.health.symptom != nil }
-        return Array(unhealthy.compactMap { Trouble(health: survey.status(of: $0))?.sentence }.prefix(nodeProblemLimit))
+        let troubles: [Trouble] =
+            unhealthy.compactMap { Trouble(health: survey.status(of: $0)) }
+            + StatusReport.machineTroubles(on: survey.nodes.values.map(\.node))
+        return troubles.prefix(nodeProblemLimit).map(\.sentence)
     }
 
     /// The place that keeps most jobs waiting by bringing no files, and what it said; empty where none does.

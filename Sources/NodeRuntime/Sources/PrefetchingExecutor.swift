@@ -11,6 +11,7 @@ struct PrefetchingExecutor: SlotExecutor {
     let prefetcher: SourcePrefetcher
     let reuse: ResultReuse?
     let secondReaders: SecondReaders
+    let faults: MachineFaults
     /// Files that are fetched at the same time.
     let fetchCount: Int
     /// Takes the end of each fetch, from any thread.
@@ -33,11 +34,13 @@ struct PrefetchingExecutor: SlotExecutor {
         // Nobody waits for an image any more, and none is fetched for what will not begin.
         prefetcher.stop()
         reuse?.stop()
+        faults.stop()
         secondReaders.stop(after: deadline)
         pool.stop(deadline: deadline)
     }
 
     func hasten() {
+        faults.stop()
         secondReaders.stop(after: .zero)
         pool.hasten()
     }

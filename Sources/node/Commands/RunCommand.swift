@@ -262,7 +262,7 @@ package struct RunCommand: AsyncParsableCommand {
             if let obstacle {
                 throw CommandFailure(
                     "timed out waiting for the sources of \(HumanText.count(summary.pending)) jobs: \(obstacle)",
-                    hint: "check that the server is reachable and rerun the command: "
+                    hint: "check that the server or folder is available and rerun the command: "
                         + (to == "-" ? "--source-patience waits longer" : "it resumes where it stopped"), exitCode: 2)
             }
             if summary.damage.unreadCount > 0 { return 1 }

@@ -25,7 +25,8 @@ struct RunObstacle {
 
     /// Takes the source of the next job that has not ended. Returns false when that one waits for no place.
     mutating func add(_ source: SourceReference) -> Bool {
-        guard let host = source.host else { return false }
+        let folder = reasons.keys.filter { source.text.hasPrefix($0 + "/") }.min()
+        guard let host = source.host ?? folder else { return false }
         let isFailing = reasons[host] != nil
         if isFailing, place.map({ reasons[$0] == nil }) ?? true { place = host }
         if !isFailing {
@@ -52,7 +53,8 @@ struct RunObstacles: Sendable {
     private static let pause = Duration.seconds(10)
     private static let shortestPause = Duration.milliseconds(100)
 
-    /// Says what keeps the batch from its end, and returns it when nothing has ended for as long as `patience`.
+    /// Says what keeps the batch from its end, and returns it when nothing has ended for as long as `patience`. Throws if
+    /// the machines cannot do the rest.
     func watch(_ admin: AdminClient) async throws -> String {
         var ended: UInt64 = 0
         var since = ContinuousClock.now
@@ -76,6 +78,12 @@ struct RunObstacles: Sendable {
                 continue
             }
             let now = counts.done + counts.failed + counts.cancelled
+            if now == ended, status.work.running == 0, !status.nodes.contains(where: \.paused),
+                let fault = StatusReport.machineObstacle(on: status.nodes), try await obstacle(status, admin) == nil
+            {
+                throw CommandFailure(
+                    fault.text, hint: "run `node doctor`, fix the fault and rerun the command", exitCode: 2)
+            }
             guard now == ended, counts.running == 0, let obstacle = try? await obstacle(status, admin) else {
                 (ended, since, said) = (now, .now, nil)
                 continue

@@ -1,0 +1,39 @@
+// Models that a node cannot use and workers that cannot start, as `status`, `wait` and `run` name them.
+
+package import Wire
+
+extension StatusReport {
+    /// One problem for each unusable model file of a node, and one for its workers that cannot start.
+    package static func machineTroubles(on nodes: [Ocr_V1_NodeStatus]) -> [Trouble] {
+        var troubles: [Trouble] = []
+        for node in nodes.sorted(by: { $0.name < $1.name }) {
+            let name = HumanText.printable(node.name)
+            for fault in node.waits where fault.kind == "model" || fault.kind == "workers" {
+                let (what, reason) = (HumanText.printable(fault.what), HumanText.printable(fault.reason))
+                let isModel = fault.kind == "model"
+                troubles.append(
+                    Trouble(
+                        text: isModel
+                            ? "\(name) cannot use the model \(what): \(reason)"
+                            : "\(name) cannot start \(what) workers: \(reason)",
+                        cure: (isModel ? "replace the file, or run" : "run")
+                            + " `node doctor` there: jobs wait or go to other nodes until it works", nodes: [name]))
+            }
+        }
+        return troubles
+    }
+
+    /// The fault that keeps jobs waiting which no other node can take; nil if there is none.
+    package static func machineObstacle(on nodes: [Ocr_V1_NodeStatus]) -> Trouble? {
+        let present = nodes.filter { $0.state != "dead" && $0.state != "left" }
+        guard let first = machineTroubles(on: present).first else { return nil }
+        guard present.flatMap(\.waits).contains(where: { $0.kind == "language" }) else { return nil }
+        let hasTaker = present.contains { node in
+            let isFaulty = node.waits.contains { fault in
+                fault.kind == "model" || fault.kind == "workers" && fault.what.hasPrefix("\(node.workers) of")
+            }
+            return !isFaulty && !node.waits.contains { $0.kind == "language" }
+        }
+        return hasTaker ? nil : first
+    }
+}

@@ -1,0 +1,32 @@
+// `node doctor`: do the installed models work?
+
+internal import ClusterModel
+internal import NodeRuntime
+internal import OCR
+internal import WorkerPool
+
+enum ModelChecks {
+    /// A failure for each model that cannot read the test page. Blocks.
+    static func findings(_ workers: WorkerPoolConfiguration) -> [DoctorCommand.Finding] {
+        var findings: [DoctorCommand.Finding] = []
+        func passes(_ name: String, in directory: String, _ test: ModelTest) -> Bool {
+            guard case .failed(let failure) = test.run(workers) else { return true }
+            findings.append(
+                DoctorCommand.Finding(
+                    "models", .fail,
+                    "\(ModelDirectory.path(of: name, in: directory)) fails the test page: \(failure.detail)",
+                    cure: "replace the file; on Debian: apt-get reinstall \(ModelDirectory.debianPackage(for: name))"))
+            return false
+        }
+        for set in Profile.ModelSet.allCases {
+            guard let directory = set == .best ? workers.bestTessdata : workers.tessdata else { continue }
+            let working = ModelDirectory.installed(in: directory).sorted().filter { name in
+                passes(name, in: directory, ModelTest(language: name, profile: Profile(models: set)))
+            }
+            if set == .fast, let language = working.first, ModelDirectory.facts(of: "osd", in: directory) != nil {
+                _ = passes("osd", in: directory, ModelTest(language: language, profile: Profile(rotatesPages: true)))
+            }
+        }
+        return findings
+    }
+}

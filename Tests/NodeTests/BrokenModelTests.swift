@@ -1,0 +1,32 @@
+// A model that does not load fails no job.
+
+import Foundation
+import Testing
+
+@Suite struct BrokenModelTests {
+    @Test func `a truncated model is named, and its jobs run once it is replaced`() throws {
+        let places: [String] = [
+            ProcessInfo.processInfo.environment["TESSDATA_PREFIX"] ?? "", "/usr/share/tesseract-ocr/5/tessdata",
+        ]
+        let installed = try #require(places.first { FileManager.default.fileExists(atPath: $0 + "/eng.traineddata") })
+        let whole = try Data(contentsOf: URL(filePath: installed + "/eng.traineddata"))
+        let folder = NSTemporaryDirectory() + "models-" + UUID().uuidString
+        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
+        defer { try? FileManager.default.removeItem(atPath: folder) }
+        let model = folder + "/eng.traineddata"
+        try whole.prefix(whole.count / 2).write(to: URL(filePath: model))
+
+        let node = try RunningNode(
+            workers: 1, configuration: "[ocr]\ntessdata = \"\(folder)\"\n[work]\nmax_attempts = 1\n")
+        let page = Places.repository + "/Tests/Fixtures/corpus/images/eng_slip.png"
+        #expect(node.command("submit", page, "--batch", "b").exitCode == 0)
+        try node.wait("status names the file") {
+            node.command("status", "--json").output.contains("cannot use the model")
+        }
+        let doctor = node.command("doctor", "--config", node.directory + "/test.conf")
+        #expect(doctor.exitCode == 1 && doctor.output.contains("\(model) fails the test page"))
+
+        try whole.write(to: URL(filePath: model), options: .atomic)
+        #expect(node.command("wait", "--timeout", "300s").exitCode == 0)
+    }
+}
