@@ -6,12 +6,12 @@ import ClusterModel
 extension Coordinator {
     /// In a cluster of up to this size every node talks to every other anyway.
     private static let smallClusterCount: Int = 16
-    /// Members beyond its replica partners that a node greets until it has seen a catalogue.
+    /// Members of a large cluster that a node greets until it has seen a catalogue.
     private static let greetedCount: Int = 3
     /// A large cluster compares catalogues this much less often, because each comparison needs a new connection.
     private static let largeClusterFactor: Int = 3
 
-    private var isSmallCluster: Bool { members.alivePeers.count < Self.smallClusterCount }
+    var isSmallCluster: Bool { members.alivePeers.count < Self.smallClusterCount }
 
     /// Reads settings, watches and digest from the ledger.
     mutating func readCatalogue(ledger: some Ledger) throws(LedgerError) {
@@ -146,17 +146,16 @@ extension Coordinator {
         }
     }
 
-    /// Offers the catalogue's digest to members that have joined or returned. In a large cluster only their replica partners
-    /// do, which connect to them anyway: otherwise every pair of nodes would need a TLS handshake.
+    /// Offers the catalogue's digest to members that have joined or returned. In a large cluster that would take a TLS
+    /// handshake between every pair of nodes. There a newcomer greets a few members, and others greet one of several arrivals,
+    /// which may be the other side of a partition.
     mutating func greet(_ arrivals: Set<NodeID>, in step: inout Step<some Ledger>) {
-        var greeted = arrivals
+        var greeted = arrivals.sorted()
         if !isSmallCluster {
-            greeted.formIntersection(sharedShards().map(\.peer))
-            if !catalogue.isCompared, greeted.count < Self.greetedCount {
-                greeted.formUnion(arrivals.sorted().shuffled(using: &generator).prefix(Self.greetedCount))
-            }
+            let count = !catalogue.isCompared ? Self.greetedCount : arrivals.count > 1 ? 1 : 0
+            greeted = Array(greeted.shuffled(using: &generator).prefix(count))
         }
-        for peer in greeted.sorted() { send(.catalogueDigest(catalogue.digest), to: peer, in: &step) }
+        for peer in greeted { send(.catalogueDigest(catalogue.digest), to: peer, in: &step) }
     }
 
     /// Compares the digest with that of a random member, now and then.

@@ -14,7 +14,19 @@ extension Coordinator {
     /// With more peers than this that share shards with a node, routine comparisons become rarer.
     private static let fewPartners: Int = 8
 
+    /// Unanswered offers of a node in a large cluster. Most need a new connection, and a fleet that starts all of them at once
+    /// on busy machines times out instead of finishing any.
+    private static let offerWindow: Int = 2
+    /// Per member: how long a large cluster without batches waits for more arrivals before its replicas compare.
+    private static let formationPause: Duration = .milliseconds(50)
+
     // MARK: Asking
+
+    /// When replicas compare after the placement has changed. While a new cluster forms, partners keep changing and have
+    /// nothing to exchange.
+    func firstComparison(after now: Instant) -> Instant {
+        isSmallCluster || !catalogue.isEmpty ? now : now + Self.formationPause * members.alivePeers.count
+    }
 
     /// Offers digests to the peers with whom this node shares shards: at once where something has to be found out, else
     /// now and then, one of each two nodes.
@@ -23,6 +35,7 @@ extension Coordinator {
         for (number, list) in comparisons.lists where list.until <= step.now { _ = comparisons.remove(number) }
         var nextDue = step.now + timing.comparison
         let partners = sharedShards()
+        var room = isSmallCluster ? Int.max : Self.offerWindow - comparisons.offers.values.count { $0.until > step.now }
         for (peer, shared) in partners {
             if let offer = comparisons.offers[peer] {
                 if offer.until > step.now {
@@ -30,7 +43,11 @@ extension Coordinator {
                     continue
                 }
                 comparisons.offers[peer] = nil
-                comparisons.next[peer] = comparisons.next[peer].map { min($0, step.now + timing.comparison) }
+                // Peers that do not answer must not keep the window from the others.
+                comparisons.next[peer] =
+                    isSmallCluster
+                    ? comparisons.next[peer].map { min($0, step.now + timing.comparison) }
+                    : step.now + timing.resend / 2
             }
             let isUrgent = shared.contains {
                 comparisons.unsynced[$0]?[peer] != nil || comparisons.lacking[$0]?.contains(peer) == true
@@ -48,6 +65,11 @@ extension Coordinator {
                 nextDue = min(nextDue, step.now + Self.bulkInterval)
                 continue
             }
+            guard room > 0 else {
+                nextDue = min(nextDue, step.now + timing.resend / 4)
+                continue
+            }
+            room -= 1
             comparisons.next[peer] = step.now + (isUrgent ? jittered(timing.resend / 4) : routinePause(partners.count))
             try offer(shared, to: peer, in: &step)
             nextDue = min(nextDue, comparisons.next[peer] ?? nextDue)
@@ -70,8 +92,9 @@ extension Coordinator {
         }
     }
 
-    /// Live peers that are replicas of a shard of this node, with those shards.
-    mutating func sharedShards() -> [(peer: NodeID, shards: [ShardIndex])] {
+    /// Live peers that are replicas of a shard of this node, with those shards. The order starts after this node, so that not
+    /// all nodes turn to the same peer first.
+    private mutating func sharedShards() -> [(peer: NodeID, shards: [ShardIndex])] {
         if let known = comparisons.shared { return known }
         var shared: [NodeID: [ShardIndex]] = [:]
         for shard in ownShards.replica.shards {
@@ -79,7 +102,8 @@ extension Coordinator {
                 shared[replica, default: []].append(shard)
             }
         }
-        let sorted = shared.inOrder.map { (peer: $0.key, shards: $0.value) }
+        let all = shared.inOrder.map { (peer: $0.key, shards: $0.value) }
+        let sorted = all.filter { $0.peer > node } + all.filter { $0.peer < node }
         comparisons.shared = sorted
         return sorted
     }

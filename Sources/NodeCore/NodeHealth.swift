@@ -53,6 +53,8 @@ package struct NodeHealth: Sendable {
     /// A node that has heard no gossip for so long reports no silent peers. The others are declaring it dead, and a report
     /// would revive it.
     private static let deafness: Duration = .seconds(4)
+    /// Peers that each miss more nodes than this are probably overloaded themselves, whatever they say about this node.
+    private static let crowdedCount: UInt16 = 4
     /// After this long a symptom is no longer taken for overload of the whole cluster.
     private static let overloadPatience: Duration = .seconds(60)
     /// The time without any fault before a return. It doubles with each relapse within `probation` of a return.
@@ -127,7 +129,8 @@ package struct NodeHealth: Sendable {
         let ahead = peers.sound.count { LinkRank($0.key, $0.value.facts.health) > own }
         let isWorseEnd = !rivals.isEmpty && rivals.allSatisfy { $0 < own } && ahead < peers.vacancies
         worseEndSince = isWorseEnd && peers.isServing ? worseEndSince ?? clock : nil
-        guard let since = worseEndSince, clock - since >= Self.linkHold,
+        let hold = rivals.contains { $0.silentCount <= Self.crowdedCount } ? Self.linkHold : Self.overloadPatience
+        guard let since = worseEndSince, clock - since >= hold,
             rivals.contains(where: { links.broken.contains($0.id) })
         else { return }
         verdict.health.symptom = .brokenLinks

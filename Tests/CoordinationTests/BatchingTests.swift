@@ -98,6 +98,17 @@ struct LargeClusterTrafficTests {
         #expect(met.count < 15)
     }
 
+    @Test func `a forming cluster compares with two partners at a time, and ends synced`() throws {
+        let cluster = try MiniCluster(20, replicas: 20)
+        cluster.holds = { _, _, message in if case .digests = message { true } else { false } }
+        try cluster.advance(.seconds(4))
+        #expect(Set(Dictionary(grouping: cluster.heldBack, by: \.from).values.map(\.count)) == [2])
+        cluster.holds = nil
+        cluster.release()
+        try cluster.advance(.seconds(1))
+        #expect(cluster.members.allSatisfy { $0.core.snapshot.syncedShards == $0.core.snapshot.replicaShards })
+    }
+
     @Test func `idle comparisons do not grow with the number of partners`() throws {
         // Every node is a replica of every shard, and so the partner of all others.
         let cluster = try MiniCluster(20, replicas: 20)

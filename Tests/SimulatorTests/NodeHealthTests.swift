@@ -80,6 +80,13 @@ import Testing
         #expect(fleet.aside.count == 2)
     }
 
+    @Test func `nobody steps aside during a burst in which every node misses many peers`() {
+        var fleet = Fleet(12)
+        fleet.cut((0..<12).flatMap { first in (1...3).map { (first, (first + $0) % 12) } })
+        fleet.run(reviews: 50)
+        #expect(fleet.aside.isEmpty)
+    }
+
     @Test func `nobody steps aside when every disk stalls`() {
         var fleet = Fleet(3)
         for index in 0..<3 { fleet.signs[index].runningStep = 1 }
