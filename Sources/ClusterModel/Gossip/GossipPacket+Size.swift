@@ -45,7 +45,8 @@ extension MemberHealth {
     var encodedByteCount: Int {
         guard !isEmpty else { return 0 }
         let count = silentCount == 0 ? 0 : 1 + GossipPacket.varint(UInt64(silentCount))
-        return GossipPacket.nested((symptom == nil ? 0 : 2) + 18 * silentPeers.count + count + (reach == .partial ? 0 : 2))
+        return GossipPacket.nested(
+            (symptom == nil ? 0 : 2) + 18 * silentPeers.count + count + (reach == .partial ? 0 : 2))
     }
 }
 
