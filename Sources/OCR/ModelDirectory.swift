@@ -20,6 +20,8 @@ package struct ModelFacts: Hashable, Sendable {
 /// Directories of `*.traineddata` files.
 package enum ModelDirectory {
     private static let suffix = ".traineddata"
+    /// The most entries that Tesseract accepts in a model's table of contents.
+    private static let componentLimit: Int32 = 1_000
 
     private static let usualPlaces = [
         "/usr/share/tesseract-ocr/5/tessdata", "/usr/share/tesseract-ocr/4.00/tessdata", "/usr/share/tessdata",
@@ -117,6 +119,21 @@ package enum ModelDirectory {
         return ModelFacts(
             inode: UInt64(facts.st_ino), byteCount: Int64(facts.st_size), modifiedSeconds: Int64(facts.st_mtim.tv_sec),
             modifiedNanoseconds: Int64(facts.st_mtim.tv_nsec))
+    }
+
+    /// Whether every component in a model's table of contents starts inside the file. An interrupted download fails this.
+    package static func looksWhole(_ language: String, in directory: String) -> Bool {
+        guard let facts = facts(of: language, in: directory),
+            let file = fopen(path(of: language, in: directory), "rbe")
+        else { return false }
+        defer { fclose(file) }
+        var count: Int32 = 0
+        guard fread(&count, MemoryLayout<Int32>.size, 1, file) == 1, (1...componentLimit).contains(count) else {
+            return false
+        }
+        var offsets = [Int64](repeating: 0, count: Int(count))
+        guard fread(&offsets, MemoryLayout<Int64>.size, Int(count), file) == Int(count) else { return false }
+        return offsets.allSatisfy { $0 <= facts.byteCount }
     }
 
     /// The file of a model.

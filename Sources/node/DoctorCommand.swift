@@ -269,8 +269,9 @@ struct DoctorCommand: AsyncParsableCommand {
         findings += betterModels(configuration, beside: tessdata)
         findings.append(orientation(configuration, languages))
         let workers = RunOptions.workers(configuration, slotCount: 1, tessdata: tessdata)
+        let language = configuration.ocr.language
         do {
-            findings += try await BlockingQueue("doctor").run { ModelChecks.findings(workers) }
+            findings += try await BlockingQueue("doctor").run { ModelChecks.findings(workers, language: language) }
         } catch {
             findings.append(Finding("models", .fail, "they could not be tested: \(error)"))
         }

@@ -7,9 +7,14 @@ internal import WorkerPool
 
 enum ModelChecks {
     /// A failure for each model that cannot read the test page. Blocks.
-    static func findings(_ workers: WorkerPoolConfiguration) -> [DoctorCommand.Finding] {
+    ///
+    /// A test takes about a second and a machine may have 160 models, so only those of `language` and those whose files look
+    /// damaged are tested.
+    static func findings(_ workers: WorkerPoolConfiguration, language: String) -> [DoctorCommand.Finding] {
         var findings: [DoctorCommand.Finding] = []
+        let configured = LanguageSpecification.names(in: language) ?? []
         func passes(_ name: String, in directory: String, _ test: ModelTest) -> Bool {
+            guard configured.contains(name) || !ModelDirectory.looksWhole(name, in: directory) else { return true }
             guard case .failed(let failure) = test.run(workers) else { return true }
             findings.append(
                 DoctorCommand.Finding(

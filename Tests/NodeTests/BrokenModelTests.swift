@@ -15,6 +15,8 @@ import Testing
         defer { try? FileManager.default.removeItem(atPath: folder) }
         let model = folder + "/eng.traineddata"
         try whole.prefix(whole.count / 2).write(to: URL(filePath: model))
+        let unused = folder + "/unused.traineddata"
+        try whole.prefix(whole.count / 3).write(to: URL(filePath: unused))
 
         let node = try RunningNode(
             workers: 1, configuration: "[ocr]\ntessdata = \"\(folder)\"\n[work]\nmax_attempts = 1\n")
@@ -25,6 +27,7 @@ import Testing
         }
         let doctor = node.command("doctor", "--config", node.directory + "/test.conf")
         #expect(doctor.exitCode == 1 && doctor.output.contains("\(model) fails the test page"))
+        #expect(doctor.output.contains("\(unused) fails the test page"))
 
         try whole.write(to: URL(filePath: model), options: .atomic)
         #expect(node.command("wait", "--timeout", "300s").exitCode == 0)
