@@ -23,6 +23,23 @@ extension StatusReport {
         return troubles
     }
 
+    /// One problem for each name under which nodes have recognised pages with different model files. It names the nodes that
+    /// differ from the most common file.
+    package static func mixedModels(on nodes: [Ocr_V1_NodeStatus]) -> [Trouble] {
+        Set(nodes.flatMap(\.modelDigests.keys)).sorted().compactMap { model in
+            let users = nodes.filter { $0.modelDigests[model] != nil }
+            let byDigest = Dictionary(grouping: users) { $0.modelDigests[model] ?? "" }
+            guard byDigest.count > 1,
+                let usual = byDigest.max(by: { ($0.value.count, $0.key) < ($1.value.count, $1.key) })
+            else { return nil }
+            let others = names(users.filter { $0.modelDigests[model] != usual.key })
+            return Trouble(
+                text: "the model \(HumanText.printable(model)) on \(listed(others)) differs from that on "
+                    + "\(listed(names(usual.value))), so results depend on the node",
+                cure: "install the same file on all nodes; `node verify` shows whether texts differ", nodes: others)
+        }
+    }
+
     /// The fault that keeps jobs waiting which no other node can take; nil if there is none.
     package static func machineObstacle(on nodes: [Ocr_V1_NodeStatus]) -> Trouble? {
         let present = nodes.filter { $0.state != "dead" && $0.state != "left" }

@@ -30,7 +30,8 @@ extension StatusReport {
     /// The worst first.
     package var troubles: [Trouble] {
         let groups: [[Trouble]] = [
-            batchTroubles, disks, healthTroubles, Self.machineTroubles(on: present), fillingDisks, absences, unanswered,
+            batchTroubles, disks, healthTroubles, Self.machineTroubles(on: present), Self.mixedModels(on: present),
+            fillingDisks, absences, unanswered,
             languages, readers, places, network, settings, failures,
         ]
         return groups.flatMap { $0 }
@@ -40,12 +41,12 @@ extension StatusReport {
         response.nodes.filter { $0.state != "dead" && $0.state != "left" }
     }
 
-    private static func names(_ nodes: [Ocr_V1_NodeStatus]) -> [String] {
+    static func names(_ nodes: [Ocr_V1_NodeStatus]) -> [String] {
         nodes.map { HumanText.printable($0.name) }.sorted()
     }
 
     /// "a, b, c and 4 more"
-    private static func list(_ names: [String]) -> String {
+    static func listed(_ names: [String]) -> String {
         let rest = names.count - nameCount
         return names.prefix(nameCount).joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
     }
@@ -91,7 +92,7 @@ extension StatusReport {
         let isSafe = response.work.complete
         return [
             Trouble(
-                text: "\(Self.list(dead)) \(dead.count == 1 ? "is" : "are") DEAD"
+                text: "\(Self.listed(dead)) \(dead.count == 1 ? "is" : "are") DEAD"
                     + (isSafe ? ": nothing is lost, other nodes have taken over" : ""),
                 cure: isSafe
                     ? "restart the node, or terminate the machine"
@@ -214,7 +215,7 @@ extension StatusReport {
                 let others = node.keylessMembers.map { HumanText.printable($0) }
                 troubles.append(
                     Trouble(
-                        text: "\(name) and \(Self.list(others)) have no key in common",
+                        text: "\(name) and \(Self.listed(others)) have no key in common",
                         cure: "copy the other nodes' key file to that node and restart it",
                         nodes: [name] + others))
             }
@@ -234,7 +235,7 @@ extension StatusReport {
         return [
             Trouble(
                 text:
-                    "\(Self.list(Self.names(others))) \(others.count == 1 ? "keeps" : "keep") a different number of replicas "
+                    "\(Self.listed(Self.names(others))) \(others.count == 1 ? "keeps" : "keep") a different number of replicas "
                     + "than the other nodes (\(usual))",
                 cure: "set [cluster] replicas to the same value on all nodes, and restart these",
                 nodes: Self.names(others))

@@ -144,6 +144,7 @@ extension NodeAnswers {
         node.addressTrouble = cluster.value?.addressTrouble ?? ""
         node.keylessMembers = cluster.value?.keylessMembers ?? []
         node.waits = snapshot.waits.map(waiting) + workers.note.faults.status
+        node.modelDigests = workers.note.faults.usedModels.digests
         node.readers = workers.readers()
         let cost = costs.own(at: .now)
         if cost.perHour > 0 || cost.spent > 0 {

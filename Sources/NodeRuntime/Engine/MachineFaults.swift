@@ -39,6 +39,7 @@ final class MachineFaults: Sendable {
     /// Failed starts in a row that close a slot. The first may be the fast engine's fault.
     private static let failedStartCount: Int = 2
 
+    let usedModels: UsedModels
     private let workers: WorkerPoolConfiguration
     private let installed: ReadableLanguages
     private let logger: Logger
@@ -57,6 +58,7 @@ final class MachineFaults: Sendable {
         var directories: [Profile.ModelSet: String] = [.fast: workers.tessdata]
         directories[.best] = workers.bestTessdata
         installed = ReadableLanguages(directories)
+        usedModels = UsedModels(directory: workers.tessdata, best: workers.bestTessdata)
     }
 
     // MARK: Questions
@@ -111,6 +113,11 @@ final class MachineFaults: Sendable {
 
     /// The outcome that counts: `returned` for a failure that is this machine's fault. Blocks while models are tested.
     func judge(_ outcome: WorkOutcome, of assignment: Assignment) -> WorkOutcome {
+        if case .recognised = outcome {
+            for model in models(of: assignment.specification.language, assignment.profile.models) {
+                usedModels.note(model.name, model.set)
+            }
+        }
         guard case .failed(let failure) = outcome else { return outcome }
         switch failure.code {
         case .workerCrashed, .workerKilled, .workerProtocol, .engineError, .outOfMemory, .timeout, .cpuLimit,

@@ -77,6 +77,11 @@ final class ModelNames: Sendable {
         }
     }
 
+    /// The digest of one model; nil when it is not there. Blocks while it is read.
+    func digest(of language: String, _ set: Profile.ModelSet) -> String? {
+        digest(of: Wish(language: language, set: set))
+    }
+
     private func digest(of wish: Wish) -> String? {
         guard let directory = wish.set == .best ? best : directory,
             let facts = ModelDirectory.facts(of: wish.language, in: directory)

@@ -1366,6 +1366,12 @@ package nonisolated struct Ocr_V1_NodeStatus: @unchecked Sendable {
   /// Clears the value of `health`. Subsequent reads from it will return its default value.
   package mutating func clearHealth() {_uniqueStorage()._health = nil}
 
+  /// The digests of the models with which the node has recognised pages, by name: "deu", or "best/deu".
+  package var modelDigests: Dictionary<String,String> {
+    get {_storage._modelDigests}
+    set {_uniqueStorage()._modelDigests = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -5390,7 +5396,7 @@ nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}address\0\u{1}version\0\u{1}state\0\u{1}boot\0\u{1}incarnation\0\u{3}age_seconds\0\u{1}zone\0\u{1}workers\0\u{1}busy\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{3}stolen_in\0\u{3}stolen_out\0\u{1}outbox\0\u{3}shards_primary\0\u{3}shards_held\0\u{3}jobs_per_second\0\u{3}rss_bytes\0\u{3}suspicions_refuted\0\u{3}drain_deadline\0\u{1}pid\0\u{3}uptime_seconds\0\u{1}paused\0\u{1}sandbox\0\u{1}languages\0\u{1}engine\0\u{1}slots\0\u{3}data_dir\0\u{3}dropped_datagrams\0\u{3}datagrams_blocked\0\u{3}seconds_to_drain\0\u{1}leased\0\u{1}ledger\0\u{3}refused_connections\0\u{3}malformed_requests\0\u{1}held\0\u{3}drain_reason\0\u{3}steal_answers\0\u{3}steal_ms_median\0\u{3}steal_ms_p99\0\u{4}\u{6}cloud_notice\0\u{1}stealing\0\u{2}\u{9}reused\0\u{3}waiting_seconds\0\u{3}waiting_share\0\u{3}fetched_images\0\u{3}fetched_bytes\0\u{3}instruction_set\0\u{3}engine_mode\0\u{4}\u{4}cost_per_hour\0\u{3}cost_so_far\0\u{2}\u{9}waits\0\u{1}replicas\0\u{3}join_trouble\0\u{3}keyless_members\0\u{3}address_trouble\0\u{2}$readers\0\u{4}F\u{1}web_address\0\u{3}disk_free_bytes\0\u{3}disk_bytes\0\u{2}&stopped\0\u{2}\u{a}health\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}address\0\u{1}version\0\u{1}state\0\u{1}boot\0\u{1}incarnation\0\u{3}age_seconds\0\u{1}zone\0\u{1}workers\0\u{1}busy\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{3}stolen_in\0\u{3}stolen_out\0\u{1}outbox\0\u{3}shards_primary\0\u{3}shards_held\0\u{3}jobs_per_second\0\u{3}rss_bytes\0\u{3}suspicions_refuted\0\u{3}drain_deadline\0\u{1}pid\0\u{3}uptime_seconds\0\u{1}paused\0\u{1}sandbox\0\u{1}languages\0\u{1}engine\0\u{1}slots\0\u{3}data_dir\0\u{3}dropped_datagrams\0\u{3}datagrams_blocked\0\u{3}seconds_to_drain\0\u{1}leased\0\u{1}ledger\0\u{3}refused_connections\0\u{3}malformed_requests\0\u{1}held\0\u{3}drain_reason\0\u{3}steal_answers\0\u{3}steal_ms_median\0\u{3}steal_ms_p99\0\u{4}\u{6}cloud_notice\0\u{1}stealing\0\u{2}\u{9}reused\0\u{3}waiting_seconds\0\u{3}waiting_share\0\u{3}fetched_images\0\u{3}fetched_bytes\0\u{3}instruction_set\0\u{3}engine_mode\0\u{4}\u{4}cost_per_hour\0\u{3}cost_so_far\0\u{2}\u{9}waits\0\u{1}replicas\0\u{3}join_trouble\0\u{3}keyless_members\0\u{3}address_trouble\0\u{2}$readers\0\u{4}F\u{1}web_address\0\u{3}disk_free_bytes\0\u{3}disk_bytes\0\u{2}&stopped\0\u{2}\u{a}health\0\u{4}\u{14}model_digests\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -5459,6 +5465,7 @@ nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._M
     var _diskBytes: UInt64? = nil
     var _stopped: Bool = false
     var _health: Ocr_V1_HealthStatus? = nil
+    var _modelDigests: Dictionary<String,String> = [:]
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -5535,6 +5542,7 @@ nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._M
       _diskBytes = source._diskBytes
       _stopped = source._stopped
       _health = source._health
+      _modelDigests = source._modelDigests
     }
   }
 
@@ -5619,6 +5627,7 @@ nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._M
         case 192: try { try decoder.decodeSingularUInt64Field(value: &_storage._diskBytes) }()
         case 230: try { try decoder.decodeSingularBoolField(value: &_storage._stopped) }()
         case 240: try { try decoder.decodeSingularMessageField(value: &_storage._health) }()
+        case 260: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._modelDigests) }()
         default: break
         }
       }
@@ -5829,6 +5838,9 @@ nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._M
       try { if let v = _storage._health {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 240)
       } }()
+      if !_storage._modelDigests.isEmpty {
+        try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: _storage._modelDigests, fieldNumber: 260)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -5904,6 +5916,7 @@ nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._diskBytes != rhs_storage._diskBytes {return false}
         if _storage._stopped != rhs_storage._stopped {return false}
         if _storage._health != rhs_storage._health {return false}
+        if _storage._modelDigests != rhs_storage._modelDigests {return false}
         return true
       }
       if !storagesAreEqual {return false}
