@@ -124,6 +124,10 @@ extension Coordinator {
                 now == before && placement.alive.contains(now) == old.alive.contains(now) && !returned.contains(now)
             }
             if !hasSameHolders { inventories.noteNewReplicas(of: shard) }
+            if drain == nil, !set.elementsEqual(old.replicas(of: shard)) {
+                // A replica that never confirmed may have been replaced. The others could have gone since they did.
+                handOver.shards[shard]?.confirmations = [:]
+            }
             let first = set.first { placement.alive.contains($0) }
             if first == node { primary.insert(shard) }
             noteComparisons(of: shard, set, wasReplica: ownShards.replica.contains(shard) && !isFirst, returned, old)
