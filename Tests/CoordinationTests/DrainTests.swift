@@ -160,6 +160,7 @@ struct DrainTests {
         try cluster.open(at: cluster.members[0])
         try cluster.submit(0..<600, at: cluster.members[0])
         for member in cluster.members { for running in member.running { try cluster.end(running, at: member) } }
+        try cluster.advance(.seconds(2))
         let leaving = cluster.replicaSet(of: 0)
         let members = cluster.members.filter { leaving.contains($0.id) }
         let endangered = (0..<600).filter { Set(cluster.replicaSet(of: $0)) == Set(leaving) }

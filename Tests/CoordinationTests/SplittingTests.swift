@@ -360,6 +360,7 @@ struct SplittingTests {
         try cluster.step(thief, [.counted(running.assignment, pageCount: Self.pageCount)])
         try cluster.settle()
         try cluster.end(running, at: thief, Self.inPart)
+        try cluster.advance(.milliseconds(250))
         #expect(try victim.ledger.record(running.assignment.key)?.outcome == .done)
         #expect(try partRecords(running.assignment, cluster).count == 4)
     }
