@@ -28,6 +28,7 @@ extension ClusterWorld {
         let arrives =
             reaches(target, from: node)
             && world.cuts.carries(messages.reduce(0) { $0 + MessageSize.of($1) }, node.index, target.index)
+        if !arrives, reaches(target, from: node) { firstOversizeLoss = firstOversizeLoss ?? now }
         let isRefused =
             node.member.core.view(of: target.id) == nil
             || refusesConnections && !world.cuts.connects(node.index, target.index)

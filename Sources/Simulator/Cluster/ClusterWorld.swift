@@ -44,6 +44,8 @@ package final class ClusterWorld {
     var lossCount = 0
     /// A blocked connection fails at once instead of timing out.
     var refusesConnections: Bool = false
+    /// When a delivery was first lost for its size.
+    var firstOversizeLoss: Instant?
 
     package init(seed: UInt64, settings: ClusterSettings) {
         self.settings = settings

@@ -71,6 +71,8 @@ struct PrimaryWatch {
             world.violate(.eviction, "\(both.observer.name) passes over both ends of one bad link")
         }
         guard sickness.needsPassingOver, detection == nil, !ofSuspects.isEmpty else { return }
+        // A path that drops only large packets holds nothing up until one is sent.
+        guard let start = world.world.cuts.largePackets.isEmpty ? start : world.firstOversizeLoss else { return }
         if let late = ofSuspects.first(where: { !$0.isPassedOver }) {
             guard world.now - start >= Self.detectionBound else { return }
             world.violate(.detection, "\(late.subject.name) is still primary for \(late.observer.name)")
