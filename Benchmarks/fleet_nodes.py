@@ -17,6 +17,8 @@ from harness import Failed, Ran, Scratch, end_process, free_port, last_words, re
 from node_process import STATUS_ANSWERED
 
 SEED_COUNT = 3
+#: Nodes that start together. Seeds get only their share of the machine's CPU, so more would time out at them.
+WAVE_COUNT = 5
 CONFIGURATION = """\
 [cloud]
 provider = "none"
@@ -40,7 +42,7 @@ def until(what: str, condition: Callable[[], object], limit_seconds: float, paus
 
 
 class Fleet:
-    """`with Fleet(...) as fleet`: nodes with one worker each that all start at once."""
+    """`with Fleet(...) as fleet`: nodes with one worker each that start in waves."""
 
     def __init__(self, binary: str, count: int, limit_seconds: float) -> None:
         self.binary, self.count, self.limit_seconds = binary, count, limit_seconds
@@ -78,12 +80,16 @@ class Fleet:
                     [self.binary, "start", "--data-dir", str(self.folder / f"n{index}"), "--name", f"n{index}",
                      "--key", str(self.folder / "key"), "--listen", f"127.0.0.1:{port}"],
                     cwd=self.folder, env=self.environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log))
-        until("all nodes listen", self._listens, self.limit_seconds, 0.2)
+            if (index + 1) % WAVE_COUNT == 0 or index + 1 == self.count:
+                until(f"{index + 1} nodes have started", self._has_wave_started, self.limit_seconds, 0.1)
         until(f"{self.count} nodes have formed a cluster", self.is_settled, self.limit_seconds, 1 + self.count / 25)
 
-    def _listens(self) -> bool:
+    def _has_wave_started(self) -> bool:
         self.check_alive()
-        return all((self.folder / f"n{index}" / "node.sock").exists() for index in range(self.count))
+        return all(
+            (self.folder / f"n{index}" / "node.sock").exists()
+            and (self.count == 1 or b"joined" in (self.folder / f"n{index}.log").read_bytes())
+            for index in range(len(self.processes))[-WAVE_COUNT:])
 
     def check_alive(self) -> None:
         """Raises Failed if a node has exited."""
