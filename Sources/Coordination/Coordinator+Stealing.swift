@@ -9,7 +9,7 @@ extension Coordinator {
     private static let busiestCount = 2
     /// Refusals in a row after which a thief takes its time although it knows others that may have work.
     private static let hurriedTries = 8
-    /// A refused thief waits longer in a larger cluster, so that idle nodes together ask as often as this many would.
+    /// While nobody is known to have waiting work, idle nodes together ask as often as this many would.
     private static let askingNodeCount: Int = 25
     /// After so long without any sign of work a thief waits for news of loads.
     private static let workMemory = Duration.seconds(60)
@@ -123,7 +123,9 @@ extension Coordinator {
     private mutating func refused(at now: Instant) {
         thief.refusals = min(thief.refusals + 1, Self.hurriedTries + 16)
         let doubled = timing.stealBackoffBase * Int(1 << max(0, thief.refusals - 1 - Self.hurriedTries))
-        let ceiling = timing.stealBackoffCeiling * max(1, members.alivePeers.count / Self.askingNodeCount)
+        let isWorkLeft = loads.contains { $0.value.figures.backlog > 0 && members.isAlive($0.key) }
+        let crowd = isWorkLeft ? 1 : max(1, members.alivePeers.count / Self.askingNodeCount)
+        let ceiling = timing.stealBackoffCeiling * crowd
         // One that still has work need not ask again before half of it is done.
         let spare = min(Duration.nanoseconds(waitingWork / Int64(2 * slots.count)), timing.lowWater / 2)
         timers[.stealing] = now + jittered(max(min(doubled, ceiling), spare))
