@@ -11,7 +11,7 @@ from contextlib import closing
 from functools import partial
 from pathlib import Path
 
-from fleet_nodes import Fleet, ImageServer, proc_number, until
+from fleet_nodes import Fleet, ImageServer, until
 from harness import (
     ROOT,
     Failed,
@@ -23,6 +23,7 @@ from harness import (
     bytes_text,
     environment_number,
     median,
+    proc_number,
     product_binary,
     run,
     say,

@@ -10,10 +10,20 @@ import subprocess
 import threading
 import time
 from collections.abc import Callable
-from pathlib import Path
 from typing import Any, cast
 
-from harness import Failed, Ran, Scratch, end_process, free_port, last_words, recogniser_environment, run, spawn
+from harness import (
+    Failed,
+    Ran,
+    Scratch,
+    end_process,
+    free_port,
+    last_words,
+    proc_number,
+    recogniser_environment,
+    run,
+    spawn,
+)
 from node_process import STATUS_ANSWERED
 
 SEED_COUNT = 3
@@ -128,14 +138,6 @@ class Fleet:
     def pss_bytes(self) -> list[int]:
         """The proportional set size of each node process, without its worker."""
         return [proc_number(process.pid, "smaps_rollup", "Pss:") * 1024 for process in self.processes]
-
-
-def proc_number(pid: int, file: str, label: str) -> int:
-    """The number after a label in a file below /proc/PID."""
-    for line in Path(f"/proc/{pid}/{file}").read_text().splitlines():
-        if line.startswith(label):
-            return int(line.split()[1])
-    raise Failed(f"process {pid} ended while it was measured")
 
 
 class ImageServer:

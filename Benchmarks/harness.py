@@ -335,15 +335,20 @@ def process_times(pid: int) -> ProcessTimes:
     return ProcessTimes(own=table[pid][1], children=below)
 
 
+def proc_number(pid: int, file: str, label: str) -> int:
+    """The number after a label in a file below /proc/PID."""
+    for line in Path(f"/proc/{pid}/{file}").read_text().splitlines():
+        if line.startswith(label):
+            return int(line.split()[1])
+    raise Failed(f"process {pid} ended while it was measured")
+
+
 def memory_peak_bytes(pid: int) -> int | None:
     """The most memory the process ever had resident (VmHWM), None when it is gone."""
     try:
-        for line in Path(f"/proc/{pid}/status").read_text().splitlines():
-            if line.startswith("VmHWM:"):
-                return int(line.split()[1]) * 1024
-    except OSError:
-        pass
-    return None
+        return proc_number(pid, "status", "VmHWM:") * 1024
+    except (OSError, Failed):
+        return None
 
 
 def machine_facts(settings: Settings) -> list[tuple[str, str]]:

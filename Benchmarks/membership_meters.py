@@ -8,9 +8,8 @@ import subprocess
 import sys
 import time
 from dataclasses import dataclass
-from pathlib import Path
 
-from harness import Failed, end_process, process_times, run, spawn, system_tool
+from harness import Failed, end_process, proc_number, process_times, run, spawn, system_tool
 from membership_clusters import Cluster, bound_to_us
 
 INSIDE = "BENCH_MEMBERSHIP_INSIDE"
@@ -66,10 +65,7 @@ table inet bench {
 
 
 def resident_bytes(pid: int) -> int:
-    for line in Path(f"/proc/{pid}/status").read_text().splitlines():
-        if line.startswith("VmRSS:"):
-            return int(line.split()[1]) * 1024
-    raise Failed(f"process {pid} ended while it was measured")
+    return proc_number(pid, "status", "VmRSS:") * 1024
 
 
 @dataclass
