@@ -151,7 +151,7 @@ def removal_row(settings: Settings) -> Row:
         fleet.command("pause")
         fleet.submit([f"http://127.0.0.1:9/scans/{index:08}.pbm" for index in range(jobs)])
         ledger = fleet.folder / "n0" / "ledger.sqlite"
-        ledger_bytes, pid = ledger.stat().st_size, fleet.processes[0].pid
+        ledger_bytes, pid = database_bytes(ledger), fleet.processes[0].pid
         before = proc_number(pid, "io", "wchar:")
         fleet.command("batch", "rm", "b", "--yes")
         until("the records are deleted", lambda: not has_records(ledger), settings.limit_seconds)
@@ -160,10 +160,20 @@ def removal_row(settings: Settings) -> Row:
                bytes_text(ledger_bytes), written / ledger_bytes, "≤", REMOVAL_TARGET)
 
 
+def query(ledger: Path, sql: str) -> int:
+    """The one number that a query of a running node's ledger returns."""
+    with closing(sqlite3.connect(f"file:{ledger}?mode=ro", uri=True)) as database:
+        return int(database.execute(sql).fetchone()[0])
+
+
+def database_bytes(ledger: Path) -> int:
+    """The size of the ledger, including the pages that are only in its write-ahead log so far."""
+    return query(ledger, "SELECT page_count * page_size FROM pragma_page_count, pragma_page_size")
+
+
 def has_records(ledger: Path) -> bool:
     """Whether the ledger has any record or origin left."""
-    with closing(sqlite3.connect(f"file:{ledger}?mode=ro", uri=True)) as database:
-        return any(database.execute(f"SELECT 1 FROM {table} LIMIT 1").fetchone() for table in ("records", "origins"))
+    return bool(query(ledger, "SELECT EXISTS (SELECT 1 FROM records) OR EXISTS (SELECT 1 FROM origins)"))
 
 
 MEASUREMENTS: dict[str, Callable[[Settings], Row]] = {
