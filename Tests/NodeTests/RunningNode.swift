@@ -173,7 +173,11 @@ final class RunningNode {
         try started.run()
         process = started
         guard waits else { return }
-        try wait("the node answers") { !status().isEmpty }
+        try wait("the node answers") {
+            guard status().isEmpty else { return true }
+            try #require(started.isRunning, "the node has exited: \(self.log)")
+            return false
+        }
     }
 
     func kill(_ signal: Int32) {

@@ -84,27 +84,8 @@ final class Cluster: Sendable {
             throw NodeFailure(error.message, hint: error.hint)
         }
         let reception = PeerReception()
-        let server: PeerServer
-        let bound: Endpoint
-        do throws(TransportFailure) {
-            server = try PeerServer(
-                endpoint: listening.endpoint, node: settings.identity.id, keyring: keyring, answers: reception.answers)
-            bound = try await server.start()
-        } catch {
-            guard listening.mayChoosePort else { throw NodeFailure(error.message, hint: error.hint) }
-            return try await start(
-                settings.listening(at: "\(listening.endpoint.host):0"), logger: logger, parts: parts, onFatal: onFatal
-            )
-        }
-        let socket: DatagramSocket
-        do throws(TransportFailure) {
-            socket = try DatagramSocket(endpoint: bound)
-        } catch {
-            await server.stop()
-            guard listening.mayChoosePort else { throw NodeFailure(error.message, hint: error.hint) }
-            return try await start(
-                settings.listening(at: "\(listening.endpoint.host):0"), logger: logger, parts: parts, onFatal: onFatal
-            )
+        let (server, socket, bound) = try await listening.bind { endpoint throws(TransportFailure) in
+            try PeerServer(endpoint: endpoint, node: settings.identity.id, keyring: keyring, answers: reception.answers)
         }
         let address = try await AddressWatch(
             listen: bound, configured: options.advertise, seeds: expected, node: settings.identity.id, logger)
@@ -355,45 +336,6 @@ extension ClusterSettings {
         self.init(
             identity: MemberIdentity(id: facts.id, boot: facts.boot, session: random.next()), facts: facts,
             options: options)
-    }
-
-    fileprivate func listening(at address: String) -> ClusterSettings {
-        var changed = self
-        changed.options.listen = address
-        return changed
-    }
-}
-
-/// Where to listen when nothing is said.
-private struct ListenAddress {
-    let endpoint: Endpoint
-    /// A node alone on its machine takes another port when the usual one is taken: nobody has to find it.
-    let mayChoosePort: Bool
-
-    static func choose(_ options: NodeOptions, seeds: [Endpoint]) async throws -> ListenAddress {
-        if let text = options.listen {
-            do throws(TransportFailure) {
-                // Port 0, "any free one", is no address of a node, only one to listen at.
-                let isAnyPort = text.hasSuffix(":0")
-                let host = try HostAddress(
-                    isAnyPort ? String(text.dropLast(2)) : text, defaultPort: Cluster.defaultPort)
-                guard let endpoint = try await host.resolve().get().first else {
-                    throw TransportFailure(.unknownHost, "\(text) cannot be resolved")
-                }
-                return ListenAddress(
-                    endpoint: isAnyPort ? endpoint.with(port: 0) : endpoint, mayChoosePort: false)
-            } catch {
-                throw NodeFailure("--listen \(text): \(error.message)", hint: error.hint, exitCode: 78)
-            }
-        }
-        let keyPath = options.keyFile ?? ClusterFiles.defaultKeyPath(in: options.dataDirectory)
-        let hasKey =
-            access(keyPath, F_OK) == 0 || access(ClusterFiles.keyringPath(in: options.dataDirectory), F_OK) == 0
-        guard hasKey || !options.seeds.isEmpty else {
-            return ListenAddress(endpoint: Endpoint(ipv4: 0x7F00_0001, port: Cluster.defaultPort), mayChoosePort: true)
-        }
-        return ListenAddress(
-            endpoint: HostAddress.everyInterface(port: Cluster.defaultPort, seeds: seeds), mayChoosePort: false)
     }
 }
 
