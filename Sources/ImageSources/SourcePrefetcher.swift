@@ -92,6 +92,9 @@ package final class SourcePrefetcher: @unchecked Sendable {
     private var waitingSince: UInt64 = 0
     private var isStopped = false
     private var threads: [pthread_t] = []
+    /// Threads without work wait here instead of on `condition`, so that a change wakes one of them and not all.
+    private let idleThreads = DispatchSemaphore(value: 0)
+    private var idleCount: Int = 0
 
     /// What is done with an image as soon as its bytes are here, before its slot gets it: on a thread that fetches, or on
     /// the slot's where the slot fetches for itself. May block, but ends soon after the cancellation.
@@ -139,7 +142,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
         for entry in ended where !entry.phase.isFetching { entries[JobEpoch(entry.assignment)] = nil }
         queue = []
         kept.removeAll()
-        condition.broadcast()
+        announceChange()
         condition.unlock()
         for entry in ended { entry.ticket.cancellation.cancel() }
         for thread in threads { pthread_join(thread, nil) }
@@ -195,7 +198,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
         guard !isStopped, entries[name] == nil else { return }
         entries[name] = Entry(assignment: assignment, ticket: nextTicket(), phase: .queued, onEnd: onEnd)
         queue.append(name)
-        condition.broadcast()
+        announceChange()
     }
 
     /// An assignment was given back, or has ended: a fetch under way is cancelled, and what was fetched for it is kept for
@@ -211,7 +214,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
             isKept = true
             kept.keep(source, of: file, until: now() + Limits.keptSourceNanoseconds)
         }
-        condition.broadcast()
+        announceChange()
         condition.unlock()
         entry?.ticket.cancellation.cancel()
         // Whoever waits for memory can have this now.
@@ -238,7 +241,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
             entries[name] = nil
             aheadCount -= 1
             statistics.hits += 1
-            condition.broadcast()
+            announceChange()
             condition.unlock()
             return result
         }
@@ -249,7 +252,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
         if let entry = entries[name], entry.phase.isFetching {
             entries[name]?.phase = .fetching(isAwaited: true)
             // It may stand behind the fetch of another part, which is in a hurry from now on.
-            condition.broadcast()
+            announceChange()
             condition.unlock()
             budget.hurry(entry.ticket)
             return awaitFetch(name, entry.ticket)
@@ -265,7 +268,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
         if let entry = entries[name], entry.ticket === ticket {
             entries[name] = nil
             aheadCount -= 1
-            condition.broadcast()
+            announceChange()
         }
         defer { condition.unlock() }
         // Also what arrived in spite of the stop: everybody who asked hears the same.
@@ -284,7 +287,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
             if case .ready(let result, _) = entry.phase {
                 entries[name] = nil
                 aheadCount -= 1
-                condition.broadcast()
+                announceChange()
                 return result
             }
             condition.wait()
@@ -326,7 +329,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
                 case (.queued, _), (.ready, _): break
                 }
             }
-            condition.broadcast()
+            announceChange()
             condition.unlock()
             budget.wake()
             if let onEnd { if case .failure(let failure) = result { onEnd(failure) } else { onEnd(nil) } }
@@ -344,11 +347,29 @@ package final class SourcePrefetcher: @unchecked Sendable {
                 queue.removeFirst()
                 entries[name]?.phase = .fetching(isAwaited: false)
                 aheadCount += 1
+                wakeThread()
                 return (name, entry)
             }
-            condition.wait()
+            idleCount += 1
+            condition.unlock()
+            idleThreads.wait()
+            condition.lock()
         }
+        wakeThread()
         return nil
+    }
+
+    /// Under the lock.
+    private func announceChange() {
+        condition.broadcast()
+        wakeThread()
+    }
+
+    /// Wakes an idle thread if there is something for it to do; that one wakes the next. Under the lock.
+    private func wakeThread() {
+        guard idleCount > 0, isStopped || (!queue.isEmpty && aheadCount < aheadLimit) else { return }
+        idleCount -= 1
+        idleThreads.signal()
     }
 
     private func fetch(_ assignment: Assignment, _ ticket: FetchTicket) -> Result<ResolvedSource, Failure> {
@@ -363,7 +384,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
         fetching[file] = nil
         files = files.filter { $0.value.source != nil }
         if case .success(let source) = result, source.memoryByteCount > 0 { files[file] = WeakSource(source: source) }
-        condition.broadcast()
+        announceChange()
         condition.unlock()
         budget.forget(ticket)
         return result
@@ -427,7 +448,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
         // Only now, with the last reference gone: a thread would find the files still there, and keep them.
         condition.lock()
         queue.insert(contentsOf: names.reversed(), at: 0)
-        condition.broadcast()
+        announceChange()
         condition.unlock()
     }
 
