@@ -63,13 +63,17 @@ package struct PeerAnswers: Sendable {
     }
 
     /// A call that sends a stream. The handler returns, or throws, as soon as it wants no more.
+    ///
+    /// - Parameter isOpenEnded: the caller keeps the call open, so a server that stops cancels it instead of waiting.
     package mutating func receive<Call: PeerCall>(
-        _ call: Call.Type, _ handler: @escaping @Sendable (PeerStream<Call.Input>, NodeID) async throws -> Call.Output
+        _ call: Call.Type, isOpenEnded: Bool = false,
+        _ handler: @escaping @Sendable (PeerStream<Call.Input>, NodeID) async throws -> Call.Output
     ) {
         entries.append(
             Entry<Call> { path, request, context in
                 StreamingServerResponse(
-                    single: ServerResponse(message: try await path.receive(request.messages, context, handler)))
+                    single: ServerResponse(
+                        message: try await path.receive(request.messages, context, isOpenEnded: isOpenEnded, handler)))
             })
     }
 }
@@ -180,10 +184,12 @@ struct AnswerPath: Sendable {
     }
 
     func receive<Element: Sendable, Value: Sendable>(
-        _ messages: RPCAsyncSequence<Element, any Error>, _ context: ServerContext,
+        _ messages: RPCAsyncSequence<Element, any Error>, _ context: ServerContext, isOpenEnded: Bool,
         _ body: @escaping @Sendable (PeerStream<Element>, NodeID) async throws -> Value
     ) async throws -> Value {
         let watch = SilenceWatch(limit: streamSilence)
+        if isOpenEnded { registry.addOpenEnded(watch) }
+        defer { if isOpenEnded { registry.removeOpenEnded(watch) } }
         return try await answer(context) { peer in
             try await run(watch) { try await body(PeerStream(messages: messages, watch: watch), peer) }
         }

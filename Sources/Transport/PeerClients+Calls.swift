@@ -38,6 +38,29 @@ extension PeerClients {
         }
     }
 
+    /// `Deliver`, as a call or in the connection's stream. A streamed delivery succeeds once the connection has it. One task
+    /// at a time for each member.
+    ///
+    /// - Parameter mayStream: false if the caller needs the answer.
+    package func deliver(
+        _ request: Ocr_V1_DeliverRequest, estimatedByteCount: Int, mayStream: Bool, at endpoint: Endpoint,
+        member: NodeID, timeout: Duration
+    ) async -> Result<Ocr_V1_DeliverResponse, PeerFailure> {
+        let fitsStream = mayStream && estimatedByteCount <= TransportLimits.streamedDeliveryByteCount
+        if fitsStream, await keptConnection(to: endpoint, member: member)?.deliveries.write(request) == true {
+            return .success(Ocr_V1_DeliverResponse())
+        }
+        let result = await ask(
+            PeerMethod.Deliver.self, request, estimatedByteCount: estimatedByteCount, at: endpoint, member: member,
+            timeout: timeout)
+        if fitsStream, case .success(let answer) = result, answer.acceptsStream, !answer.busy,
+            let connection = keptConnection(to: endpoint, member: member)
+        {
+            connection.deliveries.noteAnswer(on: connection, timeout: timeout)
+        }
+        return result
+    }
+
     /// A call that is answered with a stream, message by message.
     package func follow<Call: PeerCall>(
         _ call: Call.Type, _ request: Call.Input, at endpoint: Endpoint, member: NodeID?, silence: Duration,

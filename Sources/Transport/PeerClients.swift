@@ -68,7 +68,7 @@ package final class PeerClients: Sendable {
     /// Connections that are open or being made.
     package var openConnectionCount: Int { state.withLock { $0.live.count } }
 
-    /// Announces a call to each of `count` members that is likely to be repeated, as `status` and `wait` make them. For one idle
+    /// Announces a call to each of `count` members that is likely to be repeated, as `status`, `wait` and `submit` make them. For one idle
     /// timeout their connections are kept in addition to the usual ones, so that the next round needs no handshakes. Nodes that
     /// poll nobody do not pay the memory for a connection to every member.
     package func reserveConnections(_ count: Int) {
@@ -158,6 +158,17 @@ package final class PeerClients: Sendable {
     }
 
     // MARK: Connections
+
+    /// The connection that is kept to a member, if there is one. It counts as used.
+    func keptConnection(to endpoint: Endpoint, member: NodeID) -> PeerConnection? {
+        let target = Target(endpoint: endpoint, member: member)
+        return state.withLock { state in
+            state.useCount += 1
+            let count = state.useCount
+            state.kept[target]?.lastUse = count
+            return state.kept[target]?.connection
+        }
+    }
 
     /// A connection with a call announced on it; nil when the clients are closed.
     private func acquire(_ target: Target) -> PeerConnection? {

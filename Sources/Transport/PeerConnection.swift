@@ -31,6 +31,7 @@ final class PeerConnection: Sendable {
     /// The only node whose certificate is accepted; nil takes any with a key of the ring.
     let member: NodeID?
     let eventLoop: any EventLoop
+    let deliveries: DeliveryStream = DeliveryStream()
     private let ready: EventLoopPromise<PeerClient>
     private let finished: EventLoopPromise<Void>
     private let state: Mutex<State>
@@ -80,7 +81,7 @@ final class PeerConnection: Sendable {
             let unacknowledgedMs = SocketOptionValue(TransportLimits.unacknowledgedTimeout / .milliseconds(1))
             let transport = try await HTTP2ClientTransport.WrappedChannel.wrapping(config: config) { configure in
                 try await ClientBootstrap(group: self.eventLoop)
-                    .connectTimeout(TimeAmount(TransportLimits.handshakeTimeout))
+                    .connectTimeout(TimeAmount(TransportLimits.unacknowledgedTimeout))
                     .channelOption(.tcpOption(.tcp_nodelay), value: 1)
                     .channelOption(
                         .socket(SocketOptionLevel(IPPROTO_TCP), SocketOptionName(TCP_USER_TIMEOUT)),
@@ -154,6 +155,7 @@ final class PeerConnection: Sendable {
             state.isRetired = true
             return state.activeCount == 0 ? state.channel : nil
         }
+        deliveries.finish()
         channel?.close(promise: nil)
     }
 

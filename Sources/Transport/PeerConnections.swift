@@ -43,6 +43,7 @@ final class ConnectionRegistry: Sendable {
     private struct State {
         var entries: [String: Entry] = [:]
         var statistics = PeerServerStatistics()
+        var openEnded: [ObjectIdentifier: SilenceWatch] = [:]
     }
 
     private let state = Mutex(State())
@@ -118,6 +119,13 @@ final class ConnectionRegistry: Sendable {
             }
         }
     }
+
+    /// Registers a call that only ends when it is cancelled.
+    func addOpenEnded(_ call: SilenceWatch) { state.withLock { $0.openEnded[ObjectIdentifier(call)] = call } }
+
+    func removeOpenEnded(_ call: SilenceWatch) { state.withLock { $0.openEnded[ObjectIdentifier(call)] = nil } }
+
+    func cancelOpenEnded() { for call in state.withLock({ Array($0.openEnded.values) }) { call.cancel() } }
 
     /// Breaks all connections and the calls on them.
     func closeAll() {

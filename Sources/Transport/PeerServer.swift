@@ -95,6 +95,7 @@ package final class PeerServer: Sendable {
     package func stop(within grace: Duration = TransportLimits.gracePeriod) async {
         guard let task = serving.withLock({ $0 }) else { return }
         server.beginGracefulShutdown()
+        registry.cancelOpenEnded()
         let eventLoop = bound.futureResult.eventLoop
         let ended = eventLoop.makePromise(of: Void.self)
         let registry = registry

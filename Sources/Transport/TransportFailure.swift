@@ -13,6 +13,10 @@ package enum TransportLimits {
     /// Calls of `Deliver` that run at a time: for one peer, and for all. Further ones are answered `busy`.
     package static let deliverCallCount = 8
     package static let deliverTotalCount = 64
+    /// The largest delivery that goes into a stream. Larger ones are calls, which bound the receiver's memory.
+    package static let streamedDeliveryByteCount: Int = 64 << 10
+    /// A delivery stream is opened by two calls within this time, and ends after this time without a message.
+    package static let deliveryStreamIdleTime: Duration = .seconds(20)
     /// A server ends a streaming call whose caller says nothing, or takes nothing, for so long.
     package static let streamSilence = Duration.seconds(60)
     /// HTTP/2 window on both sides: larger ones collapse under TLS, the server's default of 64 KiB is slow.
@@ -23,8 +27,9 @@ package enum TransportLimits {
     package static let serverConnectionCount = 2_048
     /// Calls that run at a time on one connection; the client queues the others.
     package static let streamCount = 256
-    /// A connection that has not finished its TLS handshake by then is closed.
-    package static let handshakeTimeout = Duration.seconds(10)
+    /// A connection that has not finished its TLS handshake by then is closed. Callers give up earlier: on overloaded
+    /// machines, handshakes that are abandoned and begun again would keep them overloaded.
+    package static let handshakeTimeout = Duration.seconds(30)
     /// Connections that a client keeps; beyond them the least recently used one is given up.
     package static let clientConnectionCount = 64
     /// Further connections that a client keeps while it polls all members of a cluster.

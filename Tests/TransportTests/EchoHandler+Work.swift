@@ -18,6 +18,10 @@ struct Work: Sendable {
     /// Whether calls with a stream do not end by themselves after what they have to say.
     var isSilentAtEnd = false
 
+    var acceptsStream = true
+
+    var streamed: [Ocr_V1_DeliverRequest] = []
+    var openStreamCount = 0
     var sentCount = 0
     var messageByteCounts: [Int] = []
     var callers: [NodeID] = []
@@ -37,6 +41,7 @@ extension EchoHandler {
         answers.answer(PeerMethod.Report.self) { try await self.report($0, peer: $1) }
         answers.answer(PeerMethod.Keyring.self) { await self.keyring($0, peer: $1) }
         answers.answer(PeerMethod.Deliver.self, busy: busy) { try await self.deliver($0, peer: $1) }
+        answers.receive(PeerMethod.DeliverStream.self, isOpenEnded: true) { try await self.deliver($0, peer: $1) }
         answers.answer(PeerMethod.OfferSpool.self) { try await self.offerSpool($0, peer: $1) }
         answers.answer(PeerMethod.LookUp.self) { try await self.lookUp($0, peer: $1) }
         answers.answer(PeerMethod.SampleShards.self) { try await self.sampleShards($0, peer: $1) }
@@ -102,6 +107,18 @@ extension EchoHandler {
             work.messageByteCounts += request.messages.map { $0.copies.copies.first?.result.count ?? 0 }
         }
         await pass()
+        var response = Ocr_V1_DeliverResponse()
+        response.acceptsStream = work.withLock { $0.acceptsStream }
+        return response
+    }
+
+    func deliver(_ requests: PeerStream<Ocr_V1_DeliverRequest>, peer: NodeID) async throws -> Ocr_V1_DeliverResponse {
+        work.withLock { $0.openStreamCount += 1 }
+        defer { work.withLock { $0.openStreamCount -= 1 } }
+        for try await request in requests {
+            try note(peer)
+            work.withLock { $0.streamed.append(request) }
+        }
         return Ocr_V1_DeliverResponse()
     }
 

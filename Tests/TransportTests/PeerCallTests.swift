@@ -143,8 +143,8 @@ import Wire
                 timeout: .milliseconds(300))
             #expect(dropped.failureKind == .timedOut)
             #expect(dropped.failureText.contains("firewall"), "\(dropped.failureText)")
-            // It was the caller's time that ended it, not the limit of a handshake.
-            #expect(ContinuousClock.now - start < TransportLimits.handshakeTimeout)
+            // It was the caller's time that ended it, not the limit of connecting.
+            #expect(ContinuousClock.now - start < TransportLimits.unacknowledgedTimeout)
         }
     }
 

@@ -215,12 +215,14 @@ final class Cluster: Sendable {
     /// One delivery of messages of this node's core.
     func deliver(_ messages: [CoordinationMessage], to peer: NodeID) async -> PeerPost.Answer {
         guard let endpoint = feed.endpoint(of: peer) else { return .failed }
+        // Each chunk of a submission goes to all primaries.
+        for case .admit in messages { clients.reserveConnections(feed.memberCount) }
         var request = Ocr_V1_DeliverRequest()
         request.messages = messages.map { CoordinationCodec.encode($0) }
-        let result = await clients.ask(
-            PeerMethod.Deliver.self, request, estimatedByteCount: messages.reduce(0) { $0 + $1.approximateByteCount },
-            at: endpoint,
-            member: peer,
+        // A probe tests the link, so it must not queue behind a stream that is stuck.
+        let result = await clients.deliver(
+            request, estimatedByteCount: messages.reduce(0) { $0 + $1.approximateByteCount },
+            mayStream: !messages.contains(where: \.isLinkProbe), at: endpoint, member: peer,
             timeout: Self.deliveryTimeout)
         switch result {
         case .success(let answer):

@@ -110,6 +110,9 @@ final class MemberFeed: Sendable {
     /// Whether it is a node that has not left, so that its messages count.
     func knows(_ id: NodeID) -> Bool { state.withLock { $0.views[id].map { $0.status != .left } ?? false } }
 
+    /// Including those that are dead or have left.
+    var memberCount: Int { state.withLock { $0.views.count } }
+
     func endpoint(of id: NodeID) -> Endpoint? { state.withLock { $0.views[id]?.facts.endpoint } }
 
     /// Where a node can be asked for files.

@@ -19,8 +19,6 @@ struct PostCounts: Sendable {
     var deliveries = 0
     /// Dropped because a queue was full, nobody knew where the peer is, or a call failed.
     var dropped = 0
-    /// Deliveries that were refused for lack of room, and tried again.
-    var busy = 0
 }
 
 /// Queues and delivers messages, by peer.
@@ -94,15 +92,20 @@ final class PeerPost: Sendable {
         return count
     }
 
+    /// Repeats a delivery after each of a few pauses for as long as it is refused as busy.
+    static func retryWhileBusy(_ deliver: () async throws -> Answer) async rethrows -> Answer {
+        var answer = try await deliver()
+        for pause in busyPauses where answer == .busy {
+            // A sleep that is cut short is a process that ends.
+            guard (try? await Task.sleep(for: pause)) != nil else { break }
+            answer = try await deliver()
+        }
+        return answer
+    }
+
     private func run(_ peer: NodeID) async {
         while let batch = take(for: peer) {
-            var answer = await deliver(batch, peer)
-            for pause in Self.busyPauses where answer == .busy {
-                state.withLock { $0.counts.busy += 1 }
-                // A sleep that is cut short is a process that ends.
-                guard (try? await Task.sleep(for: pause)) != nil else { break }
-                answer = await deliver(batch, peer)
-            }
+            let answer = await Self.retryWhileBusy { await deliver(batch, peer) }
             state.withLock { state in
                 state.counts.deliveries += 1
                 if answer == .taken {

@@ -103,6 +103,17 @@ final class PeerReception: Sendable {
             guard let present else { return busy }
             return try present.deliver(request, from: peer)
         }
+        answers.receive(PeerMethod.DeliverStream.self, isOpenEnded: true) { [self, busy] requests, peer in
+            let service = try service
+            for try await request in requests {
+                let answer = try await PeerPost.retryWhileBusy {
+                    try service.deliver(request, from: peer).busy ? .busy : .taken
+                }
+                // What follows would be stale by the time there is room.
+                if answer == .busy { return busy }
+            }
+            return Ocr_V1_DeliverResponse()
+        }
         answers.stream(PeerMethod.ReadSource.self) { [self] request, _, send in
             try await service.sources.readSource(request, send: send)
         }
@@ -188,6 +199,7 @@ extension PeerService {
     /// Takes messages of a coordination core, or says that there is no room.
     fileprivate func deliver(_ request: Ocr_V1_DeliverRequest, from peer: NodeID) throws -> Ocr_V1_DeliverResponse {
         var response = Ocr_V1_DeliverResponse()
+        response.acceptsStream = true
         guard request.messages.count <= Limits.deliveryMessageCount else {
             malformed.add(1)
             throw AdminError.badUsage(

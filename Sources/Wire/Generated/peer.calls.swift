@@ -8,6 +8,7 @@ extension Ocr_V1_Peer.Method.Probe: PeerCall {}
 extension Ocr_V1_Peer.Method.Report: PeerCall {}
 extension Ocr_V1_Peer.Method.Keyring: PeerCall {}
 extension Ocr_V1_Peer.Method.Deliver: PeerCall {}
+extension Ocr_V1_Peer.Method.DeliverStream: PeerCall {}
 extension Ocr_V1_Peer.Method.ReadSource: PeerCall {}
 extension Ocr_V1_Peer.Method.OfferSpool: PeerCall {}
 extension Ocr_V1_Peer.Method.WriteSpool: PeerCall {}

@@ -87,6 +87,19 @@ package enum Ocr_V1_Peer: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "DeliverStream" metadata.
+        package enum DeliverStream: Sendable {
+            /// Request type for "DeliverStream".
+            package typealias Input = Ocr_V1_DeliverRequest
+            /// Response type for "DeliverStream".
+            package typealias Output = Ocr_V1_DeliverResponse
+            /// Descriptor for "DeliverStream".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "ocr.v1.Peer"),
+                method: "DeliverStream",
+                type: .clientStreaming
+            )
+        }
         /// Namespace for "ReadSource" metadata.
         package enum ReadSource: Sendable {
             /// Request type for "ReadSource".
@@ -250,6 +263,7 @@ package enum Ocr_V1_Peer: Sendable {
             Report.descriptor,
             Keyring.descriptor,
             Deliver.descriptor,
+            DeliverStream.descriptor,
             ReadSource.descriptor,
             OfferSpool.descriptor,
             WriteSpool.descriptor,
@@ -375,6 +389,25 @@ extension Ocr_V1_Peer {
         ///     to an internal error.
         /// - Returns: A streaming response of `Ocr_V1_DeliverResponse` messages.
         func deliver(
+            request: GRPCCore.StreamingServerRequest<Ocr_V1_DeliverRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_DeliverResponse>
+
+        /// Handle the "DeliverStream" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Small deliveries that follow each other, without an answer for each. Used after `accepts_stream`. Either side may end
+        /// > it at any time; what was under way is lost.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Ocr_V1_DeliverRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Ocr_V1_DeliverResponse` messages.
+        func deliverStream(
             request: GRPCCore.StreamingServerRequest<Ocr_V1_DeliverRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_DeliverResponse>
@@ -681,6 +714,25 @@ extension Ocr_V1_Peer {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Ocr_V1_DeliverResponse>
 
+        /// Handle the "DeliverStream" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Small deliveries that follow each other, without an answer for each. Used after `accepts_stream`. Either side may end
+        /// > it at any time; what was under way is lost.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Ocr_V1_DeliverRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Ocr_V1_DeliverResponse` message.
+        func deliverStream(
+            request: GRPCCore.StreamingServerRequest<Ocr_V1_DeliverRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Ocr_V1_DeliverResponse>
+
         /// Handle the "ReadSource" method.
         ///
         /// > Source IDL Documentation:
@@ -981,6 +1033,25 @@ extension Ocr_V1_Peer {
             context: GRPCCore.ServerContext
         ) async throws -> Ocr_V1_DeliverResponse
 
+        /// Handle the "DeliverStream" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Small deliveries that follow each other, without an answer for each. Used after `accepts_stream`. Either side may end
+        /// > it at any time; what was under way is lost.
+        ///
+        /// - Parameters:
+        ///   - request: A stream of `Ocr_V1_DeliverRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Ocr_V1_DeliverResponse` to respond with.
+        func deliverStream(
+            request: GRPCCore.RPCAsyncSequence<Ocr_V1_DeliverRequest, any Swift.Error>,
+            context: GRPCCore.ServerContext
+        ) async throws -> Ocr_V1_DeliverResponse
+
         /// Handle the "ReadSource" method.
         ///
         /// > Source IDL Documentation:
@@ -1251,6 +1322,17 @@ extension Ocr_V1_Peer.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Ocr_V1_Peer.Method.DeliverStream.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Ocr_V1_DeliverRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Ocr_V1_DeliverResponse>(),
+            handler: { request, context in
+                try await self.deliverStream(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Ocr_V1_Peer.Method.ReadSource.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Ocr_V1_ReadSourceRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Ocr_V1_SourceChunk>(),
@@ -1438,6 +1520,17 @@ extension Ocr_V1_Peer.ServiceProtocol {
     ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_DeliverResponse> {
         let response = try await self.deliver(
             request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func deliverStream(
+        request: GRPCCore.StreamingServerRequest<Ocr_V1_DeliverRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_DeliverResponse> {
+        let response = try await self.deliverStream(
+            request: request,
             context: context
         )
         return GRPCCore.StreamingServerResponse(single: response)
@@ -1638,6 +1731,19 @@ extension Ocr_V1_Peer.SimpleServiceProtocol {
         return GRPCCore.ServerResponse<Ocr_V1_DeliverResponse>(
             message: try await self.deliver(
                 request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func deliverStream(
+        request: GRPCCore.StreamingServerRequest<Ocr_V1_DeliverRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Ocr_V1_DeliverResponse> {
+        return GRPCCore.ServerResponse<Ocr_V1_DeliverResponse>(
+            message: try await self.deliverStream(
+                request: request.messages,
                 context: context
             ),
             metadata: [:]
@@ -1944,6 +2050,30 @@ extension Ocr_V1_Peer {
         /// - Returns: The result of `handleResponse`.
         func deliver<Result>(
             request: GRPCCore.ClientRequest<Ocr_V1_DeliverRequest>,
+            serializer: some GRPCCore.MessageSerializer<Ocr_V1_DeliverRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Ocr_V1_DeliverResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Ocr_V1_DeliverResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "DeliverStream" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Small deliveries that follow each other, without an answer for each. Used after `accepts_stream`. Either side may end
+        /// > it at any time; what was under way is lost.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request producing `Ocr_V1_DeliverRequest` messages.
+        ///   - serializer: A serializer for `Ocr_V1_DeliverRequest` messages.
+        ///   - deserializer: A deserializer for `Ocr_V1_DeliverResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func deliverStream<Result>(
+            request: GRPCCore.StreamingClientRequest<Ocr_V1_DeliverRequest>,
             serializer: some GRPCCore.MessageSerializer<Ocr_V1_DeliverRequest>,
             deserializer: some GRPCCore.MessageDeserializer<Ocr_V1_DeliverResponse>,
             options: GRPCCore.CallOptions,
@@ -2393,6 +2523,41 @@ extension Ocr_V1_Peer {
             try await self.client.unary(
                 request: request,
                 descriptor: Ocr_V1_Peer.Method.Deliver.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "DeliverStream" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Small deliveries that follow each other, without an answer for each. Used after `accepts_stream`. Either side may end
+        /// > it at any time; what was under way is lost.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request producing `Ocr_V1_DeliverRequest` messages.
+        ///   - serializer: A serializer for `Ocr_V1_DeliverRequest` messages.
+        ///   - deserializer: A deserializer for `Ocr_V1_DeliverResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func deliverStream<Result>(
+            request: GRPCCore.StreamingClientRequest<Ocr_V1_DeliverRequest>,
+            serializer: some GRPCCore.MessageSerializer<Ocr_V1_DeliverRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Ocr_V1_DeliverResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Ocr_V1_DeliverResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.clientStreaming(
+                request: request,
+                descriptor: Ocr_V1_Peer.Method.DeliverStream.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -2933,6 +3098,36 @@ extension Ocr_V1_Peer.ClientProtocol {
         )
     }
 
+    /// Call the "DeliverStream" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Small deliveries that follow each other, without an answer for each. Used after `accepts_stream`. Either side may end
+    /// > it at any time; what was under way is lost.
+    ///
+    /// - Parameters:
+    ///   - request: A streaming request producing `Ocr_V1_DeliverRequest` messages.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func deliverStream<Result>(
+        request: GRPCCore.StreamingClientRequest<Ocr_V1_DeliverRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Ocr_V1_DeliverResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.deliverStream(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Ocr_V1_DeliverRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Ocr_V1_DeliverResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "ReadSource" method.
     ///
     /// > Source IDL Documentation:
@@ -3419,6 +3614,41 @@ extension Ocr_V1_Peer.ClientProtocol {
             metadata: metadata
         )
         return try await self.deliver(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "DeliverStream" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Small deliveries that follow each other, without an answer for each. Used after `accepts_stream`. Either side may end
+    /// > it at any time; what was under way is lost.
+    ///
+    /// - Parameters:
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - producer: A closure producing request messages to send to the server. Returning
+    ///       from the closure closes the request stream.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func deliverStream<Result>(
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        requestProducer producer: @Sendable @escaping (GRPCCore.RPCWriter<Ocr_V1_DeliverRequest>) async throws -> Void,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Ocr_V1_DeliverResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.StreamingClientRequest<Ocr_V1_DeliverRequest>(
+            metadata: metadata,
+            producer: producer
+        )
+        return try await self.deliverStream(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -583,6 +583,9 @@ package nonisolated struct Ocr_V1_DeliverResponse: Sendable {
   /// Nothing was taken: there is no room. The sender may send the same again later.
   package var busy: Bool = false
 
+  /// The node serves `DeliverStream`. Version 0.1.0 does not.
+  package var acceptsStream: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2126,7 +2129,7 @@ nonisolated extension Ocr_V1_DeliverRequest: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Ocr_V1_DeliverResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DeliverResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}busy\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}busy\0\u{3}accepts_stream\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2135,6 +2138,7 @@ nonisolated extension Ocr_V1_DeliverResponse: SwiftProtobuf.Message, SwiftProtob
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularBoolField(value: &self.busy) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.acceptsStream) }()
       default: break
       }
     }
@@ -2144,11 +2148,15 @@ nonisolated extension Ocr_V1_DeliverResponse: SwiftProtobuf.Message, SwiftProtob
     if self.busy != false {
       try visitor.visitSingularBoolField(value: self.busy, fieldNumber: 1)
     }
+    if self.acceptsStream != false {
+      try visitor.visitSingularBoolField(value: self.acceptsStream, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_DeliverResponse, rhs: Ocr_V1_DeliverResponse) -> Bool {
     if lhs.busy != rhs.busy {return false}
+    if lhs.acceptsStream != rhs.acceptsStream {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
