@@ -1,7 +1,7 @@
 // How far this node doubts itself (Lifeguard §IV-A, "LHA-Probe", the local health multiplier).
 //
 // Every sign that this node is slow (a probe of its own that failed without the nacks that should have come, a
-// suspicion of itself that it had to refute, a deadline that it met late) raises the score; every probe that succeeded
+// suspicion of itself that it had to refute, a deadline or an answer that was late) raises the score; every probe that succeeded
 // lowers it. Its probe interval and timeout are stretched by score + 1.
 
 struct LocalHealth: Hashable, Sendable {

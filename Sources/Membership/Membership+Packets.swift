@@ -135,8 +135,11 @@ extension Membership {
             room -= update.byteCount
         }
         let told = packet.updates.count == first.count ? nil : member?.id
-        // A silent peer may hear nothing but the answers to its own pings, and miss the gossip about it.
-        if let member, own.facts.health.silentPeers.contains(member.id), ownUpdate.byteCount <= room {
+        // A silent peer may hear nothing but the answers to its own pings, and miss the gossip about it. The datagram
+        // that announced a failure may have been lost.
+        if let member, own.facts.standing == .failing || own.facts.health.silentPeers.contains(member.id),
+            ownUpdate.byteCount <= room
+        {
             packet.updates.append(ownUpdate)
             room -= ownUpdate.byteCount
         }

@@ -202,7 +202,12 @@ extension Membership {
         let probe = probes.remove(at: position)
         noteDatagrams(from: target, flow: true, into: &effects)
         probeSucceeded(probe, overStream: false, at: now, into: &effects)
+        if probe.indirectAt == nil { health.worsen(by: Self.lateAnswerPenalty) }
     }
+
+    /// A direct answer after the probe timeout has cost indirect probes and a TLS handshake. In an overloaded cluster that
+    /// would happen to every probe and sustain the overload, unless the timeout grows.
+    private static let lateAnswerPenalty: Int = 3
 
     mutating func noteNack(_ sequence: UInt32) {
         guard let position = probes.firstIndex(where: { $0.sequence == sequence }) else { return }

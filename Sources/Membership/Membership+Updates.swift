@@ -195,10 +195,17 @@ extension Membership {
         to standing: MemberStanding, at now: Instant, into effects: inout [MembershipEffect]
     ) {
         guard !isLeaving, own.facts.standing != standing else { return }
+        let isUrgent = own.facts.standing == .failing || standing == .failing
         _ = table.update(identity.id) { $0.facts.standing = standing }
         announce(above: own.incarnation, at: now, into: &effects)
         effects.append(.event(.standingChanged(identity.id, standing)))
         gossip(at: now, into: &effects)
+        guard isUrgent else { return }
+        // Gossip misses a member now and then, which would keep a failing primary until its next full exchange.
+        let news = GossipPacket(sender: identity, kind: .gossip, updates: [ownUpdate])
+        for member in table.entries where member.id != identity.id && member.status.isPresent && member.hasDatagrams {
+            effects.append(.send(news, to: member.facts.endpoint))
+        }
     }
 
     /// Tells everybody that this node is alive, with the incarnation after the one that was said. Returns whether there was

@@ -46,6 +46,17 @@ import Testing
         #expect(changes(driver.events) == [.failing, .serving] && driver.core.own.incarnation == 3)
     }
 
+    @Test func `a node tells every member that it is failing, and that it has recovered`() {
+        var driver = Driver(among: 30)
+        let others = Set(driver.core.members.map(\.facts.endpoint)).subtracting([Make.endpoint(1)])
+        for standing in [MemberStanding.failing, .serving] {
+            driver.forgetEffects()
+            driver.give(.standing(standing))
+            let told = driver.sent.filter { $0.packet.updates.contains { $0.facts?.standing == standing } }
+            #expect(others.count >= 29 && Set(told.map(\.to)) == others)
+        }
+    }
+
     @Test(arguments: [MemberStatus.suspect, .dead, .left])
     func `a refutation carries the standing`(status: MemberStatus) throws {
         var driver = Driver(among: 5)
