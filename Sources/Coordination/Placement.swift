@@ -68,8 +68,14 @@ package struct PlacementTable: Hashable, Sendable {
         func precedes(_ left: Candidate, _ right: Candidate) -> Bool {
             left.weight != right.weight ? left.weight > right.weight : left.member.id > right.member.id
         }
-        for member in members {
-            let candidate = Candidate(weight: weight(shard, member.id), member: member)
+        // Once `best` is full no spare is needed, and a lower weight than its last cannot enter it.
+        var threshold: UInt64 = 0
+        for position in members.indices {
+            let weight = weight(shard, members[position].id)
+            guard weight >= threshold else { continue }
+            defer { if best.count == count { threshold = best[count - 1].weight } }
+            let member = members[position]
+            let candidate = Candidate(weight: weight, member: member)
             guard !member.zone.isEmpty, let index = best.firstIndex(where: { $0.member.zone == member.zone }) else {
                 insert(candidate, into: &best)
                 continue
@@ -90,9 +96,14 @@ package struct PlacementTable: Hashable, Sendable {
 
     /// A well-mixed 64-bit weight of shard × node (SplitMix64 over both halves of the id).
     static func weight(_ shard: ShardIndex, _ node: NodeID) -> UInt64 {
-        var generator = SeededGenerator(seed: node.bits.high ^ (UInt64(shard.rawValue) &* 0xD6E8_FEB8_6659_FD93))
-        var second = SeededGenerator(seed: generator.next() ^ node.bits.low)
-        return second.next()
+        // Not `SeededGenerator`: this is part of the protocol, and runs shards × nodes times at every change of members.
+        func mix(_ seed: UInt64) -> UInt64 {
+            var mixed = seed &+ 0x9E37_79B9_7F4A_7C15
+            mixed = (mixed ^ (mixed >> 30)) &* 0xBF58_476D_1CE4_E5B9
+            mixed = (mixed ^ (mixed >> 27)) &* 0x94D0_49BB_1331_11EB
+            return mixed ^ (mixed >> 31)
+        }
+        return mix(mix(node.bits.high ^ (UInt64(shard.rawValue) &* 0xD6E8_FEB8_6659_FD93)) ^ node.bits.low)
     }
 }
 

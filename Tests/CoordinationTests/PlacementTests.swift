@@ -33,6 +33,29 @@ struct PlacementTests {
         #expect(primaries.values.allSatisfy { (60...150).contains($0) })
     }
 
+    @Test("the table is that of the released versions", arguments: [0, 1, 2, 3, 7])
+    func matchesDefinition(zoneCount: Int) {
+        var generator = SeededGenerator(seed: UInt64(zoneCount))
+        let members = (0..<40).map { number in
+            PlacementMember(
+                id: NodeID(Bits128(high: generator.next(), low: generator.next())),
+                zone: zoneCount == 0 ? "" : "zone \(number % zoneCount)")
+        }
+        let table = PlacementTable(members: members, wantedReplicas: 3, layout: .standard)
+        for shard in 0..<table.layout.count {
+            func weight(_ member: PlacementMember) -> UInt64 {
+                var first = SeededGenerator(seed: member.id.bits.high ^ (UInt64(shard) &* 0xD6E8_FEB8_6659_FD93))
+                var second = SeededGenerator(seed: first.next() ^ member.id.bits.low)
+                return second.next()
+            }
+            let ranked = members.sorted { weight($0) > weight($1) }
+            var zones: Set<String> = []
+            let leaders = ranked.filter { $0.zone.isEmpty || zones.insert($0.zone).inserted }
+            let expected = (leaders + ranked.filter { !leaders.contains($0) }).prefix(3).map(\.id)
+            #expect(Array(table.replicas(of: ShardIndex(shard))) == expected)
+        }
+    }
+
     @Test("a member that comes takes only its own share; nothing moves between the others")
     func minimalMovement() {
         let before = nodes(10)
