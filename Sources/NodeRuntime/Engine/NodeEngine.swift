@@ -97,7 +97,8 @@ struct NodeEngine: Sendable {
         workerNote = WorkerNote(parts.logger, faults: faults)
         gauges = MachineGauges(directory: options.dataDirectory) { loop.commits.value }
         sources = try NodeSources(
-            options, node: ledger.nodeID, loop: loop, reader: reader, cluster: parts.cluster, logger: parts.logger)
+            options, node: ledger.nodeID, loop: loop, reader: reader, cluster: parts.cluster,
+            models: faults.usedModels.names, logger: parts.logger)
         secondReaders = SecondReaders(
             options.readers, conditions: options.readerConditions, dataDirectory: options.dataDirectory)
         executor =

@@ -5,7 +5,7 @@ import Synchronization
 
 /// The digests of the models in use.
 final class UsedModels: Sendable {
-    private let names: ModelNames
+    let names: ModelNames
     private let used: Mutex<[String: String]> = Mutex([:])
 
     /// - Parameter best: the directory of the best models; nil where there are none.

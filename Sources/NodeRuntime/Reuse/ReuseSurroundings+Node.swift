@@ -26,8 +26,7 @@ struct ReuseParts: Sendable {
     private static let resultTimeout = Duration.milliseconds(500)
     private static let holderCount = 2
 
-    func surroundings(tessdata: String, best: String?) -> ReuseSurroundings {
-        let names = ModelNames(directory: tessdata, best: best)
+    func surroundings(names: ModelNames) -> ReuseSurroundings {
         let post = ContentPost { await call($0, $1) }
         return ReuseSurroundings(
             node: node, engine: Recogniser.engineVersion, models: { names.models(of: $0, profile: $1) },

@@ -25,7 +25,7 @@ struct NodeSources: Sendable {
 
     init(
         _ options: NodeOptions, node: NodeID, loop: StepLoop, reader: LedgerReader, cluster: ClusterReference,
-        logger: Logger
+        models: ModelNames, logger: Logger
     ) throws(LedgerError) {
         do throws(SpoolRefusal) {
             spool = try Spool(
@@ -45,10 +45,7 @@ struct NodeSources: Sendable {
                 name: { cluster.name(of: $0) }))
         let parts = ReuseParts(
             node: node, layout: layout, loop: loop, cluster: cluster, reader: reader, peers: peers, logger: logger)
-        let reuse =
-            options.reusesResults
-            ? ResultReuse(parts.surroundings(tessdata: options.workers.tessdata, best: options.workers.bestTessdata))
-            : nil
+        let reuse = options.reusesResults ? ResultReuse(parts.surroundings(names: models)) : nil
         self.reuse = reuse
         prefetcher = SourcePrefetcher(resolver, budgetBytes: options.prefetchBytes, prepare: reuse?.preparation)
         self.reader = reader
