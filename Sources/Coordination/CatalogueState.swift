@@ -19,6 +19,8 @@ struct CatalogueState: Sendable {
     private(set) var orderedWatches: [Watch] = []
     /// Whether this process has learnt what another node has: batches may have been removed while it was not there.
     var isCompared = false
+    /// Whether the next comparison was brought forward to spread a change.
+    var isSpreading: Bool = false
 
     /// What the batches' jobs are done with, of those that have asked for it.
     private var jobProfiles: [BatchID: Profile] = [:]

@@ -17,6 +17,8 @@ struct Comparisons: Sendable {
     /// Replicas that are known to lack something of a shard, until they have been found equal: what is sent to them is
     /// owed by nobody's outbox.
     var lacking: [ShardIndex: Set<NodeID>] = [:]
+    /// Whether the next comparisons wait for more members or for the first batch.
+    var isDeferred: Bool = false
     var offers: [NodeID: Offer] = [:]
     var next: [NodeID: Instant] = [:]
     /// Key lists that were sent, by number: to whom, and of what.

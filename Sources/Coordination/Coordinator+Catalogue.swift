@@ -5,7 +5,7 @@ import ClusterModel
 
 extension Coordinator {
     /// In a cluster of up to this size every node talks to every other anyway.
-    private static let smallClusterCount: Int = 16
+    package static let smallClusterCount: Int = 16
     /// Members of a large cluster that a node greets until it has seen a catalogue.
     private static let greetedCount: Int = 3
     /// A large cluster compares catalogues this much less often, because each comparison needs a new connection.
@@ -147,12 +147,15 @@ extension Coordinator {
     }
 
     /// Offers the catalogue's digest to members that have joined or returned. In a large cluster that would take a TLS
-    /// handshake between every pair of nodes. There a newcomer greets a few members, and others greet one of several arrivals,
+    /// handshake between every pair of nodes. There a newcomer greets a few members, and some others greet one of several arrivals,
     /// which may be the other side of a partition.
     mutating func greet(_ arrivals: Set<NodeID>, in step: inout Step<some Ledger>) {
         var greeted = arrivals.sorted()
         if !isSmallCluster {
-            let count = !catalogue.isCompared ? Self.greetedCount : arrivals.count > 1 ? 1 : 0
+            // Each arrival is greeted about once, however many nodes see it arrive.
+            let isChosen =
+                arrivals.count > 1 && Int.random(in: 0...members.alivePeers.count, using: &generator) < arrivals.count
+            let count = !catalogue.isCompared ? Self.greetedCount : isChosen ? 1 : 0
             greeted = Array(greeted.shuffled(using: &generator).prefix(count))
         }
         for peer in greeted { send(.catalogueDigest(catalogue.digest), to: peer, in: &step) }
@@ -162,7 +165,12 @@ extension Coordinator {
     mutating func compareCatalogue(in step: inout Step<some Ledger>) throws(LedgerError) {
         guard !timers.isAhead(.catalogue, at: step.now) else { return }
         timers[.catalogue] = step.now + jittered(timing.catalogue * (isSmallCluster ? 1 : Self.largeClusterFactor))
-        guard let peer = members.alivePeers.randomElement(using: &generator) else { return }
+        // Frequent comparisons go to replica partners, a random sample to which this node is already connected.
+        let partners = catalogue.isSpreading && !isSmallCluster ? sharedShards().map(\.peer) : []
+        catalogue.isSpreading = false
+        guard let peer = (partners.isEmpty ? members.alivePeers : partners).randomElement(using: &generator) else {
+            return
+        }
         synchronise(with: [peer], in: &step)
     }
 

@@ -18,24 +18,27 @@ extension Coordinator {
     /// on busy machines times out instead of finishing any.
     private static let offerWindow: Int = 2
     /// Per member: how long a large cluster without batches waits for more arrivals before its replicas compare.
-    private static let formationPause: Duration = .milliseconds(50)
+    private static let formationPause: Duration = .milliseconds(150)
 
     // MARK: Asking
 
-    /// When replicas compare after the placement has changed. While a new cluster forms, partners keep changing and have
+    /// Schedules the comparisons after a change of placement. While a new cluster forms, partners keep changing and have
     /// nothing to exchange.
-    func firstComparison(after now: Instant) -> Instant {
-        isSmallCluster || !catalogue.isEmpty ? now : now + Self.formationPause * members.alivePeers.count
+    mutating func scheduleComparisons(at now: Instant) {
+        comparisons.isDeferred = !isSmallCluster && catalogue.isEmpty
+        timers[.comparison] = comparisons.isDeferred ? now + Self.formationPause * members.alivePeers.count : now
     }
 
     /// Offers digests to the peers with whom this node shares shards: at once where something has to be found out, else
     /// now and then, one of each two nodes.
     mutating func compareWithPeers(in step: inout Step<some Ledger>) throws(LedgerError) {
-        guard timers.isDue(.comparison, at: step.now) else { return }
+        guard timers.isDue(.comparison, at: step.now) || (comparisons.isDeferred && !catalogue.isEmpty) else { return }
+        comparisons.isDeferred = false
         for (number, list) in comparisons.lists where list.until <= step.now { _ = comparisons.remove(number) }
         var nextDue = step.now + timing.comparison
         let partners = sharedShards()
-        var room = isSmallCluster ? Int.max : Self.offerWindow - comparisons.offers.values.count { $0.until > step.now }
+        let unanswered = max(comparisons.offers.values.count { $0.until > step.now }, links.congestion)
+        var room = isSmallCluster ? Int.max : Self.offerWindow - unanswered
         for (peer, shared) in partners {
             if let offer = comparisons.offers[peer] {
                 if offer.until > step.now {
@@ -94,7 +97,7 @@ extension Coordinator {
 
     /// Live peers that are replicas of a shard of this node, with those shards. The order starts after this node, so that not
     /// all nodes turn to the same peer first.
-    private mutating func sharedShards() -> [(peer: NodeID, shards: [ShardIndex])] {
+    mutating func sharedShards() -> [(peer: NodeID, shards: [ShardIndex])] {
         if let known = comparisons.shared { return known }
         var shared: [NodeID: [ShardIndex]] = [:]
         for shard in ownShards.replica.shards {

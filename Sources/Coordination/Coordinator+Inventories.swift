@@ -1,13 +1,15 @@
 // Spreading what each batch must contain (`Inventory`).
 //
 // A primary writes marks when it admits jobs, and its answer carries them to the submitting node. That node announces
-// them to all members when a submission ends. Everything else spreads by comparing digests with a random member, once a
-// second while inventories change.
+// them to all members when a submission ends. Everything else spreads by comparing digests with a random member, more
+// often while inventories change.
 
 import ClusterModel
 
 extension Coordinator {
     private static let spreadInterval: Duration = .seconds(1)
+    /// A larger cluster compares as often in total as one of this size.
+    private static let spreadingNodeCount: Int = 32
     private static let announcementResend: Duration = .milliseconds(500)
     /// Members to which a draining node hands what only it may know.
     private static let heirCount: Int = 3
@@ -44,7 +46,10 @@ extension Coordinator {
     }
 
     mutating func spreadSoon(at now: Instant) {
-        if timers[.catalogue] != nil { timers.bringForward(.catalogue, to: now + Self.spreadInterval) }
+        guard timers[.catalogue] != nil else { return }
+        catalogue.isSpreading = true
+        let crowd = max(1, members.alivePeers.count / Self.spreadingNodeCount)
+        timers.bringForward(.catalogue, to: now + Self.spreadInterval * crowd)
     }
 
     // MARK: Comparing

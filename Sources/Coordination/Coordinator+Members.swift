@@ -93,7 +93,7 @@ extension Coordinator {
         }
         timers[.renewal] = step.now
         timers[.handOver] = step.now
-        timers[.comparison] = firstComparison(after: step.now)
+        scheduleComparisons(at: step.now)
     }
 
     /// Members that are there now and were not, or were another process: what they hold is to be compared.

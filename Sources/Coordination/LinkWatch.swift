@@ -9,6 +9,7 @@
 //
 // A probe and its answer are both padded, travel on different connections and pass both step loops, so the two ends of a
 // link reach the same result. Silence is counted in rounds that this node has run, so its own delays accuse nobody.
+// A round that starts late shows that this machine is overloaded, as its peers may be, and lasts longer.
 //
 // A node that has a silent peer, is reported as one, or is passed over *examines* its links: it also probes a few other
 // peers as witnesses. Their answers tell a node with one bad neighbour from a node that is cut off.
@@ -35,6 +36,9 @@ struct LinkWatch: Sendable {
     /// How long a request may stay unanswered before its receiver is probed.
     static let patience: Duration = .seconds(3)
     static let roundInterval: Duration = .seconds(2)
+    /// An answer over a new connection waits for the CPU about this many times, each as long as a round's timer does.
+    private static let waitsPerAnswer: Int = 50
+    private static let longestRound: Duration = .seconds(12)
     /// Missed probes after which a link is reported, and after which it is broken.
     private static let silentRounds: Int = 3
     private static let brokenRounds: Int = 6
@@ -60,6 +64,8 @@ struct LinkWatch: Sendable {
     /// Rounds of probing since any peer answered a probe, and since any peer's probe or answer arrived.
     private var roundsUnanswered = 0
     private var roundsUnheard = 0
+    /// Whether the current round started so late that it is longer than `roundInterval`.
+    private var isOverloaded: Bool = false
     /// When `runRound` is due; nil while nothing is awaited or examined.
     private(set) var nextRound: Instant?
     /// As of the latest round or answer.
@@ -70,6 +76,9 @@ struct LinkWatch: Sendable {
 
     /// Whether a probe to this peer is still unanswered after a whole round.
     func isInDoubt(_ peer: NodeID) -> Bool { links[peer]?.missedRounds ?? 0 > 0 }
+
+    /// While this node is overloaded, the peers whose answers are overdue; otherwise 0.
+    var congestion: Int { isOverloaded ? links.values.count { $0.missedRounds != nil } : 0 }
 
     mutating func noteStanding(accusers: [NodeID], isPassedOver: Bool, at now: Instant) {
         let isNews = accusers.contains { !self.accusers.contains($0) } || (isPassedOver && !self.isPassedOver)
@@ -114,6 +123,9 @@ struct LinkWatch: Sendable {
     ///
     /// - Parameter peers: the serving peers that answer probes, sorted. Links to all others are dropped.
     mutating func runRound(among peers: [NodeID], at now: Instant, using generator: inout SeededGenerator) -> [NodeID] {
+        let lateness = now - (nextRound ?? now)
+        let interval = min(max(lateness * Self.waitsPerAnswer, Self.roundInterval), Self.longestRound)
+        isOverloaded = interval > Self.roundInterval
         let eligible = Set(peers)
         links = links.filter { eligible.contains($0.key) }
         for (peer, link) in links {
@@ -123,7 +135,8 @@ struct LinkWatch: Sendable {
         let doubted = links.keys.filter(isInDoubt).sorted()
         roundsUnanswered = doubted.isEmpty ? 0 : roundsUnanswered + 1
         roundsUnheard = doubted.isEmpty ? 0 : roundsUnheard + 1
-        if isOnTrial || !doubted.isEmpty {
+        // Witnesses need new connections, which would add to the overload.
+        if isOnTrial || (!doubted.isEmpty && !isOverloaded) {
             examined.formIntersection(eligible)
             examine(accusers.filter(eligible.contains) + doubted, among: peers, using: &generator)
         } else {
@@ -133,7 +146,7 @@ struct LinkWatch: Sendable {
         updateReport()
         let probed = links.filter { $0.value.missedRounds != nil }.keys.sorted()
         let oldest = links.values.compactMap { $0.requests.first?.sentAt }.min()
-        nextRound = probed.isEmpty && !isOnTrial ? oldest.map { $0 + Self.patience } : now + Self.roundInterval
+        nextRound = probed.isEmpty && !isOnTrial ? oldest.map { $0 + Self.patience } : now + interval
         return probed
     }
 

@@ -10,7 +10,6 @@ package struct MemberNews: Sendable {
     /// Each change recomputes the placement and starts comparisons with new partners. While a large cluster forms, arrivals
     /// are therefore collected for this long per member. Other changes are never held back.
     private static let arrivalPausePerMember: Duration = .milliseconds(20)
-    private static let smallClusterCount: Int = 16
 
     private var told: [ClusterMember] = []
     private var lastTold: Instant = .origin
@@ -25,7 +24,7 @@ package struct MemberNews: Sendable {
     package mutating func take(_ views: [MemberView], at now: Instant) -> CoordinatorInput? {
         let members = Self.members(views, at: now).steady(since: told)
         isHoldingBack =
-            told.count >= Self.smallClusterCount && members.count > told.count
+            told.count >= Coordinator.smallClusterCount && members.count > told.count
             && now - lastTold < Self.arrivalPausePerMember * members.count && Set(members).isSuperset(of: told)
         guard members != told, !isHoldingBack else { return nil }
         told = members

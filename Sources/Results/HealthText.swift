@@ -24,7 +24,7 @@ extension Trouble {
                 "has a ledger commit that does not finish", "check the disk of its data directory (`dmesg`, `iostat`)"
             )
         case .failingWorkers:
-            (symptom, check) = ("has workers that fail every page", "run `node doctor` there and read its log")
+            (symptom, check) = ("cannot start any worker", "run `node doctor` there and read its log")
         case .brokenLinks:
             let whom = health.cutOff ? "any node" : listed
             (symptom, check) = ("gossips over UDP but cannot exchange messages with \(whom) over TCP", network)

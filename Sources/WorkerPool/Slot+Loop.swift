@@ -26,7 +26,7 @@ extension Slot {
             case .neverBegan:
                 child = nil
                 failedStarts += 1
-                backOff(failedStarts, detail: "a worker exited between two jobs")
+                backOff(failedStarts, after: Failure(.workerCrashed, "a worker exited between two jobs"))
             }
             if let worker = child, recycle(worker) { child = nil }
         }
@@ -88,9 +88,9 @@ extension Slot {
             cpuLimitSeconds: UInt32(clamping: Int64(configuration.cpuLimit.inSeconds.rounded(.up))),
             limits: configuration.limits, sandbox: configuration.sandbox, fastEngineOff: fastEngineOff,
             language: next.flatMap { $0.profile.models == .fast ? $0.specification.language : nil })
-        let detail: String
+        let reason: Failure
         switch WorkerChild.spawn(configuration, hello: hello) {
-        case .failure(let failure): detail = failure.detail
+        case .failure(let failure): reason = failure
         case .success(let worker):
             shared.withLock { $0.statistics.pid = worker.pid }
             switch awaitReady(worker) {
@@ -106,13 +106,13 @@ extension Slot {
                 history = StartHistory()
                 return worker
             case .failure(let failure):
-                detail = failure.detail
+                reason = failure
                 history.note(failure, triedFastEngine: fastEngineOff == nil)
             }
         }
         guard stopDeadline == nil else { return nil }
         failedStarts += 1
-        backOff(failedStarts, detail: detail)
+        backOff(failedStarts, after: reason)
         return nil
     }
 
@@ -146,14 +146,14 @@ extension Slot {
     }
 
     /// Tells of a failed start and pauses; a stop ends the pause.
-    private func backOff(_ consecutive: Int, detail: String) {
+    private func backOff(_ consecutive: Int, after failure: Failure) {
         var pause = configuration.startBackoff
         for _ in 1..<max(2, min(consecutive, 32)) where consecutive > 1 {
             pause = min(pause * 2, configuration.startBackoffLimit)
         }
         shared.withLock { $0.statistics.state = .backingOff }
         callbacks.onEvent(
-            .startFailed(slot: index, detail: detail, consecutive: consecutive, retryIn: pause))
+            .startFailed(slot: index, failure: failure, consecutive: consecutive, retryIn: pause))
         let end = MonotonicClock.deadline(after: pause)
         while stopDeadline == nil {
             let left = end - MonotonicClock.nanoseconds()

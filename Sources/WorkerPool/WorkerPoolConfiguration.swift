@@ -58,7 +58,7 @@ package enum WorkerEvent: Hashable, Sendable {
     /// No worker of the pool uses the fast functions any more.
     case fastEngineTurnedOff(because: String)
     /// A worker could not be started; jobs of the slot wait. `consecutive` counts from 1.
-    case startFailed(slot: SlotIndex, detail: String, consecutive: Int, retryIn: Duration)
+    case startFailed(slot: SlotIndex, failure: Failure, consecutive: Int, retryIn: Duration)
     /// A worker ended that was not asked to. `job` is what it was running.
     case died(slot: SlotIndex, pid: Int32, job: JobKey?, failure: Failure)
     case recycled(slot: SlotIndex, pid: Int32, jobs: Int, rssBytes: Int)

@@ -336,8 +336,8 @@ struct DoctorCommand: AsyncParsableCommand {
                             "sandbox", .warn, "workers are not fully confined: \(report.text)",
                             cure: report.cure),
                 ]
-            case .startFailed(_, let detail, _, _):
-                findings[1] = Finding("sandbox", .fail, "a worker cannot start: \(detail)")
+            case .startFailed(_, let failure, _, _):
+                findings[1] = Finding("sandbox", .fail, "a worker cannot start: \(failure.detail)")
             case .died, .recycled, .fastEngineTurnedOff: continue
             }
             break

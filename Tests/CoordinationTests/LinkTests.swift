@@ -30,6 +30,25 @@ import Testing
         #expect(asker.core.snapshot.links == LinkReport())
     }
 
+    @Test func `a node whose own timers are late gives its peers more time`() throws {
+        let cluster = try MiniCluster(3)
+        let (asker, deaf) = (cluster.members[0], cluster.members[2])
+        try cluster.open(at: asker)
+        cluster.cuts = [[asker.id, deaf.id]]
+        try cluster.submit(0..<20, at: asker)
+        func runLate(seconds: Int) throws {
+            let end = cluster.now + .seconds(seconds)
+            while cluster.now < end {
+                cluster.now = try #require(asker.core.nextDeadline) + .milliseconds(300)
+                try cluster.settle()
+            }
+        }
+        try runLate(seconds: 18)
+        #expect(asker.core.snapshot.links == LinkReport())
+        try runLate(seconds: 70)
+        #expect(asker.core.snapshot.links.broken == [deaf.id])
+    }
+
     @Test func `a submission waits until its silent primary is passed over`() throws {
         let cluster = try MiniCluster(3)
         let (asker, deaf) = (cluster.members[0], cluster.members[2])

@@ -169,7 +169,7 @@ import WorkerPool
         harness.assign("ok", 1)
         let detail = try harness.mailbox.await("three failed starts") { content -> String? in
             content.events.compactMap { event in
-                if case .startFailed(_, let detail, 3, _) = event { detail } else { nil }
+                if case .startFailed(_, let failure, 3, _) = event { failure.detail } else { nil }
             }.first
         }
         #expect(detail.contains("libfixture.so.5"))
@@ -180,7 +180,9 @@ import WorkerPool
     @Test func `an executable that is not there is a failed start`() throws {
         let harness = try PoolHarness { $0.executable = "/nonexistent/node" }
         let detail = try harness.mailbox.await("a failed start") { content -> String? in
-            content.events.compactMap { if case .startFailed(_, let detail, _, _) = $0 { detail } else { nil } }.first
+            content.events.compactMap {
+                if case .startFailed(_, let failure, _, _) = $0 { failure.detail } else { nil }
+            }.first
         }
         #expect(detail.contains("/nonexistent/node: No such file"))
     }

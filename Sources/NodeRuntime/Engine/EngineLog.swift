@@ -53,8 +53,8 @@ extension Logger {
         case .started(let slot, let process, let sandbox, let engine):
             debug("slot \(slot.rawValue): worker \(process) is ready (\(sandbox.text); \(engine.text))")
         case .fastEngineTurnedOff: break
-        case .startFailed(let slot, let detail, let consecutive, let wait):
-            error("slot \(slot.rawValue): no worker (try \(consecutive), retrying in \(wait)): \(detail)")
+        case .startFailed(let slot, let failure, let consecutive, let wait):
+            error("slot \(slot.rawValue): no worker (try \(consecutive), retrying in \(wait)): \(failure.detail)")
         case .died(let slot, let process, _, let failure):
             warning("slot \(slot.rawValue): worker \(process): \(failure.text)")
         case .recycled(let slot, let process, let jobs, _):

@@ -28,7 +28,7 @@ final class MachineFaults: Sendable {
         var passed: [Model: Finding] = [:]
         var broken: [Model: Finding] = [:]
         /// Why the latest worker of a slot did not start.
-        var closed: [SlotIndex: String] = [:]
+        var closed: [SlotIndex: Failure] = [:]
         var isWatching = false
         var isStopped = false
     }
@@ -86,7 +86,7 @@ final class MachineFaults: Sendable {
             reasons[path(of: Model(name: model.language, set: model.models))] = "the file cannot be read"
         }
         var entries = reasons.sorted { $0.key < $1.key }.map { entry("model", $0.key, $0.value) }
-        if let reason = closed.values.min() {
+        if let reason = closed.values.map(\.detail).min() {
             entries.append(entry("workers", "\(closed.count) of \(workers.slots)", reason))
         }
         return entries
@@ -97,17 +97,18 @@ final class MachineFaults: Sendable {
     func note(_ event: WorkerEvent) {
         switch event {
         case .started(let slot, _, _, _): set(slot, closedBecause: nil)
-        case .startFailed(let slot, let detail, let consecutive, _):
-            if consecutive >= Self.failedStartCount { set(slot, closedBecause: detail) }
+        case .startFailed(let slot, let failure, let consecutive, _):
+            if consecutive >= Self.failedStartCount { set(slot, closedBecause: failure) }
         case .died, .recycled, .fastEngineTurnedOff: break
         }
     }
 
-    private func set(_ slot: SlotIndex, closedBecause reason: String?) {
+    private func set(_ slot: SlotIndex, closedBecause reason: Failure?) {
         state.withLock { state in
-            let hasChanged = (state.closed[slot] == nil) != (reason == nil)
+            let hasChanged = state.closed[slot]?.code != reason?.code
             state.closed[slot] = reason
-            if hasChanged { onSlotChange(state.closed.count >= workers.slots) }
+            // Overload makes workers slow to start on all machines at once. Their jobs are stolen, and the shards stay.
+            if hasChanged { onSlotChange(state.closed.values.count { $0.code != .timeout } >= workers.slots) }
         }
     }
 
