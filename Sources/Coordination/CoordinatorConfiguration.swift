@@ -209,6 +209,8 @@ package enum Sabotage: String, CaseIterable, Hashable, Sendable {
     case shareLineage
     /// A node is primary for as long as it gossips. Carried out by the shell of the simulator.
     case keepSickPrimaries
+    /// A node steps aside whenever a peer is silent. Carried out by the shell of the simulator.
+    case blameOwnLinks
     /// A node advertises the address with which it started. Carried out by the shell of the simulator.
     case keepOldAddress
     /// A fault of the machine is reported as a failure of the job. Carried out by the shell of the simulator.

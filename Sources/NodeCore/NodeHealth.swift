@@ -129,7 +129,10 @@ package struct NodeHealth: Sendable {
         let ahead = peers.sound.count { LinkRank($0.key, $0.value.facts.health) > own }
         let isWorseEnd = !rivals.isEmpty && rivals.allSatisfy { $0 < own } && ahead < peers.vacancies
         worseEndSince = isWorseEnd && peers.isServing ? worseEndSince ?? clock : nil
-        let hold = rivals.contains { $0.silentCount <= Self.crowdedCount } ? Self.linkHold : Self.overloadPatience
+        // Gossip may have missed this node with a rival's latest report: more nodes then name the rival than it admits to.
+        let isOutdated = rivals.contains { 1 + peers.reportCount(about: $0.id) > $0.silentCount }
+        let isCrowded = rivals.allSatisfy { $0.silentCount > Self.crowdedCount }
+        let hold = isOutdated || isCrowded ? Self.overloadPatience : Self.linkHold
         guard let since = worseEndSince, clock - since >= hold,
             rivals.contains(where: { links.broken.contains($0.id) })
         else { return }
@@ -216,6 +219,9 @@ private struct PeerHealth {
 
     /// How many more nodes may step aside.
     var vacancies: Int { asideLimit - asideCount }
+
+    /// How many other members without a symptom name this one as silent.
+    func reportCount(about id: NodeID) -> Int { sound.values.count { $0.facts.health.silentPeers.contains(id) } }
 
     /// The silent peers to name in this node's report. Every change is gossiped to the whole cluster, so it leaves out those
     /// that are about to be declared dead or that others have named, unless they name this node.

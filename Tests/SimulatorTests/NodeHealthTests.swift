@@ -59,6 +59,17 @@ import Testing
         #expect(fleet.aside == [sick])
     }
 
+    @Test func `a healthy node does not step aside for a sick one whose report lags behind`() {
+        var fleet = Fleet(5)
+        fleet.cut([(0, 3), (0, 4)])
+        fleet.signs[0].links = LinkReport(silent: [fleet.ids[4]], broken: [fleet.ids[4]])
+        fleet.run(reviews: 20)
+        #expect(fleet.aside.isEmpty)
+        fleet.cut([(0, 3), (0, 4)])
+        fleet.run(reviews: 10)
+        #expect(fleet.aside == [0])
+    }
+
     @Test func `one end of a pairwise cut steps aside`() {
         var fleet = Fleet(3)
         fleet.cut([(0, 1)])

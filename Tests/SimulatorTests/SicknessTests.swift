@@ -30,7 +30,7 @@ import Testing
         (.keepSickPrimaries, .tcpDown, .detection), (.keepSickPrimaries, .largeMessages, .detection),
         (.keepSickPrimaries, .stalledDisk, .detection), (.keepSickPrimaries, .pairCut, .progress),
         (.keepOldAddress, .changedAddress, .recovery), (.blameJobs, .brokenMachine, .outcome),
-        (.removeByName, .merge, .merge), (.shareLineage, .merge, .pause),
+        (.removeByName, .merge, .merge), (.shareLineage, .merge, .pause), (.blameOwnLinks, .tcpDown, .eviction),
     ]
 
     @Test(arguments: breaks)

@@ -13,7 +13,8 @@ extension ClusterWorld {
     func reviewHealth(of node: ClusterNode, links: LinkReport) {
         guard !settings.sabotage.contains(.keepSickPrimaries) else { return }
         let isInStep = node.stalledStep != nil || node.busyUntil > now
-        let signs = VitalSigns(runningStep: isInStep ? node.stepNumber : nil, links: links)
+        var signs = VitalSigns(runningStep: isInStep ? node.stepNumber : nil, links: links)
+        if !links.silent.isEmpty, settings.sabotage.contains(.blameOwnLinks) { signs.symptom = .brokenLinks }
         let member = node.member
         guard let verdict = node.health.review(signs, members: member.core.members, at: member.local(now)) else {
             return

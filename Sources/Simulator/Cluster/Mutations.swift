@@ -45,6 +45,7 @@ package struct Mutation: Sendable {
         case .admitWithoutMarks, .admitWithoutCohorts: Mutation(sabotage, nil, 2...3)
         case .removeByName, .shareLineage: Mutation(sabotage, [.merge], 2...4)
         case .keepSickPrimaries: Mutation(sabotage, [.tcpDown, .largeMessages, .pairCut, .stalledDisk], 3...5)
+        case .blameOwnLinks: Mutation(sabotage, [.tcpDown, .badLinks], 3...5)
         case .keepOldAddress: Mutation(sabotage, [.changedAddress], 3...5)
         case .blameJobs: Mutation(sabotage, [.brokenMachine], 3...5)
         }
