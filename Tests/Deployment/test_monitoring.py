@@ -62,6 +62,11 @@ class MonitoringTests(unittest.TestCase):
         series = {'ocr_cluster_missing_jobs{job="ocr", instance="a"}': "0x4 125x1 0x4 125x9 0x5"}
         self.check(series, FIRING.format("OCRJobsMissing"), {6: None, 13: None, 19: 1, 24: None})
 
+    def test_an_alert_names_an_unhealthy_node_and_its_symptom(self) -> None:
+        series = {'ocr_member_unhealthy{job="ocr", instance="a", node="c", symptom="broken-links"}': "_x3 1x5 stale"}
+        query = 'count(ALERTS{alertname="OCRNodeUnhealthy", alertstate="firing", node="c", symptom="broken-links"})'
+        self.check(series, query, {2: None, 6: 1, 12: None})
+
     def test_the_cost_panel_keeps_the_cost_of_a_machine_that_left(self) -> None:
         panels = json.loads((ROOT / "packaging/grafana/ocr-cluster.json").read_text())["panels"]
         query = next(panel for panel in panels if panel["title"] == "Cost")["targets"][0]["expr"]

@@ -3,8 +3,9 @@
 import Foundation
 import Testing
 
-@Suite struct BrokenModelTests {
-    @Test func `a truncated model is named, and its jobs run once it is replaced`() throws {
+@Suite(.waitsForPrograms)
+struct BrokenModelTests {
+    @Test func `a truncated model is named, and its jobs run once it is replaced`() async throws {
         let places: [String] = [
             ProcessInfo.processInfo.environment["TESSDATA_PREFIX"] ?? "", "/usr/share/tesseract-ocr/5/tessdata",
         ]
@@ -18,13 +19,16 @@ import Testing
         let unused = folder + "/unused.traineddata"
         try whole.prefix(whole.count / 3).write(to: URL(filePath: unused))
 
+        let port = try LoopbackPort.free()
         let node = try RunningNode(
-            workers: 1, configuration: "[ocr]\ntessdata = \"\(folder)\"\n[work]\nmax_attempts = 1\n")
+            workers: 1, configuration: "[ocr]\ntessdata = \"\(folder)\"\n[work]\nmax_attempts = 1\n",
+            flags: ["--http", "\(port)"])
         let page = Places.repository + "/Tests/Fixtures/corpus/images/eng_slip.png"
         #expect(node.command("submit", page, "--batch", "b").exitCode == 0)
         try node.wait("status names the file") {
             node.command("status", "--json").output.contains("cannot use the model")
         }
+        #expect(try await WebPageTests.metrics(port).contains(#"symptom="unusable-model"} 1"#))
         let doctor = node.command("doctor", "--config", node.directory + "/test.conf")
         #expect(doctor.exitCode == 1 && doctor.output.contains("\(model) fails the test page"))
         #expect(doctor.output.contains("\(unused) fails the test page"))

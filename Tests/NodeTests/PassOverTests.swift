@@ -5,9 +5,10 @@ import Testing
 
 @Suite(.waitsForPrograms)
 struct PassOverTests {
-    @Test func `a node that cannot be called is passed over and named, and the others do all the work`() throws {
+    @Test func `a node that cannot be called is passed over and named, and the others do all the work`() async throws {
         let cluster = try RunningCluster()
-        let asked = try cluster.add("a", configuration: RunningCluster.patience)
+        let port = try LoopbackPort.free()
+        let asked = try cluster.add("a", configuration: RunningCluster.patience, flags: ["--http", "\(port)"])
         try cluster.add("b", configuration: RunningCluster.patience)
         // Like a stateful firewall: only answers to its own datagrams reach it.
         let sick = try cluster.add(
@@ -25,5 +26,12 @@ struct PassOverTests {
         let troubles = asked.status()["troubles"] as? [[String: Any]] ?? []
         #expect(troubles.contains { $0["nodes"] as? [String] == ["c"] }, "\(troubles)")
         #expect(sick.command("doctor").output.contains("it is passed over"))
+        let overview = try await WebPageTests.json(port, "/api/overview")["overview"] as? [String: Any]
+        #expect((overview?["troubles"] as? [[String: Any]])?.contains { $0["nodes"] as? [String] == ["c"] } == true)
+        let metrics = try await WebPageTests.metrics(port)
+        #expect(metrics.contains(#"ocr_member_unhealthy{node="c",symptom="broken-links"} 1"#), "\(metrics)")
+
+        #expect(asked.command("drain", "b").exitCode == 0)
+        #expect(asked.rows("after").count == 12)
     }
 }

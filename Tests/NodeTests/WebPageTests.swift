@@ -28,6 +28,10 @@ struct WebPageTests {
         }.value
     }
 
+    static func metrics(_ port: UInt16) async throws -> String {
+        String(decoding: try await ask(port, "/metrics").body, as: UTF8.self)
+    }
+
     static func json(_ port: UInt16, _ address: String) async throws -> [String: Any] {
         let answer = try await ask(port, address)
         #expect(answer.status == 200, "\(address): \(String(decoding: answer.body, as: UTF8.self))")

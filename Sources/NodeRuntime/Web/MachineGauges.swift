@@ -84,6 +84,10 @@ extension NodeFigures {
         unhealthyMembers = status.nodes.filter { $0.health.passedOver || !$0.health.symptom.isEmpty }.map {
             ($0.name, $0.health.symptom.isEmpty ? "unknown" : $0.health.symptom)
         }
+        // Such a node still serves its shards, and is not passed over.
+        unhealthyMembers += status.nodes.filter { $0.waits.contains { $0.kind == "model" } }.map {
+            ($0.name, "unusable-model")
+        }
         droppedDatagrams = node.droppedDatagrams.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
         suspicionsRefuted = node.hasSuspicionsRefuted ? node.suspicionsRefuted : nil
         residentBytes = node.hasRssBytes ? node.rssBytes : nil
