@@ -10,6 +10,7 @@ import subprocess
 import threading
 import time
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any, cast
 
 from harness import (
@@ -27,13 +28,14 @@ from harness import (
 from node_process import STATUS_ANSWERED
 
 SEED_COUNT = 3
-#: Nodes that start together. Seeds get only their share of the machine's CPU, so more would time out at them.
-WAVE_COUNT = 5
+#: Nodes that start together. The next wave waits until the machine has spare CPU, or for the pause at most.
+WAVE_COUNT, WAVE_PAUSE_SECONDS, SPARE_SHARE = 10, 60, 0.25
 CONFIGURATION = """\
 [cloud]
 provider = "none"
 [worker]
 recycle_jobs = 1000000
+nice = 19
 [work]
 workers = 1
 reuse = "off"
@@ -49,6 +51,19 @@ def until(what: str, condition: Callable[[], object], limit_seconds: float, paus
         if time.monotonic() > deadline:
             raise Failed(f"timed out after {limit_seconds:.0f} s waiting until {what}")
         time.sleep(pause_seconds)
+
+
+def wait_for_spare_cpu() -> None:
+    """Returns after a second in which the machine was idle for SPARE_SHARE of its time, or after WAVE_PAUSE_SECONDS."""
+    def ticks() -> list[int]:
+        return [int(field) for field in Path("/proc/stat").read_text().split()[1:9]]
+
+    for _ in range(WAVE_PAUSE_SECONDS):
+        before = ticks()
+        time.sleep(1)
+        spent = [after - earlier for after, earlier in zip(ticks(), before, strict=True)]
+        if spent[3] >= SPARE_SHARE * sum(spent):
+            return
 
 
 class Fleet:
@@ -86,12 +101,15 @@ class Fleet:
         for index in range(self.count):
             port = seed_ports[index] if index < len(seed_ports) else 0
             with (self.folder / f"n{index}.log").open("wb") as log:
+                # In sessions of their own, Linux would give each node an equal share, whatever its workers' niceness.
                 self.processes.append(spawn(
                     [self.binary, "start", "--data-dir", str(self.folder / f"n{index}"), "--name", f"n{index}",
                      "--key", str(self.folder / "key"), "--listen", f"127.0.0.1:{port}"],
-                    cwd=self.folder, env=self.environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log))
+                    cwd=self.folder, env=self.environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                    process_group=0))
             if (index + 1) % WAVE_COUNT == 0 or index + 1 == self.count:
                 until(f"{index + 1} nodes have started", self._has_wave_started, self.limit_seconds, 0.1)
+                wait_for_spare_cpu()
         until(f"{self.count} nodes have formed a cluster", self.is_settled, self.limit_seconds, 1 + self.count / 25)
 
     def _has_wave_started(self) -> bool:

@@ -199,7 +199,8 @@ def exit_on_signals() -> None:
 
 
 def spawn(arguments: list[str], **options: Any) -> subprocess.Popen[bytes]:
-    process: subprocess.Popen[bytes] = subprocess.Popen(arguments, start_new_session=True, **options)
+    process: subprocess.Popen[bytes] = subprocess.Popen(
+        arguments, start_new_session="process_group" not in options, **options)
     _running[process.pid] = process
     return process
 
