@@ -56,7 +56,7 @@ if [ -z "${TMPDIR-}${OCR_LONG-}" ] && has_memory; then
 fi
 
 exchanges='^(TransportTests|ObjectStorageTests|ObjectStorageCredentialsTests|CloudMetadataTests)\.'
-services='^NodeTests\.(BrowserTests|PreemptionTests|PrefixWatchTests|ContentPostTests|SourcePeerTests|FaultyStoreTests|GrowingObjectTests)/'
+services='^NodeTests\.(BrowserTests|PreemptionTests|PrefixWatchTests|ContentPostTests|SourcePeerTests|FaultyStoreTests|GrowingObjectTests|PassOverTests)/'
 clusters='^ClusterTests\.'
 busy='^ClusterTests\.ClusterTests/BusyMachines/'
 faults='^ClusterTests\.(ChaosTests|DrainTests)/'

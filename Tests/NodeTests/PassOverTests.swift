@@ -31,7 +31,7 @@ struct PassOverTests {
         let metrics = try await WebPageTests.metrics(port)
         #expect(metrics.contains(#"ocr_member_unhealthy{node="c",symptom="broken-links"} 1"#), "\(metrics)")
 
-        #expect(asked.command("drain", "b").exitCode == 0)
+        #expect(asked.command("drain", "b", "--allow-fewer-replicas").exitCode == 0)
         #expect(asked.rows("after").count == 12)
     }
 }
