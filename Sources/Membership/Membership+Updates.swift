@@ -69,10 +69,11 @@ extension Membership {
         }
     }
 
-    /// A verdict by a node that is not alive here is not believed; who judged right is soon joined by others.
+    /// A verdict by a node that is not alive here, or that is passed over for its links, is not believed; who judged
+    /// right is soon joined by others.
     private func isCredibleVerdict(_ update: MemberUpdate) -> Bool {
         guard let accuser = update.accuser, let member = table[accuser] else { return true }
-        return member.status == .alive
+        return member.status == .alive && member.facts.health.symptom != .brokenLinks
     }
 
     private mutating func introduce(

@@ -26,6 +26,15 @@ import Testing
         #expect(jobCount > 0)
     }
 
+    /// 3173: a healthy node had missed the sick one's latest report. 18232: the sick node convicted a healthy one.
+    @Test(arguments: [3_173, 18_232] as [UInt64])
+    func `a node with bad links evicts no healthy one`(seed: UInt64) {
+        var plan = ClusterPlan(seed: seed)
+        plan.kinds = ClusterPlan.Fault.sicknesses
+        let outcome = plan.run()
+        #expect(outcome.faults.first?.contains("badLinks") == true && outcome.violations.isEmpty, "\(outcome.faults)")
+    }
+
     private static let breaks: [(Sabotage, ClusterPlan.Fault, ClusterViolation.Checker)] = [
         (.keepSickPrimaries, .tcpDown, .detection), (.keepSickPrimaries, .largeMessages, .detection),
         (.keepSickPrimaries, .stalledDisk, .detection), (.keepSickPrimaries, .pairCut, .progress),
