@@ -134,10 +134,9 @@ extension Coordinator {
         guard !heirs.isEmpty else { return }
         defer { inventories.unshared = [] }
         for id in inventories.unshared.sorted() {
-            var news = try unspreadMarks(of: id, ledger: step.ledger)
             guard let batch = try step.ledger.batch(id) else { continue }
-            news.merge(try step.ledger.inventory(of: id).submissionsOnly)
-            begin(announcing: news, of: batch, to: heirs, request: nil, at: step.now)
+            // All of it: an heir that has just joined would take a finished submission without its marks for complete.
+            begin(announcing: try step.ledger.inventory(of: id), of: batch, to: heirs, request: nil, at: step.now)
         }
     }
 

@@ -46,6 +46,12 @@ import Testing
         #expect(short > 50 && complete > 50, "the plans must both lose jobs and recover")
     }
 
+    @Test func `a node that has just joined inherits all marks of a finished submission`() {
+        var plan = ClusterPlan(seed: 473)
+        plan.isFleet = true
+        #expect(expectNothing(of: plan).shortCount > 0)
+    }
+
     @Test func `without faults no job is run twice`() {
         for seed in 1...20 as ClosedRange<UInt64> {
             var plan = ClusterPlan(seed: seed)
