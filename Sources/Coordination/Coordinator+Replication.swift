@@ -123,7 +123,8 @@ extension Coordinator {
             if !ownShards.isReplica(of: key), retargeting == nil, drain == nil,
                 receipt.sequence > 0 || isBroken(by: .dropShardEarly),
                 try step.ledger.creditors(of: key).isEmpty, !handOver.strays.contains(layout.shard(of: key)),
-                claims[key] == nil, let record = try step.ledger.record(key), record.stamp == receipt.stamp
+                !handOver.moved.contains(layout.shard(of: key)), claims[key] == nil,
+                let record = try step.ledger.record(key), record.stamp == receipt.stamp
             {
                 droppable.append(receipt.stamp)
             }
@@ -165,6 +166,9 @@ extension Coordinator {
             counters.copiesReceived += 1
             receipts.append(CopyReceipt(sequence: copy.sequence, stamp: record.stamp))
             if known.isRemoved, !isBroken(by: .forgetTombstones) { continue }
+            if !ownShards.isReplica(of: record.key), drain == nil {
+                handOver.noteEntrusted(layout.shard(of: record.key), by: sender)
+            }
             let effect = try merge(record, result: copy.result, ledger: step.ledger)
             if let old = effect.old, Record.diverges(old, record) {
                 step.report(.diverged(record.key, record.specification.source))

@@ -24,7 +24,8 @@ struct HandOver: Sendable {
     }
 
     var shards: [ShardIndex: Shard] = [:]
-    /// Shards of which this node was a replica: what of them is here is handed over without waiting for the outbox.
+    /// Shards of which this node was a replica, or is one in a peer's view. Their records are handed over without waiting for
+    /// the outbox, and no receipt is enough to drop them.
     var moved: ShardSet
     /// Shards whose records are handed over now: not those of which a thief's results are on their way to the replicas.
     var strays: ShardSet
@@ -42,6 +43,13 @@ struct HandOver: Sendable {
             shards[shard]?.nextOffer[id] = nil
             shards[shard]?.answered.remove(id)
         }
+    }
+
+    /// A peer relies on this node for a shard of which it is no replica. That peer may be about to give up its own copy, even
+    /// if it is a replica in this node's view, so only what it confirms from now on counts.
+    mutating func noteEntrusted(_ shard: ShardIndex, by peer: NodeID) {
+        moved.insert(shard)
+        shards[shard]?.confirmations[peer] = nil
     }
 
     /// Nothing of a shard is here any more.

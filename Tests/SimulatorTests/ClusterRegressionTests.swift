@@ -38,6 +38,7 @@ import Testing
         Regression(34, [.sources], "a job whose source was unreachable was failed as interrupted"),
         Regression(45, [.diskLoss], "a job that was given back and granted again was failed as interrupted"),
         Regression(13, [.oldImage], "a restarted node ran again what others had ended meanwhile"),
+        Regression(548, nil, "a node dropped a record on the receipt of the draining node that had entrusted it"),
         Regression(1_320, nil, "debts of an earlier process to a lost node stayed for ever"),
         Regression(1_365, nil, "a node whose last peer was gone confirmed no submission"),
         Regression(2_360, nil, "two languages of one job in one epoch: the language of one, the result of the other"),

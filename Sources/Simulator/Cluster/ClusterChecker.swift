@@ -334,7 +334,7 @@ extension ClusterWorld {
         guard mode == .leave else { return }
         for job in jobs.jobs where !job.mayBeGone {
             guard let mine = record(job.key, on: node), !isRemoved(job.batch, at: node) else { continue }
-            let others = holders(of: mine).filter { $0 !== node }
+            let others = holders(of: mine, among: disks + checker.justDestroyed).filter { $0 !== node }
             if others.isEmpty {
                 violate(.drain, "\(node.name) is safe to leave, and nobody else has \(ClusterText.text(mine))")
                 return
