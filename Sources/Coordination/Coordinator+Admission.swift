@@ -110,6 +110,10 @@ extension Coordinator {
         else { return }
         try merge(answer.marks, into: pending.batch, isOwn: true, in: &step)
         submissions.byRequest[request]?.parts[answer.number] = nil
+        // The first chunk in a large cluster waits for a connection to every primary: only silence ends the wait.
+        let deadline = step.now + timing.submission
+        submissions.byRequest[request]?.deadline = deadline
+        submissions.byRequest[request]?.isExtended = false
         submissions.byRequest[request]?.add(
             new: answer.new, known: answer.known, changed: answer.changed, copies: answer.copies)
         if let refusal = answer.refusal { submissions.byRequest[request]?.admission.refusal = refusal }

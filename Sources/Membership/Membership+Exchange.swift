@@ -54,7 +54,7 @@ extension Membership {
     mutating func beginPeriodicExchange(at now: Instant, into effects: inout [MembershipEffect]) {
         // As many exchanges reach each node whatever the size; how long an update can be missed grows slowly with it.
         let digits = Logarithm.natural(Double(max(32, table.presentCount)) / 32) / Logarithm.natural(2) + 1
-        let interval = configuration.exchangeInterval.scaled(by: digits)
+        let interval = configuration.exchangeInterval.scaled(by: digits) * gossipStretch
         nextExchange = now + interval.scaled(by: Double.random(in: 0.8...1.2, using: &generator))
         let ownID = identity.id
         guard let partner = randomMembers(1, where: { $0.status.isPresent && $0.id != ownID }).first else { return }

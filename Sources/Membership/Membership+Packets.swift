@@ -181,7 +181,7 @@ extension Membership {
     mutating func gossip(at now: Instant, into effects: inout [MembershipEffect]) {
         nextGossip = nil
         guard !updates.isEmpty else { return }
-        nextGossip = now + configuration.gossipInterval
+        nextGossip = now + configuration.gossipInterval * gossipStretch
         let ownID = identity.id
         let interval = configuration.exchangeInterval
         let targets = randomMembers(configuration.gossipFanout) { member in

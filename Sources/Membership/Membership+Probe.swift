@@ -3,7 +3,7 @@
 //     direct ──no answer within probeTimeout──▶ indirect (k others and TCP) ──end of the interval──▶ failed
 //        └────────────── ack ──▶ answered ◀── ack ──┘
 //
-// All times are stretched by the local health multiplier.
+// All times are stretched by the local health multiplier, or by starvation.
 
 internal import ClusterModel
 
@@ -55,7 +55,7 @@ extension Membership {
     // MARK: Beginning
 
     mutating func beginRound(at now: Instant, into effects: inout [MembershipEffect]) {
-        let interval = configuration.probeInterval * health.multiplier
+        let interval = configuration.probeInterval * probeMultiplier
         nextProbe = now + interval
         // At most one look at each place of the list: all but the present ones are taken out of it.
         for _ in 0..<table.count {
@@ -72,7 +72,7 @@ extension Membership {
     ) {
         guard probes.count < Limits.probeCount else { return }
         counters.probes += 1
-        let multiplier = health.multiplier
+        let multiplier = probeMultiplier
         let sequence = takeSequence()
         probes.append(
             Probe(
@@ -148,7 +148,8 @@ extension Membership {
             effects.append(.send(packet(kind, to: helper, at: now), to: helper.facts.endpoint))
         }
         probe.asked = helpers.count
-        if probe.stream == nil { probe.stream = probeOverStream(probe, target, at: now, into: &effects) }
+        // If only TCP works, a starved node finds that out once it suspects the member.
+        if probe.stream == nil, !isStarved { probe.stream = probeOverStream(probe, target, at: now, into: &effects) }
     }
 
     mutating func advanceRelays(at now: Instant, into effects: inout [MembershipEffect]) {
@@ -174,7 +175,7 @@ extension Membership {
         relays.append(
             Relay(
                 sequence: own, asker: asker, askerSequence: sequence, nackAt: now + patience.scaled(by: 0.6),
-                endsAt: now + configuration.probeInterval * (configuration.localHealthMaximum + 1)))
+                endsAt: now + configuration.probeInterval * max(configuration.localHealthMaximum + 1, stretch)))
         let packet = packet(.ping(sequence: own, target: target), to: table[target], at: now)
         effects.append(.send(packet, to: endpoint))
     }

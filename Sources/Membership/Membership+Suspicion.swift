@@ -11,7 +11,7 @@ extension Membership {
     private static let hearsayGrace = 2
 
     /// How old the latest failed probe of one's own may be at a conviction.
-    private var evidenceLifetime: Duration { configuration.probeInterval * (3 * health.multiplier) }
+    private var evidenceLifetime: Duration { configuration.probeInterval * (3 * probeMultiplier) }
 
     /// This node's own probe of an alive member has failed.
     mutating func raiseSuspicion(of member: Member, at now: Instant, into effects: inout [MembershipEffect]) {
@@ -35,7 +35,7 @@ extension Membership {
         // About twice as many look for themselves as confirmations are wanted, at once and not when their round comes
         // to it: that finds a crash sooner, and a healthy member answers that much sooner too.
         let wanted = Double(2 * configuration.confirmations) / Double(max(1, possibleConfirmers))
-        guard Double.random(in: 0..<1, using: &generator) < wanted,
+        guard Double.random(in: 0..<1, using: &generator) < wanted, !isStarved,
             let suspected = table[member.id], !probes.contains(where: { $0.target == suspected.id })
         else { return }
         beginProbe(of: suspected, .suspicion, at: now, into: &effects)
@@ -51,7 +51,8 @@ extension Membership {
         _ member: Member, _ heard: MemberUpdate, by accuser: NodeID, at now: Instant,
         into effects: inout [MembershipEffect]
     ) {
-        let suspicion = Suspicion(by: accuser, at: now, memberCount: table.presentCount, configuration)
+        let suspicion = Suspicion(
+            by: accuser, at: now, memberCount: table.presentCount, stretch: stretch, configuration)
         let update = MemberUpdate(
             identity: member.identity, incarnation: heard.incarnation, status: .suspect, accuser: accuser,
             facts: heard.facts)

@@ -47,6 +47,7 @@ package struct Membership: Sendable {
     var loads = DisseminationQueue<NodeID>()
     var generator: SeededGenerator
     var health: LocalHealth
+    var starvation = Starvation()
     /// Sum of a hash of each member's rank: equal for equal views, whatever the order.
     var viewDigest: UInt64 = 0
 
@@ -113,7 +114,9 @@ package struct Membership: Sendable {
         guard !hasEnded else { return refuse(input, into: &effects) }
         noticeMissedTime(at: now, into: &effects)
         switch input {
-        case .timer: runDeadlines(at: now, into: &effects)
+        case .timer:
+            if let askedFor, now >= askedFor { starvation.note(lateness: now - askedFor) }
+            runDeadlines(at: now, into: &effects)
         case .datagram(let packet, let source):
             if let answer = take(packet, from: source, at: now, into: &effects) {
                 effects.append(.send(answer, to: source))
@@ -137,7 +140,7 @@ package struct Membership: Sendable {
         case .leave: leave(saying: .left, at: now, into: &effects)
         case .leaveForRestart: leave(saying: .dead, at: now, into: &effects)
         }
-        if nextGossip == nil, !updates.isEmpty { nextGossip = now + configuration.gossipInterval }
+        if nextGossip == nil, !updates.isEmpty { nextGossip = now + configuration.gossipInterval * gossipStretch }
         lastRun = now
         askedFor = nextDeadline
     }

@@ -26,14 +26,15 @@ struct Suspicion: Hashable, Sendable {
     private(set) var lastOwnFailure: Instant?
 
     init(
-        by accuser: NodeID, at start: Instant, memberCount: Int, _ configuration: MembershipConfiguration
+        by accuser: NodeID, at start: Instant, memberCount: Int, stretch: Int = 1,
+        _ configuration: MembershipConfiguration
     ) {
         self.start = start
         accusers = [accuser]
         firstAccuser = accuser
         let range = Self.range(memberCount: memberCount, configuration)
-        minimum = range.minimum
-        maximum = range.maximum
+        minimum = range.minimum * stretch
+        maximum = range.maximum * stretch
         wanted = configuration.confirmations
     }
 

@@ -22,8 +22,14 @@ package struct VitalSigns: Hashable, Sendable {
     package var links: LinkReport
     /// A fault that another part of the node has found, for as long as it lasts.
     package var symptom: MemberSymptom?
+    /// See `Membership.isStarved`.
+    package var isStarved: Bool
 
-    package init(runningStep: UInt64? = nil, links: LinkReport = LinkReport(), symptom: MemberSymptom? = nil) {
+    package init(
+        runningStep: UInt64? = nil, links: LinkReport = LinkReport(), symptom: MemberSymptom? = nil,
+        isStarved: Bool = false
+    ) {
+        self.isStarved = isStarved
         self.runningStep = runningStep
         self.links = links
         self.symptom = symptom
@@ -99,6 +105,9 @@ package struct NodeHealth: Sendable {
             considerReturn(symptom, isClean: symptom == nil && silent.isEmpty, peers)
         } else if let symptom {
             consider(symptom, peers)
+        } else if signs.isStarved, peers.reportCount(about: node) < PeerHealth.sufficientReports {
+            // In an overloaded cluster no node begins the reports. A node that alone is starved is named by the others.
+            considerLinks(to: [], signs.links, peers)
         } else if silent.isEmpty || peers.lastGossip.map({ now - $0 < Self.deafness }) ?? true {
             considerLinks(to: silent, signs.links, peers)
         }
@@ -182,7 +191,7 @@ private struct LinkRank: Comparable {
 /// What the other live members report.
 private struct PeerHealth {
     /// Reports about one peer that are enough to make it examine its links.
-    private static let sufficientReports: Int = 2
+    static let sufficientReports: Int = 2
 
     private let node: NodeID
     /// Whether this node's own standing is `serving`.

@@ -149,7 +149,8 @@ package final class PeerClients: Sendable {
             switch failure.kind {
             case .closed where attempt < Self.attemptCount && canRepeat(): connection.retire()
             case .timedOut:
-                if !connection.hasHeard(since: start) { connection.retire() }
+                // A slow handshake may have left the call almost no time, and giving it up would only cause another.
+                if !connection.hasHeard(since: min(start, .now() - TimeAmount(timeout))) { connection.retire() }
                 return .failure(failure)
             default: return .failure(failure)
             }

@@ -49,6 +49,21 @@ import Testing
         #expect(asker.core.snapshot.links.broken == [deaf.id])
     }
 
+    @Test func `a submission waits for as long as its primaries keep answering`() throws {
+        let cluster = try MiniCluster(3, replicas: 1)
+        let (asker, slow, slower) = (cluster.members[0], cluster.members[1], cluster.members[2])
+        try cluster.open(at: asker)
+        cluster.cuts = [[asker.id, slow.id], [asker.id, slower.id]]
+        try cluster.submit([slow, slower].map { cluster.number(withPrimary: $0) }, at: asker)
+        for primary in [slow, slower] {
+            try run(cluster, seconds: 33)
+            cluster.cuts.remove([asker.id, primary.id])
+        }
+        try run(cluster, seconds: 6)
+        let answers = asker.replies.compactMap { if case .submitted(let admission) = $0 { admission } else { nil } }
+        #expect(answers.map(\.new) == [2] && answers.map(\.unanswered) == [0])
+    }
+
     @Test func `a submission waits until its silent primary is passed over`() throws {
         let cluster = try MiniCluster(3)
         let (asker, deaf) = (cluster.members[0], cluster.members[2])

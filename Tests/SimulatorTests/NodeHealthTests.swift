@@ -98,6 +98,22 @@ import Testing
         #expect(fleet.aside.isEmpty)
     }
 
+    @Test func `starved nodes do not blame their links`() {
+        var fleet = Fleet(6)
+        fleet.cut((0..<6).flatMap { first in (0..<first).map { (first, $0) } })
+        for index in fleet.ids.indices { fleet.signs[index].isStarved = true }
+        fleet.run(reviews: 300)
+        #expect(fleet.aside.isEmpty)
+    }
+
+    @Test func `a node that alone is starved and silent steps aside`() {
+        var fleet = Fleet(5)
+        fleet.cut((1..<5).map { (0, $0) })
+        fleet.signs[0].isStarved = true
+        fleet.run(reviews: 10)
+        #expect(fleet.aside == [0])
+    }
+
     @Test func `nobody steps aside when every disk stalls`() {
         var fleet = Fleet(3)
         for index in 0..<3 { fleet.signs[index].runningStep = 1 }

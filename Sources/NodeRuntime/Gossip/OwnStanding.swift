@@ -37,7 +37,8 @@ final class OwnStanding: Sendable {
             // Turns are irregular: half the interval keeps the average below it.
             state.nextReview = now + NodeHealth.reviewInterval / 2
             let signs = VitalSigns(
-                runningStep: loop.runningStep, links: loop.snapshot?.links ?? LinkReport(), symptom: state.symptom)
+                runningStep: loop.runningStep, links: loop.snapshot?.links ?? LinkReport(), symptom: state.symptom,
+                isStarved: membership.isStarved)
             var health = state.health ?? NodeHealth(node: membership.identity.id)
             let verdict = health.review(signs, members: membership.members, at: now)
             state.health = health

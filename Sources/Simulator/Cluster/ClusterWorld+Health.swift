@@ -14,6 +14,7 @@ extension ClusterWorld {
         guard !settings.sabotage.contains(.keepSickPrimaries) else { return }
         let isInStep = node.stalledStep != nil || node.busyUntil > now
         var signs = VitalSigns(runningStep: isInStep ? node.stepNumber : nil, links: links)
+        signs.isStarved = node.member.core.isStarved
         if !links.silent.isEmpty, settings.sabotage.contains(.blameOwnLinks) { signs.symptom = .brokenLinks }
         let member = node.member
         guard let verdict = node.health.review(signs, members: member.core.members, at: member.local(now)) else {
