@@ -73,6 +73,17 @@ package struct Failure: Error, Hashable, Comparable, Sendable {
             }
         }
 
+        /// Whether the machine may be the cause although it passes its own tests. One node cannot end a job with such a
+        /// failure while there are others.
+        package var mayBeOfMachine: Bool {
+            switch self {
+            case .workerCrashed, .workerKilled, .workerProtocol, .engineError, .outOfMemory, .timeout, .cpuLimit,
+                .sourceUnreadable, .sourceMissing:
+                true
+            default: false
+            }
+        }
+
         fileprivate var rank: UInt16 {
             switch self {
             case .sourceUnreachable: 0

@@ -10,11 +10,14 @@ package struct Assignment: Hashable, Sendable {
     package let failures: UInt32
     package let specification: JobSpecification
     package let profile: Profile
+    /// Whether another node will try the job if it fails here for a reason that may be this machine's.
+    package let hasSecondChance: Bool
 
     package init(
         key: JobKey, epoch: UInt32, attempt: UInt32, failures: UInt32 = 0, specification: JobSpecification,
-        profile: Profile
+        profile: Profile, hasSecondChance: Bool = false
     ) {
+        self.hasSecondChance = hasSecondChance
         self.key = key
         self.epoch = epoch
         self.attempt = attempt

@@ -157,12 +157,13 @@ extension Coordinator {
         claims[record.key] = Claim(
             slot: slot, epoch: record.epoch, attempt: record.attempts, position: position,
             batch: record.specification.batch, claimedAt: now, cohorts: record.cohorts)
-        unsuited.remove(record.key)
+        unsuited.removeLack(record.key)
         counters.claims += 1
         slots.add(record, reader: profile.reader, isSuspect: isSuspect, to: slot, at: now)
         return Assignment(
             key: record.key, epoch: record.epoch, attempt: record.attempts, failures: record.failures,
-            specification: record.specification, profile: profile)
+            specification: record.specification, profile: profile,
+            hasSecondChance: record.failures == 0 && hasOtherRunner)
     }
 
     /// Takes the next suitable job out of the queue, or out of the lanes beside it for another node. Nil when nothing of
@@ -177,11 +178,10 @@ extension Coordinator {
         where isSuitable: (QueueEntry) -> Bool, in step: inout Step<some Ledger>
     ) throws(LedgerError) -> MarkedJob? {
         guard !isHoldingBack(at: step.now) else { return nil }
-        let (unsuited, now) = (unsuited, step.now)
+        let (isLeft, now) = (jobsLeft(by: runner, at: step.now), step.now)
         let folders: Fetches? = fetches.folders.isEmpty ? nil : fetches
         func isWanted(_ entry: QueueEntry) -> Bool {
-            !unsuited.isLeft(entry.key, by: runner, at: now) && isSuitable(entry)
-                && (folders?.mayTry(entry.source, at: now) ?? true)
+            isSuitable(entry) && !isLeft(entry.key) && (folders?.mayTry(entry.source, at: now) ?? true)
         }
         var hasSwept = false
         while true {
@@ -213,6 +213,11 @@ extension Coordinator {
             if record.specification.language != entry.language {
                 // It has begun anew in another one since it was read.
                 queueUp(try self.entry(of: record, at: entry.position, ledger: step.ledger))
+                continue
+            }
+            if mustLeave(record, by: runner) {
+                noteUnsuited(record, at: step.now)
+                deferred.insert(entry, due: step.now + Self.referralInterval)
                 continue
             }
             let isReturned = hasUnusedMark(record)

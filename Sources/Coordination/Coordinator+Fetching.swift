@@ -11,8 +11,6 @@
 import ClusterModel
 
 extension Coordinator {
-    /// How long a job that could not be done at one node is left to the others.
-    private static let unsuitedTime = Duration.seconds(10)
     /// How often it is looked whether a language has been installed.
     private static let languageLook = Duration.seconds(5)
     /// How long jobs wait that come for a place whose others were given up.
@@ -85,14 +83,6 @@ extension Coordinator {
         queue.remove(Set(stuck.map(\.key)))
         for entry in stuck { _ = putAside(entry) }
         return !stuck.isEmpty
-    }
-
-    /// Remembers that a job could not be done at a node, perhaps for reasons of that node.
-    mutating func noteUnsuited(_ record: Record, at now: Instant) {
-        guard let runner = record.runner, let failure = record.lastFailure, failure.attempt == record.attempts,
-            failure.failure.code.mayBeOfMachine, hasPeers
-        else { return }
-        unsuited.insert(record.key, at: runner, until: now + configuration.unreachableWait + Self.unsuitedTime)
     }
 
     /// The folder that a failure to read this source blames.
@@ -444,15 +434,5 @@ extension Coordinator {
             if wait.count > 0 || wait.hasMore { waits.append(wait) }
         }
         return waits
-    }
-}
-
-extension Failure.Code {
-    /// Whether the machine may be the cause, so that the next attempt is better made on another.
-    fileprivate var mayBeOfMachine: Bool {
-        switch self {
-        case .workerCrashed, .workerKilled, .workerProtocol, .engineError, .sourceUnreadable: true
-        default: maySucceedElsewhere
-        }
     }
 }

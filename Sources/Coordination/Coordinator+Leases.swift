@@ -43,13 +43,13 @@ extension Coordinator {
             if jobs.isEmpty, let backup = try backup(for: steal.thief, in: &step) {
                 jobs = [backup]
             }
-            try answer(steal, with: jobs, in: &step)
+            try sendGrant(jobs, number: steal.request.number, to: steal.thief, in: &step)
         }
         parkedSteals = parked
     }
 
     /// After a merge, the nodes of a lineage that is not paused must be able to take the jobs of this node's shards.
-    private var isPausedForAll: Bool { catalogue.isPaused && catalogue.pauses.values.allSatisfy { $0.value == "yes" } }
+    var isPausedForAll: Bool { catalogue.isPaused && catalogue.pauses.values.allSatisfy { $0.value == "yes" } }
 
     /// Takes as many jobs out of the queue as make both sides drain in equal time:
     /// g = (v·Wt − t·Wv) / (Wv + Wt), at most `grantCeiling` for each slot of the thief, at least one job.
@@ -87,12 +87,8 @@ extension Coordinator {
                     for: steal.thief, preferring: language, allowsSuspect: !takesWork && !hasSuspect && jobs.isEmpty,
                     allowsStuckSuspect: !hasSuspect && jobs.isEmpty, where: { $0.suits(lacking: lacked) }, in: &step)
             else { break }
-            let marked = try mark(next, for: steal.thief, in: &step)
-            let record = marked.record
-            leases[record.key] = Lease(
-                thief: steal.thief, epoch: record.epoch, attempt: record.attempts, batch: marked.batch.id,
-                grantedAt: step.now, expiresAt: step.now + timing.lease, isSuspect: marked.isSuspect)
-            jobs.append(GrantedJob(record: record, isBackup: false))
+            let marked = try lease(next, to: steal.thief, in: &step)
+            jobs.append(GrantedJob(record: marked.record, isBackup: false))
             if marked.isSuspect { break }
             if let reader = next.entry.reader {
                 // How many its reader takes at once is known there alone; never more than there are slots.
@@ -104,24 +100,36 @@ extension Coordinator {
         return jobs
     }
 
-    private mutating func answer(
-        _ steal: ParkedSteal, with jobs: [GrantedJob], in step: inout Step<some Ledger>
+    /// Marks an attempt by a thief and notes its lease.
+    mutating func lease(
+        _ job: MarkedJob, to thief: NodeID, in step: inout Step<some Ledger>
+    ) throws(LedgerError) -> MarkedJob {
+        let marked = try mark(job, for: thief, in: &step)
+        leases[marked.record.key] = Lease(
+            thief: thief, epoch: marked.record.epoch, attempt: marked.record.attempts, batch: marked.batch.id,
+            grantedAt: step.now, expiresAt: step.now + timing.lease, isSuspect: marked.isSuspect)
+        return marked
+    }
+
+    /// Sends leased jobs to a thief, or a refusal with hints if there are none.
+    mutating func sendGrant(
+        _ jobs: [GrantedJob], number: UInt64, to thief: NodeID, in step: inout Step<some Ledger>
     ) throws(LedgerError) {
         let batches = try step.ledger.batches(of: jobs.map(\.record))
         if !jobs.isEmpty {
             counters.stolenOut += jobs.count
-            step.report(.granted(jobs.count, to: steal.thief))
+            step.report(.granted(jobs.count, to: thief))
             timers.start(.leases, at: step.now + Self.leaseCheckInterval)
         }
         let typical = slots.typicalDuration.map { UInt64(max(1, $0.nanoseconds / 1_000_000)) } ?? 0
-        let others = jobs.isEmpty ? busiest(without: steal.thief, at: step.now) : []
+        let others = jobs.isEmpty ? busiest(without: thief, at: step.now) : []
         send(
             .grant(
                 StealGrant(
-                    number: steal.request.number, jobs: jobs, batches: batches,
+                    number: number, jobs: jobs, batches: batches,
                     leaseMilliseconds: UInt64(timing.lease.nanoseconds / 1_000_000), typicalMilliseconds: typical,
                     backlog: UInt64(unstarted), others: others)),
-            to: steal.thief, in: &step)
+            to: thief, in: &step)
     }
 
     /// Those who had most to do when they were last heard of.

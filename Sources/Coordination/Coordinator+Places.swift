@@ -25,7 +25,7 @@ extension Coordinator {
             queue.remove(key)
             deferred.remove(key)
             setAside.remove(key)
-            unsuited.remove(key)
+            unsuited.removeLack(key)
             giveUpFetch(key)
         }
         if places.contains(.lease) { leases[key] = nil }

@@ -10,8 +10,13 @@ extension Coordinator {
     mutating func finish(
         _ slot: SlotIndex?, _ assignment: Assignment, _ outcome: WorkOutcome, in step: inout Step<some Ledger>
     ) throws(LedgerError) {
+        let wasRecalled = outcome == .returned && claims[assignment.key]?.slot.map { slots[$0].recallPending } == true
         let claim = release(slot, assignment, didRun: outcome != .returned, at: step.now)
         let job = held.remove(assignment.key)
+        if wasRecalled, takesWork, claim != nil, let job, !job.isLost, job.record.failures > 0 {
+            // Its primary would take a return for a refusal, and the thief that asks may be the node on which it failed.
+            return held.add(job)
+        }
         noteFolder(of: assignment.specification.source, outcome, at: step.now)
         guard let batch = try step.ledger.batch(assignment.specification.batch), !batch.isRemoved else {
             return
@@ -37,6 +42,7 @@ extension Coordinator {
         switch outcome {
         case .recognised(let result), .recognisedInPart(let result, _):
             if current.outcome == .done { counters.duplicates += 1 }
+            machineDoubt.noteSuccess()
             let before = current
             current.end(with: result, damage: configuration.damage(result, current.specification.pages))
             if Record.diverges(before, current) {
@@ -107,7 +113,9 @@ extension Coordinator {
         let isCounted = failure.code != .sourceUnreachable && !isLacking
         if isCounted { record.failures = min(record.failures + 1, record.attempts) }
         let mayHelp = failure.code.isTransient || failure.code.maySucceedElsewhere
-        guard mayHelp, record.failures < configuration.maximumFailures else {
+        if failure.code.mayBeOfMachine { machineDoubt.noteFailure(record.key, failure) }
+        let needsSecondNode = failure.code.mayBeOfMachine && record.failures <= 1 && hasOtherRunner
+        guard needsSecondNode || mayHelp && record.failures < configuration.maximumFailures else {
             try giveUp(record, attempted, in: &step)
             leases[record.key] = nil
             return
@@ -175,6 +183,8 @@ extension Coordinator {
         _ record: Record, result: StoredResult?, ledger: some Ledger
     ) throws(LedgerError) -> MergeEffect {
         let effect = try ledger.merge(record, result: result)
+        if effect.new.outcome != .pending { unsuited.forgetTried(record.key) }
+        if effect.new.outcome == .done { machineDoubt.noteDone(record.key, at: latest) }
         if let pendingCount, ownShards.isPrimary(of: record.key) {
             let before = effect.old?.outcome == .pending ? 1 : 0
             let after = effect.new.outcome == .pending ? 1 : 0

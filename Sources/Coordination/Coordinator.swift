@@ -55,8 +55,9 @@ package struct Coordinator: Sendable {
     var setAside = SetAsideJobs()
     /// Jobs whose files come from elsewhere, until a slot has them.
     var fetches: Fetches
-    /// Jobs that could not be done at one node, and are left to the others for a while.
+    /// Jobs that could not be done at one node, and are left to the others.
     var unsuited = UnsuitedJobs()
+    var machineDoubt = MachineDoubt()
     var slots: Slots
     var claims: [JobKey: Claim] = [:]
     /// Attempts that were marked but never begun; the next claim of the job uses the mark instead of a new one.
@@ -145,7 +146,7 @@ package struct Coordinator: Sendable {
     /// Whether the node claims and steals.
     var takesWork: Bool {
         isSettled && !isPaused && !isStopping && drain == nil && !configuration.isReadOnly
-            && !passedOverMembers.contains(node)
+            && !passedOverMembers.contains(node) && timers[.rest] == nil
     }
     /// Whether there is another node to talk to.
     var hasPeers: Bool { members.hasPeers }
@@ -304,6 +305,7 @@ package struct Coordinator: Sendable {
         try continueDoubtfulEnds(in: &step)
         try continueImprovements(in: &step)
         try tendLanes(in: &step)
+        restIfFaulty(in: &step)
         if takesWork {
             endAbandoned(in: &step)
             try startFetches(in: &step)
@@ -312,6 +314,7 @@ package struct Coordinator: Sendable {
             giveBackFetches(in: &step)
         }
         if hasPeers {
+            try referJobs(in: &step)
             backlog = try countBacklog(ledger: step.ledger)
             try grant(in: &step)
             if takesWork, isStealing { try steal(in: &step) }
@@ -378,6 +381,8 @@ package struct Coordinator: Sendable {
         case .languages: takesWork && !setAside.isEmpty
         case .stealing: hasPeers && takesWork && isStealing
         case .replacement, .leases, .renewal, .comparison, .handOver, .catalogue, .sinks: hasPeers
+        case .referrals: hasPeers && !configuration.isReadOnly
+        case .rest: !configuration.isReadOnly
         case .drain: drain != nil
         case .audit: isSettled && !configuration.isReadOnly && !isBroken(by: .admitWithoutMarks)
         // Each look at the drain sees to them.

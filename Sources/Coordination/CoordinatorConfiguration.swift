@@ -215,4 +215,6 @@ package enum Sabotage: String, CaseIterable, Hashable, Sendable {
     case keepOldAddress
     /// A fault of the machine is reported as a failure of the job. Carried out by the shell of the simulator.
     case blameJobs
+    /// One node can use all attempts of a job.
+    case retryAnywhere
 }

@@ -270,6 +270,8 @@ package enum CoordinatorEvent: Hashable, Sendable {
     case granted(Int, to: NodeID)
     /// A lease has ended without a word of the thief.
     case leaseExpired(JobKey, NodeID)
+    /// Other nodes finish the jobs that fail here, so this node takes none for a while.
+    case resting(Duration, Failure)
     /// A job takes so long that it was given out a second time.
     case backedUp(JobKey, to: NodeID)
     /// A shard that is not this node's any more was given up: all its replicas have it.

@@ -73,6 +73,8 @@ package struct CoordinatorSnapshot: Hashable, Sendable {
     package var unreachable: Int
     /// Jobs of this node's shards that it cannot begin now, by what it lacks. Others may be able to.
     package var waits: [WaitingJobs]
+    /// The latest failure here, while other nodes finish the jobs that this one fails.
+    package var machineFault: Failure?
     /// Paused by an operator: this node, or the cluster.
     package var isPaused: Bool
     package var isClusterPaused: Bool

@@ -18,6 +18,10 @@ enum Timer: Int, CaseIterable, Hashable, Sendable {
     case renewal
     /// Somebody is asked for work; not set while there is nobody to ask, or no need.
     case stealing
+    /// Jobs that failed on one node are referred to others; not set without such jobs.
+    case referrals
+    /// The node takes jobs again (`MachineDoubt`); set only while it rests.
+    case rest
     /// Batched records are sent, and batched receipts committed; not set while there are none.
     case batching
     /// Replicas are offered digests.

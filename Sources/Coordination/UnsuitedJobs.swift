@@ -1,39 +1,49 @@
-// Jobs that lately could not be done at one node, and may be elsewhere: they are left to the others for a while.
+// Jobs that failed on some nodes and may succeed on others (Coordinator+Referrals).
 
 import ClusterModel
 
-/// Which node is to leave which jobs to others, and until when. Bounded: what there is no room for may be tried again at once.
+/// The nodes that a primary keeps away from each job. It is a bounded cache: a job's record names the latest of them.
 struct UnsuitedJobs: Sendable {
-    private struct Place: Hashable, Sendable {
+    private struct Lack: Hashable, Sendable {
         let node: NodeID
         /// Afterwards that node may have it again: perhaps nobody else has time for it.
         let until: Instant
     }
 
-    private static let count = 10_000
+    private static let count: Int = 10_000
 
-    private var byKey: [JobKey: Place] = [:]
-    /// When the first of them may be done by anybody again, or earlier.
+    /// Nodes that lacked a language or a source for a job. No attempt was counted, so the job is left to others only briefly.
+    private var lacks: [JobKey: Lack] = [:]
+    /// Nodes on which a job has used an attempt, or to which it was referred.
+    private(set) var tried: [JobKey: [NodeID]] = [:]
+    /// When the first lack is forgotten, or earlier.
     private(set) var nextEnd: Instant?
 
-    /// Whether a node is to leave a job to others now.
-    func isLeft(_ key: JobKey, by node: NodeID, at now: Instant) -> Bool {
-        guard let place = byKey[key] else { return false }
-        return place.node == node && now < place.until
+    /// Whether a node has lately lacked something for a job.
+    func isLacking(_ key: JobKey, at node: NodeID, now: Instant) -> Bool {
+        guard let lack = lacks[key] else { return false }
+        return lack.node == node && now < lack.until
     }
 
-    mutating func insert(_ key: JobKey, at node: NodeID, until: Instant) {
-        guard byKey.count < Self.count else { return }
-        byKey[key] = Place(node: node, until: until)
+    mutating func noteLack(_ key: JobKey, at node: NodeID, until: Instant) {
+        guard lacks.count < Self.count else { return }
+        lacks[key] = Lack(node: node, until: until)
         nextEnd = min(nextEnd ?? until, until)
     }
 
-    mutating func remove(_ key: JobKey) { byKey[key] = nil }
+    mutating func removeLack(_ key: JobKey) { lacks[key] = nil }
 
-    /// Forgets those that were left to others for long enough.
+    /// Forgets the lacks that are old enough.
     mutating func expire(at now: Instant) {
         guard let due = nextEnd, due <= now else { return }
-        byKey = byKey.filter { $0.value.until > now }
-        nextEnd = byKey.values.map(\.until).min()
+        lacks = lacks.filter { $0.value.until > now }
+        nextEnd = lacks.values.map(\.until).min()
     }
+
+    mutating func noteTried(_ key: JobKey, at node: NodeID) {
+        guard tried[key].map({ !$0.contains(node) }) ?? (tried.count < Self.count) else { return }
+        tried[key, default: []].append(node)
+    }
+
+    mutating func forgetTried(_ key: JobKey) { tried[key] = nil }
 }

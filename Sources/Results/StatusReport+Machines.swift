@@ -1,4 +1,4 @@
-// Models that a node cannot use and workers that cannot start, as `status`, `wait` and `run` name them.
+// Models that a node cannot use, workers that cannot start and jobs that fail only there, as `status`, `wait` and `run` name them.
 
 package import Wire
 
@@ -21,6 +21,19 @@ extension StatusReport {
             }
         }
         return troubles
+    }
+
+    /// One problem for each node that fails jobs which other nodes finish.
+    package static func failingMachines(on nodes: [Ocr_V1_NodeStatus]) -> [Trouble] {
+        nodes.sorted { $0.name < $1.name }.compactMap { node in
+            guard let fault = node.waits.first(where: { $0.kind == "jobs" }) else { return nil }
+            let name: String = HumanText.printable(node.name)
+            return Trouble(
+                text: "\(name) fails jobs that other nodes finish: "
+                    + HumanText.printable("\(fault.what): \(fault.reason)"),
+                cure: "check its limits, permissions and hardware, or drain it; its jobs go to other nodes",
+                nodes: [name])
+        }
     }
 
     /// One problem for each name under which nodes have recognised pages with different model files. It names the nodes that

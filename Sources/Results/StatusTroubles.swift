@@ -30,7 +30,8 @@ extension StatusReport {
     /// The worst first.
     package var troubles: [Trouble] {
         let groups: [[Trouble]] = [
-            batchTroubles, disks, healthTroubles, Self.machineTroubles(on: present), Self.mixedModels(on: present),
+            batchTroubles, disks, healthTroubles, Self.machineTroubles(on: present), Self.failingMachines(on: present),
+            Self.mixedModels(on: present),
             fillingDisks, absences, unanswered,
             languages, readers, places, network, settings, failures,
         ]

@@ -163,9 +163,10 @@ extension Slot {
     }
 
     /// Puts a job back to the head of the queue, to be read without a page that its worker died of, if nothing else may help: the
-    /// page took its time, or the job has failed before. False where the job is to fail.
+    /// page took its time and no other node will try it, or the job has failed before. False where the job is to fail.
     private func leaveOut(_ page: Int, of assignment: Assignment, because failure: Failure) -> Bool {
         guard page > 0, assignment.failures > 0 || !failure.code.isTransient else { return false }
+        guard !assignment.hasSecondChance || !failure.code.mayBeOfMachine else { return false }
         return shared.withLock { shared in
             let known = shared.lostPages?.job == assignment ? shared.lostPages?.pages ?? [] : []
             // A job has no more pages; a worker that dies of one which it was not to try does not tell the truth.

@@ -29,16 +29,20 @@ import Testing
     /// 3173: a healthy node had missed the sick one's latest report. 18232: the sick node convicted a healthy one.
     @Test(arguments: [3_173, 18_232] as [UInt64])
     func `a node with bad links evicts no healthy one`(seed: UInt64) {
-        var plan = ClusterPlan(seed: seed)
-        plan.kinds = ClusterPlan.Fault.sicknesses
-        let outcome = plan.run()
-        #expect(outcome.faults.first?.contains("badLinks") == true && outcome.violations.isEmpty, "\(outcome.faults)")
+        let outcome = run(.badLinks, seed: seed)
+        #expect(outcome.violations.isEmpty, "\(outcome.faults)")
+    }
+
+    @Test(arguments: [19, 38] as [UInt64])
+    func `a failing node does not get a job back by asking its new holder for work`(seed: UInt64) {
+        #expect(run(.failingMachine, seed: seed).violations.isEmpty)
     }
 
     private static let breaks: [(Sabotage, ClusterPlan.Fault, ClusterViolation.Checker)] = [
         (.keepSickPrimaries, .tcpDown, .detection), (.keepSickPrimaries, .largeMessages, .detection),
         (.keepSickPrimaries, .stalledDisk, .detection), (.keepSickPrimaries, .pairCut, .progress),
         (.keepOldAddress, .changedAddress, .recovery), (.blameJobs, .brokenMachine, .outcome),
+        (.retryAnywhere, .failingMachine, .outcome),
         (.removeByName, .merge, .merge), (.shareLineage, .merge, .pause), (.blameOwnLinks, .tcpDown, .eviction),
     ]
 

@@ -64,6 +64,15 @@ import WorkerPool
         #expect(harness.mailbox.now.answers.count == 3)
     }
 
+    @Test(arguments: [false, true])
+    func `a page that takes too long is left out only if no other node will try it`(hasSecondChance: Bool) throws {
+        let harness = try PoolHarness()
+        harness.pool.assign(
+            PoolHarness.assignment("slow-at-2", 1, source: harness.place.image, hasSecondChance: hasSecondChance),
+            to: SlotIndex(0))
+        #expect(try harness.outcome(of: 1).failure?.code == (hasSecondChance ? .cpuLimit : nil))
+    }
+
     @Test func `the last words of a worker are part of its failure`() throws {
         let harness = try PoolHarness()
         let failure = try #require(try harness.run("abort", 1).failure)

@@ -104,6 +104,11 @@ struct FixtureRecogniser: WorkerRecogniser {
                 var wait = pollfd(fd: -1, events: 0, revents: 0)
                 poll(&wait, 1, 250)
             }
+        case "slow-at-2":
+            for page in 1...3 where !request.lostPages.contains(where: { $0.number == page }) {
+                request.progress.pageStarted(page)
+                if page == 2 { raise(SIGXCPU) }
+            }
         case "dies-at-2", "dies-at-all":
             let lost = request.lostPages.map(\.number)
             for page in 1...3 where !lost.contains(page) {

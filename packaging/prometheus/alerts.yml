@@ -54,8 +54,8 @@ groups:
           summary: "Node {{ $labels.node }} cannot serve: {{ $labels.symptom }}"
           description: >-
             Other nodes do its work. For broken-links, check TCP firewall rules, its advertised address and the MTU;
-            for stalled-ledger, its disk; for unusable-model, the file that `node status` names; otherwise
-            run `node doctor` there.
+            for stalled-ledger, its disk; for unusable-model, the file that `node status` names; for failing-jobs,
+            its limits and permissions; otherwise run `node doctor` there.
       - alert: OCRNodeDead
         expr: max by (job) (ocr_members{state="dead"}) > 0
         for: 2m

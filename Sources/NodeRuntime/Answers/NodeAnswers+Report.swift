@@ -143,7 +143,7 @@ extension NodeAnswers {
         node.joinTrouble = cluster.value?.joinTrouble ?? ""
         node.addressTrouble = cluster.value?.addressTrouble ?? ""
         node.keylessMembers = cluster.value?.keylessMembers ?? []
-        node.waits = snapshot.waits.map(waiting) + workers.note.faults.status
+        node.waits = snapshot.waits.map(waiting) + workers.note.faults.status(failing: snapshot.machineFault)
         node.modelDigests = workers.note.faults.usedModels.digests
         node.readers = workers.readers()
         let cost = costs.own(at: .now)

@@ -27,6 +27,8 @@ extension Logger {
         case .granted(let count, let peer): debug("gave \(count) jobs to \(peer)")
         case .leaseExpired(let key, let peer):
             notice("job \(key) is reassigned: no progress report from \(peer)")
+        case .resting(let time, let failure):
+            warning("other nodes finish the jobs that fail here; taking none for \(time): \(failure.text)")
         case .backedUp(let key, let peer): info("job \(key) is slow: running it speculatively on \(peer)")
         case .shardDropped(let shard): debug("shard \(shard.rawValue) is handed over")
         case .drainPhase(let phase): info("drain: \(phase.rawValue)")

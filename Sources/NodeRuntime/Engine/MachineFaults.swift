@@ -73,7 +73,9 @@ final class MachineFaults: Sendable {
     }
 
     /// An entry of kind "model" for each unusable file, and one of kind "workers" if some cannot start.
-    var status: [Ocr_V1_WaitingStatus] {
+    ///
+    /// - Parameter failure: see `CoordinatorSnapshot.machineFault`. It adds an entry of kind "jobs".
+    func status(failing failure: Failure?) -> [Ocr_V1_WaitingStatus] {
         func entry(_ kind: String, _ what: String, _ reason: String) -> Ocr_V1_WaitingStatus {
             var status = Ocr_V1_WaitingStatus()
             (status.kind, status.what, status.reason) = (kind, what, reason)
@@ -89,6 +91,7 @@ final class MachineFaults: Sendable {
         if let reason = closed.values.map(\.detail).min() {
             entries.append(entry("workers", "\(closed.count) of \(workers.slots)", reason))
         }
+        if let failure { entries.append(entry("jobs", failure.code.name, failure.detail)) }
         return entries
     }
 

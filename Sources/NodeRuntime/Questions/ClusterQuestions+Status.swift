@@ -267,6 +267,7 @@ extension ClusterQuestions {
         let troubles: [Trouble] =
             unhealthy.compactMap { Trouble(health: survey.status(of: $0)) }
             + StatusReport.machineTroubles(on: survey.nodes.values.map(\.node))
+            + StatusReport.failingMachines(on: survey.nodes.values.map(\.node))
         return troubles.prefix(nodeProblemLimit).map(\.sentence)
     }
 

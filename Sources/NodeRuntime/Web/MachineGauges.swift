@@ -85,8 +85,8 @@ extension NodeFigures {
             ($0.name, $0.health.symptom.isEmpty ? "unknown" : $0.health.symptom)
         }
         // Such a node still serves its shards, and is not passed over.
-        unhealthyMembers += status.nodes.filter { $0.waits.contains { $0.kind == "model" } }.map {
-            ($0.name, "unusable-model")
+        for (kind, symptom) in [("model", "unusable-model"), ("jobs", "failing-jobs")] {
+            unhealthyMembers += status.nodes.filter { $0.waits.contains { $0.kind == kind } }.map { ($0.name, symptom) }
         }
         droppedDatagrams = node.droppedDatagrams.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
         suspicionsRefuted = node.hasSuspicionsRefuted ? node.suspicionsRefuted : nil

@@ -54,6 +54,8 @@ package final class ClusterNode {
     var isSick: Bool = false
     /// Its workers fail every job.
     var isBroken: Bool = false
+    /// How every job fails on a machine that passes the test page.
+    var jobFailure: Failure?
     /// The next step that writes hangs in its commit, and this is the one that does.
     var isDiskStalled: Bool = false
     var stalledStep: [CoordinatorEffect]?

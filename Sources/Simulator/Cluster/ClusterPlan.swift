@@ -38,7 +38,7 @@ package struct ClusterPlan: Sendable {
         case retry, cancel, relabel, pauseCluster, pauseNode, removal, resubmission
         case copiedDisk, tightDisk, silentHost, farHost, lackedLanguage, proof
         case tcpDown, udpDown, largeMessages, oneWayCut, pairCut, badLinks
-        case stalledDisk, changedAddress, brokenMachine, overload, merge
+        case stalledDisk, changedAddress, brokenMachine, failingMachine, overload, merge
 
         package static let blunders: [Fault] = [
             .copiedDisk, .tightDisk, .silentHost, .farHost, .lackedLanguage, .proof,
@@ -46,7 +46,7 @@ package struct ClusterPlan: Sendable {
         /// A run has only one of these, and no other fault (SicknessDriver, MergeDriver).
         package static let sicknesses: [Fault] = [
             .tcpDown, .udpDown, .largeMessages, .oneWayCut, .pairCut, .badLinks, .stalledDisk, .changedAddress,
-            .brokenMachine, .overload, .merge,
+            .brokenMachine, .failingMachine, .overload, .merge,
         ]
         static let usual = allCases.filter { !blunders.contains($0) && !sicknesses.contains($0) }
     }

@@ -41,6 +41,7 @@ extension ClusterWorld {
     private func ending(of job: SimulatedJob, in language: String, at node: ClusterNode) -> Ending {
         let transient = Ending.failure(Failure(.workerKilled, "signal 9"))
         if node.isBroken { return .machineFault }
+        if let failure = node.jobFailure { return .failure(failure) }
         if node.lacked.contains(language) { return .failure(Failure(.languageUnavailable, language)) }
         if node.sourcesReturn > now { return .failure(Failure(.sourceUnreachable, "nobody has it")) }
         switch job.conduct {

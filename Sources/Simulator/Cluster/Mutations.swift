@@ -47,6 +47,7 @@ package struct Mutation: Sendable {
         case .keepSickPrimaries: Mutation(sabotage, [.tcpDown, .largeMessages, .pairCut, .stalledDisk], 3...5)
         case .blameOwnLinks: Mutation(sabotage, [.tcpDown, .badLinks], 3...5)
         case .keepOldAddress: Mutation(sabotage, [.changedAddress], 3...5)
+        case .retryAnywhere: Mutation(sabotage, [.failingMachine], 3...5)
         case .blameJobs: Mutation(sabotage, [.brokenMachine], 3...5)
         }
     }

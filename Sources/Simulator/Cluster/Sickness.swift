@@ -9,6 +9,8 @@ struct Sickness {
     private(set) var suspects: [ClusterNode] = []
     /// Whether one of them must be passed over, because it cannot serve as a primary.
     private(set) var needsPassingOver: Bool = true
+    /// Failed attempts that the fault may cost a job.
+    private(set) var excusedFailures: UInt32 = 0
     private(set) var text: String = ""
 
     /// Injects the fault. The world has at least three nodes.
@@ -50,6 +52,11 @@ struct Sickness {
             // It keeps its shards, and the others steal its jobs.
             node.isBroken = true
             needsPassingOver = false
+        case .failingMachine:
+            let codes: [Failure.Code] = [.workerCrashed, .timeout, .sourceUnreadable, .outOfMemory]
+            node.jobFailure = Failure(codes[chance.number(below: codes.count)], "only here")
+            needsPassingOver = false
+            excusedFailures = 1
         case .overload:
             world.stall(.saturated)
             for node in nodes { node.commitMean = chance.uniform(.milliseconds(50), .milliseconds(600)) }
@@ -66,6 +73,7 @@ struct Sickness {
         for node in cluster.nodes {
             node.isSick = false
             node.isBroken = false
+            node.jobFailure = nil
             node.lacked.removeAll()
             node.commitMean = cluster.settings.commitMean
             cluster.unstallDisk(of: node)

@@ -108,7 +108,7 @@ final class SicknessDriver {
                 return "\(ClusterText.text(job.key)) has no primary"
             }
             let record = world.record(job.key, on: primary)
-            if let record, record.outcome == .failed || record.failures > 0 {
+            if let record, record.outcome == .failed || record.failures > sickness.excusedFailures {
                 world.violate(.outcome, "\(ClusterText.text(record)) is sound, and was blamed for a machine's fault")
                 return nil
             }

@@ -1,0 +1,17 @@
+// A node that fails jobs which others finish is named.
+
+import Results
+import Testing
+import Wire
+
+@Suite struct FailingMachineTests {
+    @Test func `status names the node, its failure and what to check`() {
+        var fault = Ocr_V1_WaitingStatus()
+        (fault.kind, fault.what, fault.reason) = ("jobs", "source-unreadable", "AccessDenied")
+        var (sick, healthy) = (Ocr_V1_NodeStatus(), Ocr_V1_NodeStatus())
+        (sick.name, sick.waits, healthy.name) = ("b", [fault], "a")
+        let troubles = StatusReport.failingMachines(on: [healthy, sick])
+        #expect(troubles.map(\.text) == ["b fails jobs that other nodes finish: source-unreadable: AccessDenied"])
+        #expect(troubles.first?.sentence.contains("permissions") == true)
+    }
+}
