@@ -35,6 +35,8 @@ IDLE_TARGET, JOB_TARGET, REMOVAL_TARGET = 1 / 5, 1 / 3, 3
 PSS_TARGET_BYTES = 40_000_000
 #: After a cluster has formed, its nodes still finish gossip and close connections for a while.
 SETTLE_SECONDS = 10
+#: On two cores, the jobs of the large row take longer than the usual limit of a command.
+LARGE_LIMIT_FACTOR = 2
 
 
 def size(settings: Settings, name: str, usual: int, quick: int) -> int:
@@ -125,7 +127,8 @@ def large_row(settings: Settings) -> Row:
     """The advertised size: the cluster forms, works and exports exactly, within its memory."""
     count, jobs = size(settings, "LARGE_NODES", 200, 20), size(settings, "LARGE_JOBS", 100_000, 2_000)
     begin = time.monotonic()
-    with ImageServer() as server, Fleet(product_binary(settings, "node"), count, settings.limit_seconds) as fleet:
+    limit = LARGE_LIMIT_FACTOR * settings.limit_seconds
+    with ImageServer() as server, Fleet(product_binary(settings, "node"), count, limit) as fleet:
         formed = time.monotonic()
         say(f"{count} nodes formed a cluster in {formed - begin:.0f} s")
         sources = server.sources(jobs)

@@ -51,6 +51,8 @@ package struct NodeHealth: Sendable {
     package static let reviewInterval: Duration = .seconds(1)
     /// How long one step may run before it is a symptom.
     package static let stallLimit: Duration = .seconds(12)
+    /// The same on a starved node, whose steps mostly wait for the CPU.
+    private static let starvedStallLimit: Duration = .seconds(120)
     /// The most that one review counts: a longer gap is time in which the process did not run.
     private static let longestGap: Duration = .seconds(3)
     /// How long the other nodes' reports get to arrive before this node acts on a symptom, and on a link.
@@ -92,7 +94,8 @@ package struct NodeHealth: Sendable {
         clock = clock + min(now - (lastReview ?? now), Self.longestGap)
         lastReview = now
         if signs.runningStep != step?.number { step = signs.runningStep.map { ($0, clock) } }
-        let isStalled = step.map { clock - $0.since >= Self.stallLimit } ?? false
+        let stallLimit = signs.isStarved ? Self.starvedStallLimit : Self.stallLimit
+        let isStalled = step.map { clock - $0.since >= stallLimit } ?? false
         let symptom = isStalled ? .stalledLedger : signs.symptom
         symptomSince = symptom == nil ? nil : symptomSince ?? clock
         guard symptom != nil || !signs.links.silent.isEmpty || verdict != HealthVerdict() else { return nil }

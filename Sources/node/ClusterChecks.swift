@@ -221,10 +221,10 @@ enum ClusterChecks {
 
     /// Unhealthy members. The check fails on the node that is passed over, and warns on the others.
     static func health(_ status: Ocr_V1_StatusResponse) -> [Finding] {
-        status.nodes.compactMap { node -> Finding? in
-            guard let trouble = Trouble(health: node) else { return nil }
+        status.nodes.flatMap { node -> [Finding] in
             let isOwn = node.id == status.answeredBy && node.health.passedOver
-            return Finding("health", isOwn ? .fail : .warn, trouble.text, cure: trouble.cure)
+            let troubles = [Trouble(health: node)].compactMap(\.self) + StatusReport.failingMachines(on: [node])
+            return troubles.map { Finding("health", isOwn ? .fail : .warn, $0.text, cure: $0.cure) }
         }
     }
 

@@ -114,6 +114,15 @@ import Testing
         #expect(fleet.aside == [0])
     }
 
+    @Test func `a long step on a starved node is no stall, but one that never ends is`() {
+        var fleet = Fleet(5)
+        fleet.signs[0] = VitalSigns(runningStep: 1, isStarved: true)
+        fleet.run(reviews: 100)
+        #expect(fleet.aside.isEmpty)
+        fleet.run(reviews: 30)
+        #expect(fleet.aside == [0])
+    }
+
     @Test func `nobody steps aside when every disk stalls`() {
         var fleet = Fleet(3)
         for index in 0..<3 { fleet.signs[index].runningStep = 1 }
