@@ -215,7 +215,7 @@ extension Coordinator {
                 queueUp(try self.entry(of: record, at: entry.position, ledger: step.ledger))
                 continue
             }
-            if mustLeave(record, by: runner) {
+            if mustLeave(record, entry, by: runner) {
                 noteUnsuited(record, at: step.now)
                 deferred.insert(entry, due: step.now + Self.referralInterval)
                 continue

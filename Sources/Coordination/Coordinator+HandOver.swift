@@ -29,7 +29,7 @@ extension Coordinator {
         for index in 0..<layout.count {
             let shard = ShardIndex(index)
             guard !ownShards.replica.contains(shard), try step.ledger.counts(shard).total > 0 else {
-                handOver.shards[shard] = nil
+                handOver.end(shard)
                 continue
             }
             let state = handOver.shards[shard] ?? HandOver.Shard(since: step.now)

@@ -48,9 +48,13 @@ extension Coordinator {
     }
 
     /// Whether a record alone says that a node must leave its job to others: the cache was full, or is another primary's.
-    func mustLeave(_ record: Record, by runner: NodeID) -> Bool {
+    ///
+    /// - Parameter entry: the job's entry, which was just taken from the queue or a lane.
+    func mustLeave(_ record: Record, _ entry: QueueEntry, by runner: NodeID) -> Bool {
         guard hasPeers, blamedNode(record) == runner, !isBroken(by: .retryAnywhere) else { return false }
-        return Runners(self).hasOne(for: record.key, besides: (unsuited.tried[record.key] ?? []) + [runner])
+        let tried: [NodeID] = unsuited.tried[record.key] ?? []
+        let unable: [NodeID] = lacking(entry) == nil ? [runner] : [runner, node]
+        return !tried.contains(runner) && Runners(self).hasOne(for: record.key, besides: tried + unable)
     }
 
     /// Refers waiting jobs that have failed elsewhere, and that this node must not or cannot run, to peers.
