@@ -69,11 +69,13 @@ extension Membership {
         }
     }
 
-    /// A verdict by a node that is not alive here, or that is passed over for its links, is not believed; who judged
-    /// right is soon joined by others.
+    /// A verdict by a node that is not alive here, or whose links are bad, is not believed; who judged right is soon
+    /// joined by others.
     private func isCredibleVerdict(_ update: MemberUpdate) -> Bool {
         guard let accuser = update.accuser, let member = table[accuser] else { return true }
-        return member.status == .alive && member.facts.health.symptom != .brokenLinks
+        guard member.status == .alive, member.facts.health.symptom != .brokenLinks else { return false }
+        // It may convict a healthy member in the seconds before it steps aside.
+        return table.entries.count { $0.status == .alive && $0.facts.health.silentPeers.contains(accuser) } < 2
     }
 
     private mutating func introduce(

@@ -27,7 +27,8 @@ import Testing
     }
 
     /// 3173: a healthy node had missed the sick one's latest report. 18232: the sick node convicted a healthy one.
-    @Test(arguments: [3_173, 18_232] as [UInt64])
+    /// 305: it did so before it had stepped aside.
+    @Test(arguments: [305, 3_173, 18_232] as [UInt64])
     func `a node with bad links evicts no healthy one`(seed: UInt64) {
         let outcome = run(.badLinks, seed: seed)
         #expect(outcome.violations.isEmpty, "\(outcome.faults)")
