@@ -108,6 +108,7 @@ extension Coordinator {
 
     /// A batch was removed: its waiting jobs are forgotten, its records dropped in bounded steps.
     mutating func dropWork(of batch: BatchID) {
+        for (key, claim) in claims where claim.batch == batch { claims[key]?.wasRemoved = true }
         isDroppingRemoved = true
         _ = held.removeAll { $0.record.specification.batch == batch }
         for (key, fetch) in fetches.byKey where fetch.assignment.specification.batch == batch {

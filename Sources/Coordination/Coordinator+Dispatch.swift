@@ -14,6 +14,8 @@ struct Claim: Hashable, Sendable {
     let claimedAt: Instant
     /// Kept for a result whose record is no longer here when it arrives.
     var cohorts = CohortRange.any
+    /// Whether its batch was removed meanwhile. A merge of clusters may have brought another of the same identity since.
+    var wasRemoved: Bool = false
 }
 
 /// A committed attempt mark whose attempt never began.

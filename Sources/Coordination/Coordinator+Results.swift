@@ -23,6 +23,7 @@ extension Coordinator {
         }
         // A job that was stolen has no record here, or one that is not newer than what was granted.
         let own = try step.ledger.record(assignment.key)
+        if own == nil, claim?.wasRemoved == true { return }
         var granted = Record(
             key: assignment.key, specification: assignment.specification, epoch: assignment.epoch,
             attempts: assignment.attempt, runner: node, cohorts: (own ?? job?.record)?.cohorts ?? claim?.cohorts ?? .any

@@ -39,6 +39,10 @@ import Testing
         #expect(run(.failingMachine, seed: seed).violations.isEmpty)
     }
 
+    @Test func `a job that runs while its batch is removed does not join a namesake after a merge`() {
+        #expect(run(.merge, seed: 8_495).violations.isEmpty)
+    }
+
     private static let breaks: [(Sabotage, ClusterPlan.Fault, ClusterViolation.Checker)] = [
         (.keepSickPrimaries, .tcpDown, .detection), (.keepSickPrimaries, .largeMessages, .detection),
         (.keepSickPrimaries, .stalledDisk, .detection), (.keepSickPrimaries, .pairCut, .progress),
