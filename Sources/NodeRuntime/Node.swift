@@ -93,7 +93,7 @@ package struct Node: Sendable {
         let server = GRPCServer(transport: LocalServer.transport(at: socketPath), services: [parts.service])
         let watchdog = ExitWatchdog(parts, exit: abort)
         defer { watchdog.disarm() }
-        let signals = parts.watchSignals(options, watchdog, logger)
+        let signals = await parts.watchSignals(options, watchdog, logger)
         let verdict = try await withThrowingTaskGroup(of: Void.self, returning: ExitVerdict.self) { group in
             group.addTask { try await server.serve() }
             guard try await server.listeningAddress != nil else { throw NodeFailure("the admin socket does not exist") }

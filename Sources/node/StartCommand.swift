@@ -132,7 +132,6 @@ package struct StartCommand: AsyncParsableCommand {
     /// - Parameter inherited: files that this process was given; somebody may watch its life by them.
     private static func startAgain(keeping inherited: Set<CInt>) throws {
         for file in openFiles().subtracting(inherited) where file > 2 { _ = fcntl(file, F_SETFD, FD_CLOEXEC) }
-        for number in [SIGTERM, SIGINT, SIGHUP] { signal(number, SIG_DFL) }
         var none = sigset_t()
         sigemptyset(&none)
         pthread_sigmask(SIG_SETMASK, &none, nil)

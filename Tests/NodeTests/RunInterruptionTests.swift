@@ -99,6 +99,20 @@ import Testing
         #expect(temporaryFolders(home).isEmpty)
     }
 
+    @Test(arguments: 0..<10) func `signals are handled before the first file is created`(round: Int) async throws {
+        let (server, home) = (try await PageServer(), try RunCommandTests.Home([:]))
+        try FileManager.default.createDirectory(atPath: home.path, withIntermediateDirectories: true)
+        // The shell spins, so the signal follows the folder within microseconds.
+        let shell = #"""
+            export TMPDIR="$HOME/tmp"; mkdir "$TMPDIR"
+            (while kill -0 $$; do set -- "$TMPDIR"/node-export-*; [ -e "$1" ] && kill -TERM $$ && break; done) &
+            exec "$0" "$@"
+            """#
+        let command = try Command(home, [server.page, "--source-patience", "1s"], shell: shell)
+        #expect(command.exitCode == 130, "\(command.errors)")
+        #expect(temporaryFolders(home).isEmpty)
+    }
+
     @Test func `a second Ctrl-C leaves no temporary folder`() async throws {
         let (server, home) = (try await PageServer(), try RunCommandTests.Home([:]))
         try FileManager.default.createDirectory(atPath: home.path, withIntermediateDirectories: true)

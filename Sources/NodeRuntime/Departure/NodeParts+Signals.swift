@@ -9,7 +9,7 @@ extension NodeParts {
     private static let enforcementDelay = Duration.seconds(1)
 
     /// The first signal drains the node, as `node drain` does; another one ends it at once.
-    func watchSignals(_ options: NodeOptions, _ watchdog: ExitWatchdog, _ logger: Logger) -> SignalWatch {
+    func watchSignals(_ options: NodeOptions, _ watchdog: ExitWatchdog, _ logger: Logger) async -> SignalWatch {
         let (departure, drainControl, executor, sinks) = (ending.departure, drainControl, engine.executor, sinks)
         let onSignal: @Sendable (String, Bool) -> Void = { name, isFirst in
             guard isFirst else {
@@ -33,9 +33,9 @@ extension NodeParts {
         }
         // A service has no terminal that could hang up, and systemd would not restart it after the orderly exit.
         guard ProcessInfo.processInfo.environment["SYSTEMD_EXEC_PID"] == String(getpid()) else {
-            return SignalWatch(onSignal)
+            return await SignalWatch(onSignal)
         }
-        return SignalWatch(
+        return await SignalWatch(
             onSignal, onHangUp: { logger.notice("SIGHUP ignored: restart the service to apply a new configuration") })
     }
 }

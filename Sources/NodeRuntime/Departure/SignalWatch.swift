@@ -16,19 +16,18 @@ package final class SignalWatch: @unchecked Sendable {
     /// Whether the process was asked to end.
     package var hasCome: Bool { flag.value.withLock { $0 } }
 
+    /// Returns once the signals are handled. Until then they keep their default action, so none is lost.
+    ///
     /// - Parameter onHangUp: takes SIGHUP, which then does not ask for the end.
     package init(
         _ onSignal: @escaping @Sendable (_ name: String, _ isFirst: Bool) -> Void,
         onHangUp: (@Sendable () -> Void)? = nil
-    ) {
+    ) async {
         let flag = Flag()
         self.flag = flag
         sources = [(SIGTERM, "SIGTERM"), (SIGINT, "SIGINT"), (SIGHUP, "SIGHUP")].compactMap { number, name in
-            let former = signal(number, SIG_IGN)
             // Started with nohup, to outlive its terminal.
-            if number == SIGHUP, unsafeBitCast(former, to: Int.self) == unsafeBitCast(SIG_IGN, to: Int.self) {
-                return nil
-            }
+            if number == SIGHUP, Self.isIgnored(number) { return nil }
             let source = DispatchSource.makeSignalSource(signal: number, queue: .global())
             source.setEventHandler {
                 if number == SIGHUP, let onHangUp { return onHangUp() }
@@ -38,9 +37,21 @@ package final class SignalWatch: @unchecked Sendable {
                 }
                 onSignal(name, isFirst)
             }
-            source.resume()
             return source
         }
+        // Dispatch installs its handler later, on a thread of its own.
+        for source in sources {
+            await withCheckedContinuation { continuation in
+                source.setRegistrationHandler { continuation.resume() }
+                source.resume()
+            }
+        }
+    }
+
+    private static func isIgnored(_ number: Int32) -> Bool {
+        var action = sigaction()
+        sigaction(number, nil, &action)
+        return unsafeBitCast(action.__sigaction_handler.sa_handler, to: Int.self) == unsafeBitCast(SIG_IGN, to: Int.self)
     }
 
     func cancel() { for source in sources { source.cancel() } }

@@ -92,13 +92,20 @@ package struct RunCommand: AsyncParsableCommand {
 
     package func run() async throws {
         try await runCommand {
-            let task = Task { try await work() }
+            let (gate, opener) = AsyncStream.makeStream(of: Never.self)
+            let task = Task {
+                // Nothing is created before a signal can clean it up.
+                for await _ in gate {}
+                try Task.checkCancellation()
+                return try await work()
+            }
             // The first lets the command end in order, the second ends it at once.
-            let signals = SignalWatch { _, isFirst in
+            let signals = await SignalWatch { _, isFirst in
                 if isFirst { return task.cancel() }
                 ScratchFolder.removeAll()
                 _exit(Self.signalExitCode)
             }
+            opener.finish()
             let result = await task.result
             Output.endProgress()
             if signals.hasCome { return Self.signalExitCode }
