@@ -108,7 +108,8 @@ extension Coordinator {
             // What a thief holds of a shard says nothing about the shard.
             guard ownShards.replica.contains(cell.shard) || handOver.strays.contains(cell.shard) else { continue }
             update[cell] = known.raised(to: held)
-            guard known.mayBeRestored(in: held) else { continue }
+            // A former replica lacks what the new primary admits, and would close a cohort that is still growing.
+            guard ownShards.replica.contains(cell.shard), known.mayBeRestored(in: held) else { continue }
             let total = held.tally(.any)
             if inventories.unproven[batch]?[cell] == total {
                 unproven[cell] = total

@@ -33,6 +33,8 @@ extension Coordinator {
         _ update: Inventory, into id: BatchID, isOwn: Bool, in step: inout Step<some Ledger>
     ) throws(LedgerError) {
         guard !update.isEmpty, let batch = try step.ledger.batch(id) else { return }
+        // The author of a base may not have seen the latest jobs of the cohorts that it replaces.
+        if !isOwn, try bringsBase(update, of: id, ledger: step.ledger) { auditSoon(id, at: step.now) }
         let changed = try step.ledger.merge(update, into: id)
         if isOwn, !update.cells.isEmpty {
             var shards = inventories.unspread[id] ?? ShardSet(layout: layout)

@@ -32,6 +32,23 @@ import Testing
         #expect(try weights(cluster) == Array(repeating: 50, count: 6))
     }
 
+    @Test func `a replica raises a base whose author has not seen all jobs`() throws {
+        let cluster = try MiniCluster(2, replicas: 1)
+        let (primary, author) = (cluster.members[0], cluster.members[1])
+        try cluster.open(at: primary)
+        try cluster.submit([cluster.number(withPrimary: primary)], at: primary)
+        try cluster.advance(.seconds(30))
+        let lowered = try primary.ledger.inventory(of: MiniCluster.batch).cells.compactMapValues {
+            $0.waiver(CellHoldings())
+        }
+        #expect(lowered.values.map(\.weight) == [0])
+        let batch = try #require(try primary.ledger.batch(MiniCluster.batch))
+        let update = InventoryUpdate(batch: batch, inventory: Inventory(cells: lowered))
+        try cluster.step(primary, [.message(.inventory(.update(update)), from: author.id)])
+        try cluster.advance(.seconds(5))
+        #expect(try weights(cluster) == [1, 1])
+    }
+
     @Test func `jobs of an earlier release become the baseline, and such a member is sent nothing new`() throws {
         let cluster = try MiniCluster(3)
         let old = cluster.members[2]

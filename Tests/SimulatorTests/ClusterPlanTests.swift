@@ -52,6 +52,12 @@ import Testing
         #expect(expectNothing(of: plan).shortCount > 0)
     }
 
+    @Test func `a former replica does not lower the marks of the new primary`() {
+        var plan = ClusterPlan(seed: 6_920)
+        plan.isFleet = true
+        #expect(expectNothing(of: plan).shortCount > 0)
+    }
+
     @Test func `without faults no job is run twice`() {
         for seed in 1...20 as ClosedRange<UInt64> {
             var plan = ClusterPlan(seed: seed)
