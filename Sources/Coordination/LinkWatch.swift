@@ -45,6 +45,8 @@ struct LinkWatch: Sendable {
     /// An examination probes its peers in every second round.
     private static let examinationRounds: Int = 2
     private static let witnessCount: Int = 3
+    /// Up to this many peers are all witnesses, so that a node's second bad link is not missed by chance.
+    private static let fewPeers: Int = 8
     private static let examinedLimit: Int = 16
     /// Unanswered requests that are remembered per peer.
     private static let requestLimit: Int = 64
@@ -157,7 +159,8 @@ struct LinkWatch: Sendable {
         guard roundsUntilExamination <= 0 else { return }
         roundsUntilExamination = Self.examinationRounds
         let witnesses = examined.count { !isInDoubt($0) && !accusers.contains($0) }
-        let wanted = min(Self.witnessCount - witnesses, Self.examinedLimit - examined.count)
+        let needed: Int = peers.count <= Self.fewPeers ? peers.count : Self.witnessCount
+        let wanted = min(needed - witnesses, Self.examinedLimit - examined.count)
         if wanted > 0 {
             let others = peers.filter { !examined.contains($0) && !isInDoubt($0) }
             examined.formUnion(others.shuffled(using: &generator).prefix(wanted))

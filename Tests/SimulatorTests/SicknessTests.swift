@@ -43,6 +43,10 @@ import Testing
         #expect(run(.merge, seed: 8_495).violations.isEmpty)
     }
 
+    @Test func `a node with two bad links finds both before a healthy peer steps aside`() {
+        #expect(run(.badLinks, seed: 12_737).violations.isEmpty)
+    }
+
     private static let breaks: [(Sabotage, ClusterPlan.Fault, ClusterViolation.Checker)] = [
         (.keepSickPrimaries, .tcpDown, .detection), (.keepSickPrimaries, .largeMessages, .detection),
         (.keepSickPrimaries, .stalledDisk, .detection), (.keepSickPrimaries, .pairCut, .progress),
