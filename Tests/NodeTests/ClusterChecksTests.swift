@@ -129,6 +129,19 @@ private struct ScriptedSeeds: SeedProbe {
         }
     }
 
+    @Test func `a node that fails the jobs which others finish is named`() {
+        var status = Ocr_V1_StatusResponse()
+        status.nodes = [Ocr_V1_NodeStatus(), Ocr_V1_NodeStatus()]
+        status.nodes[1].name = "scan-2"
+        status.nodes[1].waits = [.init()]
+        status.nodes[1].waits[0].kind = "jobs"
+        status.nodes[1].waits[0].what = "timeout"
+        status.nodes[1].waits[0].reason = "over 1 s"
+        let findings = ClusterChecks.health(status)
+        #expect(findings.map(\.verdict) == [.warn])
+        #expect(findings.map(\.message) == ["scan-2 fails jobs that other nodes finish: timeout: over 1 s"])
+    }
+
     @Test func `dropped and blocked datagrams are named with their cure`() {
         var status = Ocr_V1_StatusResponse()
         status.answeredBy = "1"

@@ -19,6 +19,16 @@ import Wire
         #expect(figures.cost == 12 && figures.clusterCost == 22)
     }
 
+    @Test func `a node that fails the jobs which others finish is an unhealthy member`() {
+        var status = Ocr_V1_StatusResponse()
+        status.nodes = [Ocr_V1_NodeStatus(), Ocr_V1_NodeStatus()]
+        status.nodes[1].name = "scan-2"
+        status.nodes[1].waits = [.init()]
+        status.nodes[1].waits[0].kind = "jobs"
+        let figures = NodeFigures(status, failures: FailureSummary(), MachineGauges(directory: "/") { 0 })
+        #expect(figures.unhealthyMembers.map { [$0.0, $0.1] } == [["scan-2", "failing-jobs"]])
+    }
+
     @Test(arguments: [(1, 0.0), (4, 2), (300, 150)])
     func `the more nodes are scraped, the less often they ask each other`(count: Int, seconds: Double) {
         let figures = ClusterFigures()
