@@ -128,7 +128,8 @@ def large_row(settings: Settings) -> Row:
     count, jobs = size(settings, "LARGE_NODES", 200, 20), size(settings, "LARGE_JOBS", 100_000, 2_000)
     begin = time.monotonic()
     limit = LARGE_LIMIT_FACTOR * settings.limit_seconds
-    with ImageServer() as server, Fleet(product_binary(settings, "node"), count, limit) as fleet:
+    # The first node calls all others for each chunk and survey, which its equal share of two cores is too small for.
+    with ImageServer() as server, Fleet(product_binary(settings, "node"), count, limit, favours_first=True) as fleet:
         formed = time.monotonic()
         say(f"{count} nodes formed a cluster in {formed - begin:.0f} s")
         sources = server.sources(jobs)

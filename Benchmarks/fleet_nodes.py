@@ -67,9 +67,13 @@ def wait_for_spare_cpu() -> None:
 
 
 class Fleet:
-    """`with Fleet(...) as fleet`: nodes with one worker each that start in waves."""
+    """`with Fleet(...) as fleet`: nodes with one worker each that start in waves.
 
-    def __init__(self, binary: str, count: int, limit_seconds: float) -> None:
+    `favours_first` raises the scheduling priority of the node that takes the commands, if the user may do that.
+    """
+
+    def __init__(self, binary: str, count: int, limit_seconds: float, favours_first: bool = False) -> None:
+        self.first_prefix = ["nice", "-n", "-10"] if favours_first else []
         self.binary, self.count, self.limit_seconds = binary, count, limit_seconds
         self.processes: list[subprocess.Popen[bytes]] = []
         self.environment = {name: value for name, value in recogniser_environment().items()
@@ -103,7 +107,8 @@ class Fleet:
             with (self.folder / f"n{index}.log").open("wb") as log:
                 # In sessions of their own, Linux would give each node an equal share, whatever its workers' niceness.
                 self.processes.append(spawn(
-                    [self.binary, "start", "--data-dir", str(self.folder / f"n{index}"), "--name", f"n{index}",
+                    [*([] if index else self.first_prefix),
+                     self.binary, "start", "--data-dir", str(self.folder / f"n{index}"), "--name", f"n{index}",
                      "--key", str(self.folder / "key"), "--listen", f"127.0.0.1:{port}"],
                     cwd=self.folder, env=self.environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                     process_group=0))
@@ -145,9 +150,11 @@ class Fleet:
         """Submits the sources as batch `b`. Raises Failed unless each became a job."""
         path = self.folder / "sources"
         path.write_text("".join(f"{source}\n" for source in sources))
-        new = json.loads(self.command("submit", "-", "--batch", "b", "--json", stdin=path).out)["new"]
-        if new != len(sources):
-            raise Failed(f"{new:,} of {len(sources):,} sources became jobs")
+        counts = json.loads(self.command("submit", "-", "--batch", "b", "--json", stdin=path).out)
+        # A job that is sent again, to another replica, is already known there.
+        accepted = counts["new"] + counts["known"]
+        if accepted != len(sources):
+            raise Failed(f"{accepted:,} of {len(sources):,} sources became jobs: {counts}")
 
     def cpu_seconds(self) -> float:
         """CPU time of all node processes, without their workers. Finer than the ticks of /proc/PID/stat."""
