@@ -23,7 +23,8 @@ extension Coordinator {
             return answer(request, refused, in: &step)
         }
         var pending = PendingSubmission(
-            request: request, batch: id, deadline: step.now + timing.submission, nextLook: step.now + timing.resend)
+            request: request, batch: id, deadline: step.now + stretched(timing.submission),
+            nextLook: step.now + stretched(timing.resend))
         pending.admission.copies = Int.max
         pending.admission.wantedCopies = wantedCopies
         let accepted = entries.prefix(Limits.submissionChunkCount).filter { $0.specification.batch == id }
@@ -35,7 +36,12 @@ extension Coordinator {
             try step.ledger.noteOrigin(of: ownFiles.map(\.key), batch: id)
             let number = takeNumber()
             pending.parts[number] = PendingSubmission.Part(entries: part, primary: primary)
-            try ask(primary, toAdmit: part, to: batch, number: number, in: &step)
+            // A chunk has few jobs per primary in a large cluster. Parts that leave together share calls and commits.
+            if !isSmallCluster, submissions.pipes[primary] != nil {
+                submissions.pipes[primary]?.waiting.append((request, number))
+            } else {
+                try ask(primary, toAdmit: part, to: batch, number: number, in: &step)
+            }
         }
         submissions.byRequest[request] = pending
         if !own.isEmpty {
@@ -52,6 +58,31 @@ extension Coordinator {
     ) throws(LedgerError) {
         let floor = try floor(of: entries, in: batch.id, ledger: step.ledger)
         send(.admit(AdmitRequest(number: number, batch: batch, entries: entries, floor: floor)), to: primary, in: &step)
+        submissions.pipes[primary, default: (number, [])].asked = number
+    }
+
+    /// Sends the parts that have waited for a primary's answer.
+    private mutating func askNext(_ primary: NodeID, in step: inout Step<some Ledger>) throws(LedgerError) {
+        for (request, number) in submissions.pipes.removeValue(forKey: primary)?.waiting ?? [] {
+            guard let pending = submissions.byRequest[request], let part = pending.parts[number],
+                let batch = try step.ledger.batch(pending.batch)
+            else { continue }
+            try ask(primary, toAdmit: part.entries, to: batch, number: number, in: &step)
+        }
+    }
+
+    /// While answers arrive in a large cluster, the missing ones are probably queued, and asking again would delay them.
+    private mutating func postponeResends(at now: Instant) {
+        guard !isSmallCluster, let lastAnswer = submissions.lastAnswer else { return }
+        let look: Instant = lastAnswer + stretched(timing.resend)
+        let deadline: Instant = lastAnswer + stretched(timing.submission)
+        for (request, pending) in submissions.byRequest where now >= pending.nextLook && now < look {
+            submissions.byRequest[request]?.deadline = max(pending.deadline, deadline)
+            let isPostponed: Bool = pending.postponementsLeft > 0
+            submissions.byRequest[request]?.postponementsLeft =
+                isPostponed ? pending.postponementsLeft - 1 : PendingSubmission.postponementCount
+            if isPostponed { submissions.byRequest[request]?.nextLook = look }
+        }
     }
 
     /// Jobs by who admits them: this node, and others in their order. Where nobody is there for a shard, the job is kept here
@@ -69,7 +100,8 @@ extension Coordinator {
 
     /// Asks again where no answer has come, the primaries of now; gives up at the deadline.
     mutating func resendSubmissions(in step: inout Step<some Ledger>) throws(LedgerError) {
-        let next = step.now + timing.resend
+        postponeResends(at: step.now)
+        let next = step.now + stretched(timing.resend)
         for (request, pending) in submissions.byRequest.inOrder where step.now >= pending.nextLook {
             guard step.now < pending.deadline, let batch = try step.ledger.batch(pending.batch),
                 !batch.isRemoved
@@ -105,13 +137,15 @@ extension Coordinator {
     mutating func handleAdmitted(_ answer: AdmitAnswer, from peer: NodeID, in step: inout Step<some Ledger>)
         throws(LedgerError)
     {
+        submissions.lastAnswer = step.now
+        if submissions.pipes[peer]?.asked == answer.number { try askNext(peer, in: &step) }
         guard let (request, pending) = submissions.byRequest.first(where: { $0.value.parts[answer.number] != nil }),
             pending.parts[answer.number]?.primary == peer
         else { return }
         try merge(answer.marks, into: pending.batch, isOwn: true, in: &step)
         submissions.byRequest[request]?.parts[answer.number] = nil
         // The first chunk in a large cluster waits for a connection to every primary: only silence ends the wait.
-        let deadline = step.now + timing.submission
+        let deadline = step.now + stretched(timing.submission)
         submissions.byRequest[request]?.deadline = deadline
         submissions.byRequest[request]?.isExtended = false
         submissions.byRequest[request]?.add(
@@ -124,6 +158,7 @@ extension Coordinator {
     private mutating func settle(_ request: RequestID, in step: inout Step<some Ledger>) {
         guard let pending = submissions.byRequest[request], pending.parts.isEmpty, pending.ownParts == 0 else { return }
         submissions.byRequest[request] = nil
+        if submissions.byRequest.isEmpty { submissions.pipes = [:] }
         var admission = pending.admission
         if admission.copies == Int.max { admission.copies = 0 }
         answer(request, admission, in: &step)
@@ -210,8 +245,8 @@ extension Coordinator {
         try awaitCopies(
             PendingAdmission(
                 asker: asker, admission: admission, owed: isBroken(by: .confirmWithoutCopies) ? [:] : owed,
-                shards: shards, table: placement.table, deadline: step.now + timing.copies, batch: batch.id,
-                marks: marks),
+                shards: shards, table: placement.table, deadline: step.now + stretched(timing.copies),
+                batch: batch.id, marks: marks),
             in: &step)
     }
 

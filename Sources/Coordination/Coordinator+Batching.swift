@@ -15,6 +15,8 @@ struct ReplicationBatch: Sendable {
     var acknowledgements: [NodeID: [[CopyReceipt]]] = [:]
     /// Receipts of peers, in order of arrival.
     var receipts: [(peer: NodeID, receipts: [CopyReceipt])] = []
+    /// Whether the batch began while the node was starved.
+    var isLong: Bool = false
 }
 
 extension CoordinatorInput {
@@ -38,11 +40,23 @@ extension CopyBatch {
 extension Coordinator {
     /// The delay grows with the cluster, so that a node makes about the same number of deliveries per second at any size.
     private static let batchingPerPeer: Duration = .milliseconds(125)
+    private static let starvedBatchingFactor: Int = 10
 
     private var batchingDelay: Duration { min(timing.batching, Self.batchingPerPeer * members.alivePeers.count) }
 
+    /// A starved node finishes few jobs per second, so it collects results for longer than the usual limit.
+    var copyDelay: Duration {
+        guard stretch > 1 else { return batchingDelay }
+        return min(timing.batching * Self.starvedBatchingFactor, Self.batchingPerPeer * members.alivePeers.count)
+    }
+
     /// A node without work has nothing to wait for, and `wait` needs its last results.
-    private var isBatching: Bool { takesWork && !claims.isEmpty && batchingDelay > .zero }
+    private var isBatching: Bool {
+        takesWork && (!claims.isEmpty || stretch > 1 && backlog > 0) && batchingDelay > .zero
+    }
+
+    /// Receipts must not wait as long as `copyDelay`: their receiver may not be starved, and would send its copies again.
+    private var isBatchingReceipts: Bool { isBatching && stretch == 1 && !replicationBatch.isLong }
 
     /// Whether the mark of an attempt may reach the replicas late. It tells them that a job may have killed its node, so it is
     /// urgent from the second attempt on, and while any death is recent.
@@ -55,7 +69,8 @@ extension Coordinator {
         for replica in placement.replicas(of: key) where replica != node {
             try step.ledger.owe(key, to: replica)
             replicationBatch.targets.insert(replica)
-            timers.start(.batching, at: step.now + batchingDelay)
+            if timers[.batching] == nil { replicationBatch.isLong = stretch > 1 }
+            timers.start(.batching, at: step.now + copyDelay)
         }
     }
 
@@ -65,7 +80,7 @@ extension Coordinator {
     ) {
         let count = replicationBatch.acknowledgements[peer, default: []].reduce(receipts.count) { $0 + $1.count }
         // The sender's window must not fill with copies that are committed here.
-        guard isBatching, batch.isProgress, members.isServing(peer), count < Limits.replicationChunkCount else {
+        guard isBatchingReceipts, batch.isProgress, members.isServing(peer), count < Limits.replicationChunkCount else {
             return send(.receipts(receipts), to: peer, in: &step)
         }
         replicationBatch.acknowledgements[peer, default: []].append(receipts)
@@ -84,7 +99,7 @@ extension Coordinator {
     ) throws(LedgerError) {
         replicationBatch.receipts.append((peer, receipts))
         let isAwaited = !submissions.admitted.isEmpty || peers[peer]?.isWindowFull ?? true
-        if isBatching, !isAwaited, replicationBatch.receipts.count < Limits.stepInputCount {
+        if isBatchingReceipts, !isAwaited, replicationBatch.receipts.count < Limits.stepInputCount {
             timers.start(.batching, at: step.now + batchingDelay)
         } else {
             try applyReceipts(in: &step)

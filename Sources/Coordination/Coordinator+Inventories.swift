@@ -47,11 +47,20 @@ extension Coordinator {
         if isOwn { inventories.unshared.insert(id) }
     }
 
+    /// Whether an update replaces the base of a cell in one of this node's shards.
+    private func bringsBase(_ update: Inventory, of id: BatchID, ledger: some Ledger) throws(LedgerError) -> Bool {
+        for (cell, marks) in update.cells where marks.floor > 0 && ownShards.replica.contains(cell.shard) {
+            let known: CellMarks = try ledger.inventory(of: id)[cell]
+            if CellMarks.merge(known, marks).marks.first != known.marks.first { return true }
+        }
+        return false
+    }
+
     mutating func spreadSoon(at now: Instant) {
         guard timers[.catalogue] != nil else { return }
         catalogue.isSpreading = true
         let crowd = max(1, members.alivePeers.count / Self.spreadingNodeCount)
-        timers.bringForward(.catalogue, to: now + Self.spreadInterval * crowd)
+        timers.bringForward(.catalogue, to: now + stretched(Self.spreadInterval * crowd))
     }
 
     // MARK: Comparing

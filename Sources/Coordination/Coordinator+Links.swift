@@ -17,7 +17,8 @@ extension Coordinator {
 
     mutating func watchLink(sending message: CoordinationMessage, to peer: NodeID, at now: Instant) {
         guard let exchange = LinkExchange(request: message), isWatched(peer) else { return }
-        links.noteRequest(exchange, to: peer, at: now + answerDelay(of: message))
+        let allowance: Duration = answerDelay(of: message) + stretched(LinkWatch.patience) - LinkWatch.patience
+        links.noteRequest(exchange, to: peer, at: now + allowance)
     }
 
     mutating func watchLink(receiving message: CoordinationMessage, from peer: NodeID) {
@@ -85,6 +86,9 @@ extension Submissions {
     }
 
     fileprivate mutating func resendSoon(at now: Instant) {
-        for request in byRequest.keys { byRequest[request]?.nextLook = now }
+        for request in byRequest.keys {
+            byRequest[request]?.nextLook = now
+            byRequest[request]?.postponementsLeft = 0
+        }
     }
 }

@@ -85,7 +85,7 @@ extension Coordinator {
             guard !copies.isEmpty else { return }
             let batches = try step.ledger.batches(of: copies.map(\.record))
             peer.unanswered += copies.count
-            peer.resendAt = step.now + timing.resend
+            peer.resendAt = step.now + stretched(timing.resend)
             counters.copiesSent += copies.count
             send(.copies(CopyBatch(batches: batches, copies: copies)), to: target, in: &step)
         }
@@ -127,6 +127,8 @@ extension Coordinator {
                 let record = try step.ledger.record(key), record.stamp == receipt.stamp
             {
                 droppable.append(receipt.stamp)
+                // A busy thief always has results under way. Handing them over too would compare whole shards with strangers.
+                if !isSmallCluster { handOver.end(layout.shard(of: key)) }
             }
         }
         if !droppable.isEmpty { _ = try step.ledger.drop(droppable) }
@@ -138,7 +140,7 @@ extension Coordinator {
             // A receipt that came twice was counted twice: another one may be lost.
             isWaiting = oldest.sequence <= state.cursor
         }
-        state.resendAt = isWaiting ? step.now + timing.resend : nil
+        state.resendAt = isWaiting ? step.now + stretched(timing.resend) : nil
         peers[peer] = state
     }
 

@@ -11,6 +11,9 @@ extension Coordinator {
     private static let hurriedTries = 8
     /// While nobody is known to have waiting work, idle nodes together ask as often as this many would.
     private static let askingNodeCount: Int = 25
+    /// The pause of a starved thief after a refusal or timeout. Most requests in a large cluster cost two handshakes, so
+    /// at the usual pace the idle nodes of an overloaded machine would take the CPU that the last jobs need.
+    private static let starvedPause: Duration = .seconds(60)
     /// After so long without any sign of work a thief waits for news of loads.
     private static let workMemory = Duration.seconds(60)
 
@@ -59,6 +62,7 @@ extension Coordinator {
             timers[.stealing] = nil
             return
         }
+        if step.now < thief.quietUntil { timers[.stealing] = thief.quietUntil }
         if timers.isAhead(.stealing, at: step.now) { return }
         guard let victim = chooseVictim(at: step.now) else {
             timers[.stealing] = nil
@@ -130,6 +134,7 @@ extension Coordinator {
         let spare = min(Duration.nanoseconds(waitingWork / Int64(2 * slots.count)), timing.lowWater / 2)
         timers[.stealing] = now + jittered(max(min(doubled, ceiling), spare))
         thief.lastVictim = nil
+        if stretch > 1 { thief.quietUntil = now + jittered(Self.starvedPause) }
     }
 
     /// A victim's answer. Jobs that came too late, or to a node that takes none any more, go back.

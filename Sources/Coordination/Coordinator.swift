@@ -154,6 +154,12 @@ package struct Coordinator: Sendable {
     var layout: ShardLayout { configuration.layout }
     var timing: CoordinatorTiming { configuration.timing }
 
+    /// Above 1 while this node is starved (docs/internals/membership.md#overload).
+    private(set) var stretch: Int = 1
+
+    /// A wait for peers, lengthened on a starved node, where repeating a request only adds load. A drain cannot wait.
+    func stretched(_ duration: Duration) -> Duration { drain == nil ? duration * stretch : duration }
+
     func isBroken(by sabotage: Sabotage) -> Bool { configuration.sabotage.contains(sabotage) }
 
     mutating func takeNumber() -> UInt64 {
@@ -224,7 +230,9 @@ package struct Coordinator: Sendable {
         case .members(let list):
             try handleMembers(list, in: &step)
             noteHealth(of: list, in: &step)
-        case .loads(let list): handleLoads(list, at: step.now)
+        case .loads(let list, let stretch):
+            self.stretch = stretch
+            handleLoads(list, at: step.now)
         case .message(let message, let sender):
             try handle(message, from: sender, in: &step)
         }

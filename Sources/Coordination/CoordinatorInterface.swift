@@ -163,7 +163,8 @@ package enum CoordinatorInput: Hashable, Sendable {
     /// made alone.
     case members([ClusterMember])
     /// What was heard anew; what is not among it stays as it was.
-    case loads([MemberLoad])
+    /// `stretch` is above 1 while this node is short of CPU; see `Membership.gossipStretch`.
+    case loads([MemberLoad], stretch: Int = 1)
     /// A message of a member, checked for its limits.
     case message(CoordinationMessage, from: NodeID)
 }

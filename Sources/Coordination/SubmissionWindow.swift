@@ -17,6 +17,9 @@ package struct SubmissionWindow: Sendable {
     /// What an answer should take: a fraction of the time for which a primary waits for copies.
     private static let aim = Duration.seconds(1)
 
+    /// Each chunk costs a call to every primary, so a large cluster always gets enough chunks for this many jobs per node.
+    private static let leastJobsPerNode: Int = 100
+
     private var size = 1
     private var count = 0
 
@@ -24,9 +27,11 @@ package struct SubmissionWindow: Sendable {
 
     /// Counts one more chunk; nil while an answer has to come first.
     ///
-    /// - Parameter isAlone: no other node is alive, and so no time runs out.
-    package mutating func begin(at now: Instant, isAlone: Bool) -> Flight? {
-        guard count < (isAlone ? Limits.submissionFlightCount : size) else { return nil }
+    /// - Parameter nodeCount: the live nodes. On a single one no time runs out.
+    package mutating func begin(at now: Instant, nodeCount: Int) -> Flight? {
+        let least: Int = nodeCount * Self.leastJobsPerNode / Limits.submissionChunkCount
+        let limit: Int = Limits.submissionFlightCount
+        guard count < (nodeCount == 1 ? limit : min(max(size, least), limit)) else { return nil }
         count += 1
         return Flight(since: now, count: count)
     }

@@ -20,6 +20,9 @@ struct PendingSubmission: Sendable {
     var nextLook: Instant
     /// Whether the deadline was moved because a primary stopped answering.
     var isExtended = false
+    /// How often the next retransmission may still be postponed because other answers keep arriving.
+    var postponementsLeft: Int = PendingSubmission.postponementCount
+    static let postponementCount: Int = 5
 
     /// A primary has admitted some of the jobs. The part with the fewest copies counts.
     mutating func add(new: Int, known: Int, changed: Int, copies: Int) {
@@ -71,6 +74,10 @@ struct Submissions: Sendable {
 
     var byRequest: [RequestID: PendingSubmission] = [:]
     var admitted: [PendingAdmission] = []
+    /// Of each primary that has not answered its latest request: that request's number, and the parts that wait for it.
+    var pipes: [NodeID: (asked: UInt64, waiting: [(request: RequestID, number: UInt64)])] = [:]
+    /// When any primary last answered.
+    var lastAnswer: Instant?
     /// The latest answers to peers.
     private var answered: [AnsweredAdmission] = []
 

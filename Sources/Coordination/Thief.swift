@@ -12,6 +12,8 @@ struct Thief: Sendable {
 
     var asked: Asked?
     var refusals = 0
+    /// No request is sent before this time.
+    var quietUntil: Instant = .origin
     /// The node that granted the latest request, if any did.
     var lastVictim: NodeID?
     /// Nodes that a victim said have work, or that this one found to have some.

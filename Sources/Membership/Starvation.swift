@@ -32,8 +32,8 @@ extension Membership {
     /// every suspicion costs every member, so failure detection at its usual pace would keep overloaded machines overloaded.
     var stretch: Int { table.presentCount > Self.smallClusterCount ? starvation.stretch : 1 }
 
-    /// The factor on the intervals of gossip and exchanges.
-    var gossipStretch: Int { min(stretch, Self.greatestGossipStretch) }
+    /// The factor on the intervals of gossip and exchanges, and on the coordinator's waits for its peers.
+    package var gossipStretch: Int { min(stretch, Self.greatestGossipStretch) }
 
     /// The factor on the probe interval and timeout.
     var probeMultiplier: Int { max(health.multiplier, stretch) }

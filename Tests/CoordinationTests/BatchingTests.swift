@@ -98,6 +98,53 @@ struct LargeClusterTrafficTests {
         #expect(met.count < 15)
     }
 
+    @Test(arguments: [false, true])
+    func `chunks wait for a primary's previous answer, even a lost one, and all arrive`(isLost: Bool) throws {
+        let cluster = try MiniCluster(20)
+        let asked = cluster.members[0]
+        try cluster.open(at: asked)
+        asked.replies = []
+        cluster.holds = { _, _, message in if case .admit = message { true } else { false } }
+        for chunk in 0..<5 { try cluster.submit(chunk * 200..<(chunk + 1) * 200, at: asked) }
+        #expect(Set(Dictionary(grouping: cluster.heldBack, by: \.to).values.map(\.count)) == [1])
+        cluster.holds = nil
+        if isLost { cluster.heldBack = [] }
+        cluster.release()
+        try cluster.advance(isLost ? .seconds(6) : .zero)
+        let counts = asked.replies.map { if case .submitted(let admission) = $0 { admission.new } else { 0 } }
+        #expect(counts == Array(repeating: 200, count: 5))
+    }
+
+    @Test(arguments: [1, 4]) func `a starved node collects results for longer`(stretch: Int) throws {
+        let cluster = try MiniCluster(60, slots: 1)
+        try cluster.open(at: cluster.members[0])
+        try cluster.advance(.seconds(30))
+        let busy = cluster.primary(of: 0)
+        try cluster.submit((0..<1_000).filter { cluster.primary(of: $0) === busy }.prefix(20), at: busy)
+        try cluster.advance(.seconds(30))
+        try cluster.step(busy, [.loads([], stretch: stretch)])
+        let running = try #require(busy.running.first)
+        try cluster.end(running, at: busy)
+        func copyCount() throws -> Int {
+            try cluster.members.count { try $0.ledger.record(running.assignment.key)?.outcome == .done }
+        }
+        try cluster.advance(.seconds(4))
+        #expect(try copyCount() == (stretch == 1 ? 3 : 1))
+        try cluster.advance(.seconds(4))
+        #expect(try copyCount() == 3)
+    }
+
+    @Test(arguments: [1, 4]) func `a starved node waits longer before it asks a primary again`(stretch: Int) throws {
+        let cluster = try MiniCluster(20)
+        let asked = cluster.members[0]
+        try cluster.open(at: asked)
+        try cluster.step(asked, [.loads([], stretch: stretch)])
+        cluster.holds = { _, _, message in if case .admit = message { true } else { false } }
+        try cluster.submit(0..<200, at: asked)
+        try cluster.advance(.seconds(12))
+        #expect(Set(Dictionary(grouping: cluster.heldBack, by: \.to).values.map(\.count)) == [stretch == 1 ? 3 : 1])
+    }
+
     @Test func `a forming cluster compares with two partners at a time, and ends synced`() throws {
         let cluster = try MiniCluster(20, replicas: 20)
         cluster.holds = { _, _, message in if case .digests = message { true } else { false } }

@@ -253,6 +253,24 @@ struct StealingTests {
         #expect(try cluster.record(number, at: node)?.outcome == .done)
     }
 
+    @Test(arguments: [false, true])
+    func `a starved thief pauses after a refusal, and then asks again`(isStarved: Bool) throws {
+        let cluster = try MiniCluster(2)
+        let (victim, thief) = (cluster.members[0], cluster.members[1])
+        let outdated = LoadFigures(workers: 2, busy: 2, backlog: 1_000, isAccepting: true)
+        func requestCount(inSeconds seconds: Int) throws -> Int {
+            cluster.sent = []
+            for _ in 0..<seconds {
+                let news = [MemberLoad(id: victim.id, figures: outdated, age: .zero)]
+                try cluster.step(thief, [.loads(news, stretch: isStarved ? 2 : 1)])
+                try cluster.advance(.seconds(1))
+            }
+            return cluster.sent.count { if case .steal = $0.message { $0.from == thief.id } else { false } }
+        }
+        let (early, late) = (try requestCount(inSeconds: 40), try requestCount(inSeconds: 40))
+        #expect(isStarved ? early == 1 && late == 1 : early >= 20 && late >= 20, "\(early), \(late)")
+    }
+
     @Test("A job that takes far too long is run a second time by an idle node; the first result counts")
     func backup() throws {
         let (cluster, victim, thief, _) = try uneven(60)

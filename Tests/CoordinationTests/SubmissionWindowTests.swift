@@ -6,12 +6,12 @@ import Testing
 
 @Suite struct SubmissionWindowTests {
     /// 1,000 chunks through a cluster that takes them one after the other, and is 100 ms away.
-    private func submit(each: Duration, isAlone: Bool = false) -> (longest: Duration, total: Duration, most: Int) {
+    private func submit(each: Duration, nodeCount: Int = 3) -> (longest: Duration, total: Duration, most: Int) {
         var window = SubmissionWindow()
         var flights: [(flight: SubmissionWindow.Flight, end: Instant)] = []
         var (now, longest, most) = (Instant.origin, Duration.zero, 0)
         for _ in 0..<1_000 {
-            while let flight = window.begin(at: now, isAlone: isAlone) {
+            while let flight = window.begin(at: now, nodeCount: nodeCount) {
                 let end = max(now + .milliseconds(100), flights.last?.end ?? now) + each
                 flights.append((flight, end))
                 longest = max(longest, end - now)
@@ -33,6 +33,11 @@ import Testing
     }
 
     @Test func `a node alone takes as many as may share a commit`() {
-        #expect(submit(each: .milliseconds(300), isAlone: true).most == Limits.submissionFlightCount)
+        #expect(submit(each: .milliseconds(300), nodeCount: 1).most == Limits.submissionFlightCount)
+    }
+
+    @Test(arguments: [(19, 1), (200, 20), (5_000, Limits.submissionFlightCount)])
+    func `a slow cluster gets about a hundred jobs per node at a time`(nodeCount: Int, chunkCount: Int) {
+        #expect(submit(each: .seconds(2), nodeCount: nodeCount).most == chunkCount)
     }
 }

@@ -341,8 +341,8 @@ private final class SubmissionPace: Sendable {
     func begin() async throws(CancellationError) -> SubmissionWindow.Flight {
         var answers = answered.stream.makeAsyncIterator()
         repeat {
-            let isAlone = loop.snapshot?.placement.alive.count == 1
-            if let flight = window.withLock({ $0.begin(at: loop.now, isAlone: isAlone) }) { return flight }
+            let nodeCount = loop.snapshot?.placement.alive.count ?? 0
+            if let flight = window.withLock({ $0.begin(at: loop.now, nodeCount: nodeCount) }) { return flight }
         } while await answers.next() != nil
         throw CancellationError()
     }

@@ -79,7 +79,7 @@ final class MemberFeed: Sendable {
             guard let figures = member.load?.figures else { continue }
             costs.note(MachineCost(perHour: figures.costPerHour, spent: figures.costSoFar), of: member.identity.id)
         }
-        tell(.loads(MemberNews.loads(members, at: time)))
+        tell(.loads(MemberNews.loads(members, at: time), stretch: core.gossipStretch))
     }
 
     /// The first join has succeeded, or was looked for for long enough.

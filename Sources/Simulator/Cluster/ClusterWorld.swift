@@ -123,7 +123,7 @@ package final class ClusterWorld {
         node.isViewStale = true
         tellMembers(node)
         let loads = MemberNews.loads(node.member.core.members, at: node.member.local(now))
-        if !loads.isEmpty { take(.loads(loads), by: node) }
+        if !loads.isEmpty { take(.loads(loads, stretch: node.member.core.gossipStretch), by: node) }
     }
 
     // MARK: Steps

@@ -61,7 +61,7 @@ extension TraceHash {
                 add(member.id)
                 add(member.boot.rawValue << 8 | UInt64(member.standing.rawValue) << 1 | (member.isAlive ? 1 : 0))
             }
-        case .loads(let loads):
+        case .loads(let loads, _):
             for load in loads { add(load.figures.backlog) }
         case .message(let message, let sender):
             add(sender)
