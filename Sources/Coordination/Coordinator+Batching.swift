@@ -30,8 +30,8 @@ extension CoordinatorInput {
 }
 
 extension CopyBatch {
-    /// Whether these are only results and attempts of work in progress, whose receipts no client waits for.
-    fileprivate var isProgress: Bool {
+    /// Whether these are only results and attempts of work in progress.
+    var isProgress: Bool {
         copies.contains { $0.result != nil }
             && copies.allSatisfy { $0.sequence > 0 && $0.record.epoch == 0 && $0.record.attempts > 0 }
     }
@@ -76,11 +76,11 @@ extension Coordinator {
 
     /// Sends the receipts for a peer's copies, now or with the next batch.
     mutating func acknowledge(
-        _ batch: CopyBatch, with receipts: [CopyReceipt], to peer: NodeID, in step: inout Step<some Ledger>
+        _ receipts: [CopyReceipt], to peer: NodeID, isAwaited: Bool, in step: inout Step<some Ledger>
     ) {
         let count = replicationBatch.acknowledgements[peer, default: []].reduce(receipts.count) { $0 + $1.count }
         // The sender's window must not fill with copies that are committed here.
-        guard isBatchingReceipts, batch.isProgress, members.isServing(peer), count < Limits.replicationChunkCount else {
+        guard isBatchingReceipts, !isAwaited, members.isServing(peer), count < Limits.replicationChunkCount else {
             return send(.receipts(receipts), to: peer, in: &step)
         }
         replicationBatch.acknowledgements[peer, default: []].append(receipts)

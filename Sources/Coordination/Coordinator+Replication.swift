@@ -152,6 +152,7 @@ extension Coordinator {
     ) throws(LedgerError) {
         try merge(Catalogue(batches: batch.batches), in: &step)
         var receipts: [CopyReceipt] = []
+        var isAwaited: Bool = !batch.isProgress
         for copy in batch.copies.prefix(Limits.replicationChunkCount) {
             let record = copy.record
             guard record.isConsistent, (record.outcome == .done) == (copy.result != nil),
@@ -172,6 +173,8 @@ extension Coordinator {
                 handOver.noteEntrusted(layout.shard(of: record.key), by: sender)
             }
             let effect = try merge(record, result: copy.result, ledger: step.ledger)
+            // A job that started as it was admitted looks like progress, but its client waits for the receipt.
+            if effect.old == nil { isAwaited = true }
             if let old = effect.old, Record.diverges(old, record) {
                 step.report(.diverged(record.key, record.specification.source))
             }
@@ -189,7 +192,7 @@ extension Coordinator {
                 try noteProgress(effect, in: &step)
             }
         }
-        if !receipts.isEmpty { acknowledge(batch, with: receipts, to: sender, in: &step) }
+        if !receipts.isEmpty { acknowledge(receipts, to: sender, isAwaited: isAwaited, in: &step) }
     }
 
     /// The sender's copy was older or incomplete: it is told, if it is to keep one.

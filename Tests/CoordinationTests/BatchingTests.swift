@@ -75,6 +75,19 @@ struct BatchingTests {
         #expect(copies == [3])
     }
 
+    @Test func `a job that starts at once is confirmed without delay, beside a result`() throws {
+        let cluster = try MiniCluster(3, slots: 2)
+        let primary = cluster.members[0]
+        try cluster.open(at: primary)
+        try cluster.advance(.seconds(30))
+        let numbers = cluster.members.map { member in (0..<100).filter { cluster.primary(of: $0) === member } }
+        try cluster.submit(numbers.flatMap { $0.prefix(2) }, at: primary)
+        _ = try finish(1, at: primary, in: cluster)
+        primary.replies = []
+        try cluster.submit([numbers[0][2]], at: primary)
+        #expect(primary.replies.map { if case .submitted(let admission) = $0 { admission.copies } else { 0 } } == [3])
+    }
+
     @Test func `after a death, replicas hear of an attempt as it starts`() throws {
         let (cluster, busy) = try busyCluster(jobs: 20)
         try cluster.crash(cluster.members[2])
@@ -143,6 +156,26 @@ struct LargeClusterTrafficTests {
         try cluster.submit(0..<200, at: asked)
         try cluster.advance(.seconds(12))
         #expect(Set(Dictionary(grouping: cluster.heldBack, by: \.to).values.map(\.count)) == [stretch == 1 ? 3 : 1])
+    }
+
+    @Test func `a busy thief does not compare the shard that it steals from`() throws {
+        let cluster = try MiniCluster(20, slots: 1)
+        let (victim, shard) = (cluster.primary(of: 0), cluster.shard(of: 0))
+        let thief = try #require(cluster.members.first { !cluster.replicaSet(of: 0).contains($0.id) })
+        try cluster.open(at: victim)
+        try cluster.advance(.seconds(30))
+        try cluster.submit((0...).lazy.filter { cluster.shard(of: $0) == shard }.prefix(200), at: victim)
+        cluster.sent = []
+        let load = LoadFigures(workers: 1, busy: 1, backlog: 100, isAccepting: true)
+        for _ in 0..<60 {
+            try cluster.step(thief, [.loads([MemberLoad(id: victim.id, figures: load, age: .zero)])])
+            try cluster.advance(.seconds(1))
+            try cluster.end(try #require(thief.running.first), at: thief)
+        }
+        let offered = cluster.sent.filter { $0.from == thief.id }.flatMap {
+            if case .digests(let offer) = $0.message { offer.shards.map(\.shard) } else { [ShardIndex]() }
+        }
+        #expect(!offered.contains(shard))
     }
 
     @Test func `a forming cluster compares with two partners at a time, and ends synced`() throws {
