@@ -22,6 +22,8 @@ package struct SubmissionWindow: Sendable {
 
     private var size = 1
     private var count = 0
+    /// Whether the window was full and has not yet emptied enough for the next burst.
+    private var isDraining: Bool = false
 
     package init() {}
 
@@ -31,7 +33,10 @@ package struct SubmissionWindow: Sendable {
     package mutating func begin(at now: Instant, nodeCount: Int) -> Flight? {
         let least: Int = nodeCount * Self.leastJobsPerNode / Limits.submissionChunkCount
         let limit: Int = Limits.submissionFlightCount
-        guard count < (nodeCount == 1 ? limit : min(max(size, least), limit)) else { return nil }
+        let room: Int = nodeCount == 1 ? limit : min(max(size, least), limit)
+        // Only chunks that arrive together share calls, so a large cluster gets them in bursts.
+        isDraining = count >= room || isDraining && count > room - min(least, room) * 3 / 4
+        guard !isDraining else { return nil }
         count += 1
         return Flight(since: now, count: count)
     }

@@ -15,8 +15,9 @@ package enum TransportLimits {
     package static let deliverTotalCount = 64
     /// The largest delivery that goes into a stream. Larger ones are calls, which bound the receiver's memory.
     package static let streamedDeliveryByteCount: Int = 64 << 10
-    /// A delivery stream is opened by two calls within this time, and ends after this time without a message.
-    package static let deliveryStreamIdleTime: Duration = .seconds(20)
+    /// A delivery stream is opened by two calls within this time, and ends after this time without a message. It lies
+    /// between the longest batching delay and `streamSilence`.
+    package static let deliveryStreamIdleTime: Duration = .seconds(45)
     /// A server ends a streaming call whose caller says nothing, or takes nothing, for so long.
     package static let streamSilence = Duration.seconds(60)
     /// HTTP/2 window on both sides: larger ones collapse under TLS, the server's default of 64 KiB is slow.

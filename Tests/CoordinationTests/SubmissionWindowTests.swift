@@ -36,6 +36,19 @@ import Testing
         #expect(submit(each: .milliseconds(300), nodeCount: 1).most == Limits.submissionFlightCount)
     }
 
+    @Test func `a large cluster gets its chunks in bursts`() {
+        var window = SubmissionWindow()
+        var flights: [SubmissionWindow.Flight] = []
+        var bursts: [Int] = []
+        for _ in 0...30 {
+            let before = flights.count
+            while let flight = window.begin(at: .origin, nodeCount: 200) { flights.append(flight) }
+            if flights.count > before { bursts.append(flights.count - before) }
+            window.end(flights.removeFirst(), at: .origin + .seconds(10))
+        }
+        #expect(bursts == [20, 15, 15])
+    }
+
     @Test(arguments: [(19, 1), (200, 20), (5_000, Limits.submissionFlightCount)])
     func `a slow cluster gets about a hundred jobs per node at a time`(nodeCount: Int, chunkCount: Int) {
         #expect(submit(each: .seconds(2), nodeCount: nodeCount).most == chunkCount)
