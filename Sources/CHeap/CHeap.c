@@ -8,3 +8,9 @@ void use_one_heap(void) {
     mallopt(M_ARENA_MAX, 1);
 #endif
 }
+
+void trim_heap(void) {
+#ifdef __GLIBC__
+    malloc_trim(0);
+#endif
+}

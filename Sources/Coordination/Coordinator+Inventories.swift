@@ -59,8 +59,12 @@ extension Coordinator {
     mutating func spreadSoon(at now: Instant) {
         guard timers[.catalogue] != nil else { return }
         catalogue.isSpreading = true
-        let crowd = max(1, members.alivePeers.count / Self.spreadingNodeCount)
-        timers.bringForward(.catalogue, to: now + stretched(Self.spreadInterval * crowd))
+        timers.bringForward(.catalogue, to: now + scaled(Self.spreadInterval))
+    }
+
+    /// An interval that grows with the cluster and on a starved node, because an inventory can take hundreds of kilobytes.
+    private func scaled(_ interval: Duration) -> Duration {
+        stretched(interval * max(1, members.alivePeers.count / Self.spreadingNodeCount))
     }
 
     // MARK: Comparing
@@ -189,7 +193,8 @@ extension Coordinator {
                 if waiting.isEmpty { try noteSpread(announcement.update, ledger: step.ledger) }
                 step.reply(.done, to: request)
             } else if step.now >= announcement.nextSend {
-                inventories.announcements[number]?.nextSend = step.now + Self.announcementResend
+                let next: Instant = step.now + scaled(Self.announcementResend)
+                inventories.announcements[number]?.nextSend = next
                 for peer in waiting { send(.inventory(.update(announcement.update)), to: peer, in: &step) }
             }
         }

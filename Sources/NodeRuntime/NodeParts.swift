@@ -124,9 +124,11 @@ struct NodeParts: Sendable {
         let parts = self
         let (loop, executor) = (engine.loop, engine.executor)
         let seed = engine.facts.id.bits.low ^ engine.facts.boot.rawValue
+        let heap = HeapTrimmer()
         let load = LoadReporter(loop: loop, departure: ending.departure, gossip: cluster.loop, costs: costs) {
             parts.costs.keep(isLast: false, logger)
             if let times = executor.times() { parts.waiting.note(times, at: loop.now) }
+            heap.trimIfDue(at: loop.now)
         }
         let keeper = service.sinkKeeper
         let sweeper = engine.sources.sweeper(logger: logger)

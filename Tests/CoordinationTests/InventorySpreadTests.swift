@@ -32,6 +32,23 @@ import Testing
         #expect(try weights(cluster) == Array(repeating: 50, count: 6))
     }
 
+    @Test(arguments: [(6, 4), (130, 1)])
+    func `a large cluster does not repeat an announcement to slow members`(nodeCount: Int, sendCount: Int) throws {
+        let cluster = try MiniCluster(nodeCount, replicas: 1)
+        let (asked, slow) = (cluster.members[0], cluster.members[5])
+        try cluster.open(at: asked)
+        cluster.holds = { _, to, message in if case .inventory(.update) = message { to == slow.id } else { false } }
+        let record = SubmissionRecord(id: 1, state: .finished, owner: asked.id, boot: Boot(1))
+        asked.replies = []
+        try cluster.step(asked, [.announce(cluster.request(), MiniCluster.batch, Inventory(submissions: [record]))])
+        try cluster.advance(.seconds(2))
+        let announcements = cluster.heldBack.count {
+            if case .inventory(.update(let update)) = $0.message { update.number != 0 } else { false }
+        }
+        #expect(announcements == sendCount)
+        #expect(asked.replies == [.done])
+    }
+
     @Test func `a replica raises a base whose author has not seen all jobs`() throws {
         let cluster = try MiniCluster(2, replicas: 1)
         let (primary, author) = (cluster.members[0], cluster.members[1])

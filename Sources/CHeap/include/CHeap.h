@@ -5,4 +5,7 @@
 /// Keeps all memory of the process in one heap. Before threads are made: those that there are keep theirs.
 void use_one_heap(void);
 
+/// Returns the free pages of all heaps to the kernel. Other threads cannot allocate meanwhile.
+void trim_heap(void);
+
 #endif
