@@ -24,6 +24,14 @@ import Testing
             }
         }
 
+        /// Merges in copies of some jobs that another cohort has admitted too.
+        mutating func widen(_ numbers: Range<Int>, to cohort: UInt32) {
+            keys = keys.map {
+                numbers.contains(Int($0.key.bits.low))
+                    ? HeldKey(key: $0.key, cohorts: $0.cohorts.union(CohortRange(cohort))) : $0
+            }
+        }
+
         mutating func lose(_ numbers: Range<Int>) { keys.removeAll { numbers.contains(Int($0.key.bits.low)) } }
     }
 
@@ -39,6 +47,30 @@ import Testing
         marks = marks.raised(to: held.holdings)
         #expect(marks.missing(in: held.holdings) == 3)
         #expect(!marks.isRestored(in: held.holdings, keys: held.keys))
+    }
+
+    @Test func `jobs of an earlier and a later cohort do not mask a loss in between`() {
+        var held = Held()
+        held.admit(0..<20, cohort: 1)
+        held.admit(20..<29, cohort: 2)
+        let marks = CellMarks().raised(to: held.holdings)
+        held.lose(20..<24)
+        held.widen(0..<13, to: 3)
+        #expect(marks.raised(to: held.holdings).missing(in: held.holdings) == 4)
+        #expect(!marks.isRestored(in: held.holdings, keys: held.keys))
+    }
+
+    @Test(arguments: [10, 3_000]) func `a job that three cohorts admitted is found for the middle one`(count: Int) {
+        var held = Held()
+        held.admit(0..<count, cohort: 1)
+        held.admit(count..<2 * count, cohort: 2)
+        held.widen(3..<5, to: 2)
+        let marks = CellMarks().raised(to: held.holdings)
+        held.widen(3..<5, to: 3)
+        #expect(marks.missing(in: held.holdings) == 0)
+        held.widen(7..<9, to: 3)
+        #expect(marks.missing(in: held.holdings) == 2)
+        #expect(marks.mayBeRestored(in: held.holdings) && marks.isRestored(in: held.holdings, keys: held.keys))
     }
 
     @Test func `the same number of other jobs does not satisfy a mark`() {

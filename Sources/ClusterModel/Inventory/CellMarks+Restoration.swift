@@ -34,9 +34,10 @@ extension CellMarks {
             let held = holdings.tally(mark.cohorts)
             lacking += KeyTally(count: mark.tally.count - held.count, checksum: mark.tally.checksum ^ held.checksum)
         }
-        let others = keys.filter { key in !marks.contains { $0.cohorts.overlaps(key.cohorts) } }
+        let others = keys.filter { key in !marks.contains { key.cohorts.counts(for: $0.cohorts) } }
+        let spanning = others.filter { key in marks.contains { $0.cohorts.overlaps(key.cohorts) } }
         let later = others.filter { key in marks.allSatisfy { key.cohorts.first > $0.cohort } }
-        return [hashes(later), hashes(others)].contains { candidates in
+        return [hashes(spanning), hashes(later), hashes(others)].contains { candidates in
             candidates.count <= subsetLimit
                 ? hasSubset(of: candidates, xor: lacking.checksum) : hasRun(in: candidates, lacking)
         }

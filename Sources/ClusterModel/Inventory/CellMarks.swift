@@ -1,8 +1,9 @@
 // What one cell of a batch must contain.
 //
 // Invariants:
-// - A mark describes jobs that some ledger really held. Jobs never leave a cohort, so a ledger that has every job
-//   satisfies every mark: there are no false alarms, however often a job was admitted.
+// - A mark describes jobs that some ledger really held, and no other job counts for it.
+// - A ledger that has every job satisfies every mark, unless three or more cohorts admitted one job. A middle one may then
+//   be short until `isRestored` has found the job.
 // - `merge` is commutative, associative and idempotent.
 
 /// A lower bound on the jobs of one cohort, or of all cohorts up to one.
@@ -24,8 +25,14 @@ package struct Mark: Hashable, Sendable {
 
     /// How many of its jobs a ledger lacks at least. Two different sets of equal size cannot contain each other.
     func shortfall(in holdings: CellHoldings) -> Int {
-        let held = holdings.tally(cohorts)
-        return held.count == tally.count && held != tally ? 1 : max(0, tally.count - held.count)
+        if isMet(by: holdings) || holdings.tally(where: cohorts.overlaps) == tally { return 0 }
+        return max(1, tally.count - holdings.tally(cohorts).count)
+    }
+
+    /// Whether the jobs that count for its cohorts suffice, without those that only span them.
+    fileprivate func isMet(by holdings: CellHoldings) -> Bool {
+        let held: KeyTally = holdings.tally(cohorts)
+        return held.count > tally.count || held == tally
     }
 
     fileprivate func precedes(_ other: Mark) -> Bool {
@@ -100,7 +107,7 @@ package struct CellMarks: Hashable, Sendable {
             highest = max(highest, cohort)
             if cohort > closed, UInt16(truncatingIfNeeded: cohort) == tenure { own = max(own ?? 0, cohort) }
         }
-        if let own, marks.allSatisfy({ $0.cohort != own || $0.shortfall(in: holdings) == 0 }) { return own }
+        if let own, marks.allSatisfy({ $0.cohort != own || $0.isMet(by: holdings) }) { return own }
         return min(highest >> 16 + 1, 0xFFFE) << 16 | UInt32(tenure)
     }
 

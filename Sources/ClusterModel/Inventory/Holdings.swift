@@ -3,7 +3,7 @@
 // Every job belongs to a cohort: the jobs that one process admitted to one shard while the shard's replicas stayed the
 // same. Jobs are counted per cohort, so jobs that are admitted after a loss cannot stand in for the lost ones.
 
-/// The cohorts that a job counts for. A job that two primaries admitted counts for both, and for those in between.
+/// The cohorts that admitted a job. Only the first and the last are known; others may lie between them.
 package struct CohortRange: Hashable, Sendable {
     package let first: UInt32
     package let last: UInt32
@@ -32,6 +32,12 @@ package struct CohortRange: Hashable, Sendable {
     package var packed: UInt64 { UInt64(first) << 32 | UInt64(~last) }
 
     package func overlaps(_ other: CohortRange) -> Bool { first <= other.last && other.first <= last }
+
+    /// Whether a job with these cohorts is known to belong to one of the others. Spanning a cohort is not enough: the job
+    /// would stand in for one that the cohort has lost.
+    package func counts(for other: CohortRange) -> Bool {
+        self == .any || (other.first...other.last).contains(first) || (other.first...other.last).contains(last)
+    }
 
     /// The smallest range that covers both.
     package func union(_ other: CohortRange) -> CohortRange {
@@ -101,9 +107,11 @@ package struct CellHoldings: Hashable, Sendable {
     package init() {}
 
     /// The jobs that count for any of these cohorts.
-    package func tally(_ cohorts: CohortRange) -> KeyTally {
+    package func tally(_ cohorts: CohortRange) -> KeyTally { tally { $0.counts(for: cohorts) } }
+
+    func tally(where isIncluded: (CohortRange) -> Bool) -> KeyTally {
         var sum = KeyTally()
-        for group in groups where group.cohorts.overlaps(cohorts) { sum += group.tally }
+        for group in groups where isIncluded(group.cohorts) { sum += group.tally }
         return sum
     }
 
