@@ -62,12 +62,6 @@ struct PendingAdmission: Sendable {
     }
 }
 
-/// An answer that may be asked for again, because it was lost.
-struct AnsweredAdmission: Sendable {
-    let peer: NodeID
-    let answer: AdmitAnswer
-}
-
 /// Submissions that were made through this node, and those that it has admitted as a primary.
 struct Submissions: Sendable {
     private static let answeredCount = 1_024
@@ -78,8 +72,9 @@ struct Submissions: Sendable {
     var pipes: [NodeID: (asked: UInt64, waiting: [(request: RequestID, number: UInt64)])] = [:]
     /// When any primary last answered.
     var lastAnswer: Instant?
-    /// The latest answers to peers.
-    private var answered: [AnsweredAdmission] = []
+    /// The latest answers to peers, which ask again if one is lost, and their order.
+    private var answered: [PendingAdmission.Asker: AdmitAnswer] = [:]
+    private var answerOrder: [PendingAdmission.Asker] = []
 
     var isEmpty: Bool { byRequest.isEmpty && admitted.isEmpty }
 
@@ -92,13 +87,12 @@ struct Submissions: Sendable {
     func isAwaited(by asker: PendingAdmission.Asker) -> Bool { admitted.contains { $0.asker == asker } }
 
     /// What a peer was told that asks once more.
-    func answer(to peer: NodeID, _ number: UInt64) -> AdmitAnswer? {
-        answered.last { $0.peer == peer && $0.answer.number == number }?.answer
-    }
+    func answer(to peer: NodeID, _ number: UInt64) -> AdmitAnswer? { answered[.peer(peer, number: number)] }
 
     mutating func keep(_ answer: AdmitAnswer, to peer: NodeID) {
-        answered.append(AnsweredAdmission(peer: peer, answer: answer))
-        if answered.count > Self.answeredCount { answered.removeFirst() }
+        let asker = PendingAdmission.Asker.peer(peer, number: answer.number)
+        if answered.updateValue(answer, forKey: asker) == nil { answerOrder.append(asker) }
+        if answerOrder.count > Self.answeredCount { answered[answerOrder.removeFirst()] = nil }
     }
 
     /// A peer has committed a copy.
