@@ -26,10 +26,17 @@ struct PrivateNode: Sendable {
     /// - Parameters:
     ///   - directory: its data directory, absolute; made where it is missing.
     ///   - flags: more flags of `node start`.
-    /// - Throws: `CommandFailure`, with exit code 3 when another command has the directory.
+    /// - Throws: `CommandFailure`, with exit code 3 when another command or a regular node has the directory.
     static func start(at directory: String, flags: [String]) async throws -> PrivateNode {
         try StartCommand.makeDirectory(directory)
         let file = directory + "/run.lock"
+        let former = await AdminProbe.processID(dataDirectory: directory).map { pid_t($0) }
+        // A busy node may not answer in time, and every private node has left that file.
+        if former.map({ !isPrivate($0) }) ?? (access(file, F_OK) != 0 && isInUse(directory)) {
+            throw CommandFailure(
+                "the node in \(directory) was not started by `node run`, and cannot be used for these sources",
+                hint: "omit --data-dir to use a temporary node", exitCode: 3)
+        }
         let lock = open(file, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
         guard lock >= 0 else {
             throw CommandFailure("\(file) cannot be created: \(String(cString: strerror(errno)).lowercased())")
@@ -41,20 +48,34 @@ struct PrivateNode: Sendable {
                 hint: "wait for it to finish, or choose another with --to",
                 exitCode: 3)
         }
-        try await awaitFormer(directory)
+        try await awaitFormer(directory, process: former)
         let process = try await StartCommand.spawn(
             ["start", "--data-dir", directory, "--listen", "127.0.0.1:0", "--serves", file] + flags,
             dataDirectory: directory, logPath: directory + "/node.log")
         return PrivateNode(dataDirectory: directory, process: process, lock: lock)
     }
 
+    private static func isInUse(_ directory: String) -> Bool {
+        let lock = open(directory + "/lock", O_RDWR | O_CLOEXEC)
+        guard lock >= 0 else { return false }
+        defer { close(lock) }
+        return flock(lock, LOCK_EX | LOCK_NB) != 0
+    }
+
+    /// Whether a process was started as a private node, or has ended since.
+    private static func isPrivate(_ process: pid_t) -> Bool {
+        let words = FileManager.default.contents(atPath: "/proc/\(process)/cmdline")?.split(separator: 0) ?? []
+        return words.isEmpty
+            ? process > 0 && kill(process, 0) != 0 && errno == ESRCH : words.contains(Data("--serves".utf8))
+    }
+
     /// The node of a command that was killed is about to end: waits for the lock of its data directory.
-    private static func awaitFormer(_ directory: String) async throws {
+    private static func awaitFormer(_ directory: String, process: pid_t?) async throws {
         let former = open(directory + "/lock", O_RDWR | O_CLOEXEC)
         guard former >= 0 else { return }
         defer { close(former) }
         guard flock(former, LOCK_EX | LOCK_NB) != 0 else { return }
-        if let process = await AdminProbe.processID(dataDirectory: directory) { kill(pid_t(process), SIGTERM) }
+        if let process { kill(process, SIGTERM) }
         try await OwnThread.run {
             while flock(former, LOCK_EX) != 0 {
                 guard errno == EINTR else {

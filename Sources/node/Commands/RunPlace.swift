@@ -2,6 +2,7 @@
 
 import Foundation
 import Glibc
+internal import NodeRuntime
 internal import Results
 
 /// The data directory for one destination: the same command finds the same one again.
@@ -38,6 +39,12 @@ struct RunPlace {
 
     /// The directory, made for this user alone.
     func makeDirectory() throws -> [UInt8] {
+        guard !belongsToAnotherUser else {
+            throw CommandFailure(
+                "\(HumanText.printable(directory)) is the data directory of another user's node, which is not running "
+                    + "or may be unable to read these sources",
+                hint: "omit --data-dir to use a temporary node, or run the command as that user", exitCode: 3)
+        }
         do {
             try StartCommand.makeDirectory(directory)
         } catch let failure as CommandFailure {
@@ -47,6 +54,16 @@ struct RunPlace {
         }
         return Array(directory.utf8)
     }
+
+    /// Files that a node of this user leaves there would keep the owner's node from starting. The package marks its directory
+    /// with the setgid bit before any node has run.
+    private var belongsToAnotherUser: Bool {
+        if let lock = FileStatus(directory + "/lock") { return lock.owner != geteuid() }
+        guard let status = FileStatus(directory) else { return false }
+        return status.owner != geteuid() && status.permissions == Self.packagePermissions
+    }
+
+    private static let packagePermissions: UInt32 = 0o2750
 
     /// Where programs of a user keep what they need again (XDG Base Directory Specification).
     static func stateFolder(_ environment: [String: String]) -> String {
