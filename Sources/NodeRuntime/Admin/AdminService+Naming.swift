@@ -31,7 +31,9 @@ extension AdminService {
         let earlier = live.filter { Self.isNamed($0.id.name, by: key) }.sorted {
             ($0.createdSeconds, $0.id) > ($1.createdSeconds, $1.id)
         }
-        if let batch = try earlier.first(where: { try agrees($0, with: header) }) { return (batch.id.name, batch) }
+        for batch in earlier where try agrees(batch, with: header) {
+            if try await hasRules(header.recipe.languageRules, batch) { return (batch.id.name, batch) }
+        }
         // A sink may still hold the results of a batch that was removed: no name is used twice.
         let taken = Set(all.map(\.id.name))
         if let name = try await nameInSink(header, where: { Self.isNamed($0, by: key) && !taken.contains($0) }) {
@@ -46,6 +48,15 @@ extension AdminService {
     private static func isNamed(_ name: String, by key: String) -> Bool {
         let rest = name.dropFirst("2026-11-24-".count)
         return rest == key || rest.hasPrefix(key + "-")
+    }
+
+    /// Whether a batch was submitted with these `--language-for` rules, as far as it records that. Its jobs keep their
+    /// languages, so other rules need another batch.
+    private func hasRules(_ rules: [Data], _ batch: Batch) async throws -> Bool {
+        guard !rules.isEmpty else { return true }
+        let recipes: [Ocr_V1_SubmitRecipe] = try await inventory(of: batch.id).submissions.values
+            .compactMap { SubmissionCodec.recipe($0.recipe) }.filter { !$0.unspecified }
+        return recipes.isEmpty || recipes.contains { $0.languageRules == rules }
     }
 
     /// Whether a submission asks for nothing that a batch has not.
