@@ -66,6 +66,8 @@ package struct NodeOptions: Sendable {
     package var readerConditions = EndpointConditions()
     /// Where the web page is served; nil for nowhere.
     package var web: DashboardSettings?
+    /// The absolute path that `--config` named, for the commands that the node runs.
+    package var configurationFile: String?
 
     package init(dataDirectory: String, name: String, workers: WorkerPoolConfiguration) {
         self.dataDirectory = dataDirectory

@@ -91,7 +91,7 @@ struct NodeParts: Sendable {
         let cluster: Cluster
         do {
             site = try await WebSite.start(
-                options.web, socketPath: socketPath, machine: engine.gauges,
+                options, socketPath: socketPath, machine: engine.gauges,
                 pictures: PictureSource(
                     beside: options.workers, node: facts.id, resolver: engine.sources.resolver,
                     batch: { try await answers.batch(named: $0).id }),

@@ -26,6 +26,9 @@ package struct RunSummary: Sendable {
 
     package init() {}
 
+    /// Counts jobs that have not ended and have no record, as in a sink.
+    package mutating func addPending(_ count: UInt64) { pending += count }
+
     package mutating func add(_ record: ExportRecord) {
         switch record.outcome {
         case "done": done += 1

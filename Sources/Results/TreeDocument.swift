@@ -5,7 +5,7 @@ internal import Glibc
 
 /// What stands in the files of a tree.
 package enum TreeKind: String, Sendable {
-    case text, hocr, alto, tsv, pdf
+    case text, hocr, alto, tsv, words, pdf
 
     /// What a result must have for it.
     package var output: Profile.Output {
@@ -14,6 +14,7 @@ package enum TreeKind: String, Sendable {
         case .hocr: .hocr
         case .alto: .alto
         case .tsv: .tsv
+        case .words: .words
         case .pdf: .pdf
         }
     }
@@ -25,6 +26,7 @@ package enum TreeKind: String, Sendable {
         case .hocr: ".hocr"
         case .alto: ".alto.xml"
         case .tsv: ".tsv"
+        case .words: ".words.jsonl"
         case .pdf: ".pdf"
         }
     }
@@ -65,7 +67,7 @@ package enum TreeKind: String, Sendable {
     func head(_ record: ExportRecord, _ result: JobResult) -> [UInt8] {
         let source = XMLText.escape(record.source.text)
         switch self {
-        case .text, .pdf: return []
+        case .text, .words, .pdf: return []
         case .tsv:
             return Array(
                 ("level\tpage_num\tblock_num\tpar_num\tline_num\tword_num\tleft\ttop\twidth\theight\tconf\ttext\n").utf8
@@ -118,7 +120,7 @@ package enum TreeKind: String, Sendable {
 
     var foot: [UInt8] {
         switch self {
-        case .text, .tsv, .pdf: []
+        case .text, .tsv, .words, .pdf: []
         case .hocr: Array(" </body>\n</html>\n".utf8)
         case .alto: Array(" </Layout>\n</alto>\n".utf8)
         }

@@ -127,6 +127,7 @@ package struct RunOptions: ParsableArguments {
         options.costPerHour = costPerHour ?? configuration.costPerHour
         options.logFile = configuration.log.file.isEmpty ? nil : StartCommand.absolute(configuration.log.file)
         options.keyFile = place.keyFile
+        options.configurationFile = config.map(StartCommand.absolute)
         options.web = try WebAccess.settings(flag: http, configuration, directory: directory)
         options.cloud = try Self.cloud(
             configuration.cloud, environment: ProcessInfo.processInfo.environment, machine: MachineIdentity())

@@ -27,7 +27,8 @@ struct FixedAnswers: Answers {
             batch: BatchRow(name: name, jobs: JobCounts()), language: "eng", outputs: ["text"], createdSeconds: 0,
             sink: nil, failures: FailureSummary())
     }
-    func download(_ batch: String, as format: Download.Format) async throws(AnswerFailure) -> Download {
+    func download(_ batch: String, as format: Download.Format, isPartial: Bool) async throws(AnswerFailure) -> Download
+    {
         let (pieces, maker) = AsyncThrowingStream.makeStream(of: [UInt8].self)
         for piece in ["a\n", "b\n"] { maker.yield(Array(piece.utf8)) }
         maker.finish()

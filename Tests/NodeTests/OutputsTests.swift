@@ -33,6 +33,10 @@ struct OutputsTests {
             #expect(sizes["pdf"] ?? 0 > 1_000)
         }
         #expect(node.command("show", scans[0]).output.contains("hocr"))
+        #expect(node.command("export", "--batch", "o", "--format", "words", "-o", node.directory + "/w").exitCode == 0)
+        let pages = try Data(contentsOf: URL(fileURLWithPath: node.directory + "/w/eng_two_pages.tif.words.jsonl"))
+            .split(separator: 0x0A).map { try JSONSerialization.jsonObject(with: $0) as? [[String: Any]] }
+        #expect(pages.map { ($0?.first?["box"] as? [Int])?.count } == [4, 4])
         // The same wishes in another order are the same profile; others are not.
         let again = node.command("submit", "--batch", "o", "--outputs", "text,hocr,alto,tsv,words,pdf", scans[0])
         #expect(again.exitCode == 0, "\(again.errors)")

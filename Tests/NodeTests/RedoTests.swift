@@ -98,6 +98,8 @@ struct RedoTests {
         #expect(node.command("submit", german, "--batch", "letters", "--language", "heb").exitCode == 0)
         #expect(node.command("wait").exitCode == 0)
         let before = try confidence(node)
+        let turned = node.command("redo", "--below-confidence", "99", "--rotate-pages", "--dry-run")
+        #expect(turned.output.contains("letters.redo-turned"), "\(turned.output) \(turned.errors)")
         #expect(node.command("redo", "--below-confidence", "99", "--language", "deu").exitCode == 0)
         #expect(node.command("wait").exitCode == 0)
         #expect(try confidence(node) > before)

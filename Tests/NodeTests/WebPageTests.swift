@@ -75,8 +75,46 @@ struct WebPageTests {
         #expect(archive.body.count % 512 == 0 && Array(archive.body[257..<262]) == Array("ustar".utf8))
         let refused = try await Self.ask(port, "/api/export?batch=b&format=pdf")
         #expect(refused.status == 409 && String(decoding: refused.body, as: UTF8.self).contains("--outputs text,pdf"))
+        #expect(try await Self.ask(port, "/api/export?batch=b&format=dolma").status == 409, "it omits the failure")
         let picture = try await Self.ask(port, "/api/picture?job=\(job)")
         #expect(picture.body == Array(try Data(contentsOf: URL(fileURLWithPath: Self.sample))))
+    }
+
+    @Test func `a download with pending or lost results is refused unless it may be partial`() async throws {
+        let port = try LoopbackPort.free()
+        let node = try RunningNode(flags: ["--http", "\(port)"])
+        func statuses(_ batch: String) async throws -> [Int] {
+            let address = "/api/export?batch=\(batch)&format=csv"
+            return [
+                try await Self.ask(port, address).status, try await Self.ask(port, address + "&partial=true").status,
+            ]
+        }
+        let sink = node.directory + "/sink"
+        try FileManager.default.createDirectory(atPath: sink, withIntermediateDirectories: false)
+        #expect(node.command("submit", Self.sample, "--batch", "sunk", "--sink", sink).exitCode == 0)
+        #expect(node.command("wait").exitCode == 0)
+        #expect(try await statuses("sunk") == [200, 200])
+        for name in try FileManager.default.subpathsOfDirectory(atPath: sink) where name.hasSuffix(".zst") {
+            try FileManager.default.removeItem(atPath: sink + "/" + name)
+        }
+        #expect(try await statuses("sunk") == [409, 200])
+        #expect(node.command("pause").exitCode == 0)
+        #expect(node.command("submit", Self.sample, "--batch", "pending").exitCode == 0)
+        #expect(try await statuses("pending") == [409, 200])
+    }
+
+    @Test(.enabled(if: MotoServer.isInstalled, "moto_server and aws are not installed"))
+    func `a download reads a sink with the node's own configuration`() async throws {
+        let (moto, port) = (try MotoServer(checksSignatures: false), try LoopbackPort.free())
+        try moto.makeBucket("out")
+        var environment = moto.environment
+        environment["AWS_ENDPOINT_URL"] = "http://127.0.0.1:\(try LoopbackPort.free())"
+        let node = try RunningNode(
+            configuration: "[s3]\nendpoint = \"\(moto.address)\"\n", flags: ["--http", "\(port)"],
+            environment: environment)
+        #expect(node.command("submit", Self.sample, "--batch", "b", "--sink", "s3://out/x").exitCode == 0)
+        #expect(node.command("wait").exitCode == 0)
+        #expect(try await Self.json(port, "/api/export?batch=b&format=jsonl")["outcome"] as? String == "done")
     }
 
     @Test func `any node shows each page of a file, whoever has recognised it`() async throws {

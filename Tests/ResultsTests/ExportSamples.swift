@@ -18,6 +18,7 @@ enum ExportSamples {
             body(.hocr) { "<div class='ocr_page' id='page_\($0)' title='image \"unknown\"; bbox 0 0 9 9'></div>\n" },
             body(.alto) { "<Page ID=\"page_\($0)\" PHYSICAL_IMG_NR=\"\($0)\"></Page>\n" },
             body(.tsv) { "1\t\($0)\t0\t0\t0\t0\t0\t0\t9\t9\t-1\t\n" },
+            body(.words) { "[{\"text\":\"page\($0)\"}]\n" },
             OutputBody(kind: .pdf, bytes: pdf(pages: pages, marking: first)),
         ]
         return record

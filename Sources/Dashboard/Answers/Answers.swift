@@ -6,7 +6,8 @@ package protocol Answers: Sendable {
     /// What this node alone counts, for `/metrics`.
     func figures() async throws(AnswerFailure) -> NodeFigures
     func batch(_ name: String) async throws(AnswerFailure) -> BatchAnswer
-    func download(_ batch: String, as format: Download.Format) async throws(AnswerFailure) -> Download
+    /// Refuses a download that would not account for every job, unless `isPartial` allows that.
+    func download(_ batch: String, as format: Download.Format, isPartial: Bool) async throws(AnswerFailure) -> Download
     /// Jobs of which a page was read with less confidence, the worst first.
     func review(_ question: ReviewQuestion) async throws(AnswerFailure) -> ReviewAnswer
     func page(_ question: PageQuestion) async throws(AnswerFailure) -> PageAnswer

@@ -163,7 +163,10 @@ struct Routes: Sendable {
             let formats = Download.Format.allCases.map(\.rawValue).joined(separator: ", ")
             throw AnswerFailure(.badQuestion, "there is no such format", hint: "formats: \(formats)")
         }
-        let download = try await answers.download(batch, as: format)
+        guard let isPartial = Bool(Self.value("partial", of: request) ?? "false") else {
+            throw AnswerFailure(.badQuestion, "`partial` is true or false")
+        }
+        let download = try await answers.download(batch, as: format, isPartial: isPartial)
         var response = Response(
             status: .ok, headers: [.contentType: format.type],
             body: Delivery(connection: connection, patience: patience).body(of: download))

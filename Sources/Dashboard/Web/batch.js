@@ -5,9 +5,9 @@ import { address, bar, code, count, h, name, percent, printable, section, show }
 import { ask, change, keepFresh, session } from "./ask.js";
 import { distribution } from "./review.js";
 
-const FORMATS = ["text", "csv", "jsonl", "sqlite", "pdf", "hocr", "alto", "tsv", "dolma", "opensearch"];
+const FORMATS = ["text", "csv", "jsonl", "sqlite", "pdf", "hocr", "alto", "tsv", "words", "dolma", "opensearch"];
 /** Only for batches that were submitted with them. */
-const OUTPUTS = ["pdf", "hocr", "alto", "tsv"];
+const OUTPUTS = ["pdf", "hocr", "alto", "tsv", "words"];
 
 /** @param {HTMLElement} main @param {URLSearchParams} questions */
 export async function batch(main, questions) {
@@ -19,6 +19,7 @@ export async function batch(main, questions) {
     document.title = `${percent(jobs)} % · ${printable(wanted)}`;
     const figure = (/** @type {number} */ value, /** @type {string} */ what) =>
       h("span", {}, h("b", {}, count(value)), ` ${what}`);
+    const partial = jobs.done < jobs.total;
     show(main,
       h("section.progress", { "aria-label": "Progress" },
         h("div", {}, h("h2.title", {}, name(answer.batch.name)),
@@ -29,8 +30,9 @@ export async function batch(main, questions) {
           figure(jobs.running, "running"), figure(jobs.pending, "pending"), figure(jobs.cancelled, "cancelled"),
           poor > 0 && h("a", { href: address("/review", { batch: wanted }) }, figure(poor, "low-confidence pages")))),
       jobs.damaged > 0 && h("p.quiet", {}, code("`node jobs --damaged` lists the damaged files and what is missing from each.")),
-      h("p.tools", {}, "Download as", FORMATS.filter((format) => !OUTPUTS.includes(format) || answer.outputs.includes(format))
-        .map((format) => h("a", { href: address("/api/export", { batch: wanted, format }) }, format)),
+      h("p.tools", {}, partial ? `Download ${count(jobs.done)} of ${count(jobs.total)} results as` : "Download as",
+        FORMATS.filter((format) => !OUTPUTS.includes(format) || answer.outputs.includes(format))
+        .map((format) => h("a", { href: address("/api/export", { batch: wanted, format, partial: `${partial}` }) }, format)),
         answer.sink !== null && h("span", {}, "Results are written to ", name(answer.sink), ".")),
       failures(answer.failures, mayChange ? { batch: wanted, onChange: load } : null),
       section("Confidence", jobs.done > 0 && h("a", { href: address("/review", { batch: wanted, below: 100 }) }, "Review pages"),

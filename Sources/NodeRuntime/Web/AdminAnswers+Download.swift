@@ -5,16 +5,29 @@ internal import Dashboard
 import Synchronization
 internal import WorkerPool
 
+private let partialHint: String = "add partial=true to the URL to download what is there"
+
 extension AdminAnswers {
-    func download(_ batch: String, as format: Download.Format) async throws(AnswerFailure) -> Download {
+    func download(_ batch: String, as format: Download.Format, isPartial: Bool) async throws(AnswerFailure) -> Download
+    {
+        if !isPartial, !format.listsFailures {
+            let jobs: JobCounts = try await self.batch(batch).batch.jobs
+            guard jobs.failed + jobs.cancelled == 0 else {
+                throw AnswerFailure(
+                    .refused,
+                    "\(jobs.failed + jobs.cancelled) jobs have no text, and \(format.rawValue) would omit them",
+                    hint: partialHint)
+            }
+        }
         let export = try await Self.asking {
             guard let seat = downloads.take() else {
                 throw AnswerFailure(.unavailable, "too many downloads in progress", hint: "wait for them to finish")
             }
             var words = [
-                "export", "--batch=" + batch, "--format=" + format.rawValue, "--output=-", "--partial",
-                "--data-dir=" + machine.directory,
+                "export", "--batch=" + batch, "--format=" + format.rawValue, "--output=-",
+                isPartial ? "--partial" : "--accept-failures", "--data-dir=" + machine.directory,
             ]
+            if let configurationFile { words.append("--config=" + configurationFile) }
             if format == .csv { words.append("--excel") }
             return RunningExport(try OutputProcess(arguments: words), seat)
         }
@@ -54,8 +67,9 @@ private final class RunningExport: Sendable {
             lines.last { $0.hasPrefix(mark) }.map { String($0.dropFirst(mark.count)) }
         }
         throw AnswerFailure(
-            exitCode == 3 ? .refused : .unavailable, said("error: ") ?? "the export failed (exit \(exitCode))",
-            hint: said("  hint: ") ?? "")
+            exitCode == 2 || exitCode == 3 ? .refused : .unavailable,
+            said("error: ") ?? "the export failed (exit \(exitCode))",
+            hint: exitCode == 2 ? partialHint : said("  hint: ") ?? "")
     }
 }
 

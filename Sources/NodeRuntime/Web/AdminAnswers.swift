@@ -16,6 +16,8 @@ struct AdminAnswers: Answers {
     let client: Client
     let machine: MachineGauges
     let pictures: PictureSource
+    /// See `NodeOptions`.
+    let configurationFile: String?
     /// This node alone, without its jobs in the ledger: asks nobody else.
     let own: @Sendable () async throws -> Ocr_V1_NodeStatus
     let downloads = DownloadSeats()
@@ -29,12 +31,13 @@ struct AdminAnswers: Answers {
     private static let timeout = Duration.seconds(60)
 
     init(
-        client: Client, machine: MachineGauges, pictures: PictureSource,
+        client: Client, machine: MachineGauges, pictures: PictureSource, configurationFile: String?,
         own: @escaping @Sendable () async throws -> Ocr_V1_NodeStatus
     ) {
         self.client = client
         self.machine = machine
         self.pictures = pictures
+        self.configurationFile = configurationFile
         self.own = own
     }
 

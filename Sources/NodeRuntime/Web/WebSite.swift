@@ -17,15 +17,14 @@ struct WebSite: Sendable {
 
     /// Returns when the port is open; what is asked there waits until the admin socket is.
     ///
-    /// - Parameters:
-    ///   - settings: nil where no page is wanted.
-    ///   - own: see `AdminAnswers`.
+    /// - Parameter own: see `AdminAnswers`.
+    /// - Returns: nil where no page is wanted.
     /// - Throws: `NodeFailure`.
     static func start(
-        _ settings: DashboardSettings?, socketPath: String, machine: MachineGauges, pictures: PictureSource,
+        _ options: NodeOptions, socketPath: String, machine: MachineGauges, pictures: PictureSource,
         own: @escaping @Sendable () async throws -> Ocr_V1_NodeStatus, logger: Logger
     ) async throws -> WebSite? {
-        guard let settings else { return nil }
+        guard let settings = options.web else { return nil }
         let service = MethodConfig(
             names: [MethodConfig.Name(service: Ocr_V1_Admin.descriptor.fullyQualifiedService)], waitForReady: true,
             maxResponseMessageBytes: messageByteLimit)
@@ -40,7 +39,8 @@ struct WebSite: Sendable {
                 serviceConfig: ServiceConfig(methodConfig: [service])))
         let connection = Task { _ = try? await client.runConnections() }
         let answers = AdminAnswers(
-            client: .init(wrapping: client), machine: machine, pictures: pictures, own: own)
+            client: .init(wrapping: client), machine: machine, pictures: pictures,
+            configurationFile: options.configurationFile, own: own)
         do {
             let dashboard = try await DashboardServer.start(settings, answers, logger: logger)
             logger.info("the dashboard is at \(dashboard.address)")

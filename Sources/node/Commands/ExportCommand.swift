@@ -13,7 +13,7 @@ package struct ExportCommand: AsyncParsableCommand {
         discussion: """
             Each job is exported once, in source order. Single-file formats: jsonl and csv (one job per line), \
             opensearch (a _bulk request body, one document per page), dolma (one document per source) and sqlite (with \
-            a full-text index). Folder formats, with one file per source: text, hocr, alto, tsv and pdf.
+            a full-text index). Folder formats, with one file per source: text, hocr, alto, tsv, words and pdf.
 
             Every export comes with a manifest (counts, digests and versions) and a list of failures that you can pass \
             to submit --manifest: FILE.manifest.json and FILE.failures.jsonl next to a file, or manifest.json and \
@@ -42,7 +42,8 @@ package struct ExportCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Output format: jsonl, csv, opensearch, dolma or sqlite; or a folder of text, hocr, alto, tsv or pdf.",
+            "Output format: jsonl, csv, opensearch, dolma or sqlite; or a folder of text, hocr, alto, tsv, "
+                + "words or pdf.",
             valueName: "format"))
     package var format: String = "jsonl"
 
@@ -81,6 +82,10 @@ package struct ExportCommand: AsyncParsableCommand {
 
     @Flag(help: "Allow an export with missing jobs or pages.")
     package var partial = false
+
+    /// For the web server: exit status 0 where the only jobs without text are those that the export marks as such.
+    @Flag(help: .private)
+    package var acceptFailures: Bool = false
 
     package init() {}
 
@@ -123,7 +128,7 @@ package struct ExportCommand: AsyncParsableCommand {
             } else {
                 missing = try await transfer(plan)
             }
-            return missing > 0 && !partial ? 2 : 0
+            return missing > 0 && !partial && !acceptFailures ? 2 : 0
         }
     }
 

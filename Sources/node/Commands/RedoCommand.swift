@@ -10,8 +10,8 @@ package struct RedoCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "redo", abstract: "Rerun OCR on low-confidence results and keep the better text.",
         discussion: """
-            Uses the best models unless --model, --quality, --reader or --language is given. A result is replaced only \
-            by a better one. Rerunning the command adds only new jobs. See docs/guides/accuracy.md.
+            Uses the best models unless --model, --quality, --reader, --language or --rotate-pages is given. A result \
+            is replaced only by a better one. Rerunning the command adds only new jobs. See docs/guides/accuracy.md.
 
             Example: node redo --batch letters --below-confidence 60 --model best
             """)
@@ -43,6 +43,9 @@ package struct RedoCommand: AsyncParsableCommand {
             valueName: "name"))
     package var reader: String?
 
+    @Flag(help: "Automatically rotate pages that are sideways or upside down.")
+    package var rotatePages: Bool = false
+
     @Flag(help: "Count the matching jobs without changing anything.")
     package var dryRun = false
 
@@ -72,6 +75,7 @@ package struct RedoCommand: AsyncParsableCommand {
             if let model { request.models = model }
             if let quality { request.quality = quality }
             if let reader { request.reader = reader }
+            request.rotatePages = rotatePages
             request.dryRun = dryRun
             let passes = try await client.withNode { [request] in try await follow($0, request) }
             Output.endProgress()

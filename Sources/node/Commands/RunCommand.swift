@@ -37,7 +37,7 @@ package struct RunCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Output folder, or - for standard output.", valueName: "dir"))
     package var to: String = "-"
 
-    @Option(help: ArgumentHelp("Output formats: text, hocr, alto, tsv, pdf (searchable).", valueName: "text,…"))
+    @Option(help: ArgumentHelp("Output formats: text, hocr, alto, tsv, words, pdf (searchable).", valueName: "text,…"))
     package var format: String = "text"
 
     @OptionGroup package var recognition: RecognitionOptions
@@ -82,11 +82,11 @@ package struct RunCommand: AsyncParsableCommand {
         var kinds: [TreeKind] = []
         for name in format.split(separator: ",") {
             guard let kind = TreeKind(rawValue: String(name)) else {
-                throw ValidationError("unknown format '\(name)'; expected one of text, hocr, alto, tsv, pdf.")
+                throw ValidationError("unknown format '\(name)'; expected one of text, hocr, alto, tsv, words, pdf.")
             }
             if !kinds.contains(kind) { kinds.append(kind) }
         }
-        if kinds.isEmpty { throw ValidationError("--format must be text, hocr, alto, tsv or pdf.") }
+        if kinds.isEmpty { throw ValidationError("--format must be text, hocr, alto, tsv, words or pdf.") }
         return kinds
     }
 
@@ -142,7 +142,7 @@ package struct RunCommand: AsyncParsableCommand {
         }
         let writer: RunWriter
         do {
-            writer = try RunWriter(folder: folder, kinds: kinds, base: input.base)
+            writer = try RunWriter(folder: folder, kinds: kinds, base: input.base, config: client.config)
         } catch let error as ExportError {
             throw CommandFailure(error.message, hint: error.hint, exitCode: 3)
         }

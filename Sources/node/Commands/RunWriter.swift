@@ -13,6 +13,7 @@ actor RunWriter {
     }
 
     private let target: Target
+    private let config: String?
     private var summary = RunSummary()
     private var rows: UInt64 = 0
     private var leftOut: Set<String> = []
@@ -23,7 +24,9 @@ actor RunWriter {
     /// - Parameters:
     ///   - folder: nil is standard output, which gets everything in one pass at the end.
     ///   - base: as of `DocumentFolder`.
-    init(folder: [UInt8]?, kinds: [TreeKind], base: [UInt8]) throws {
+    ///   - config: the value of `--config`, for reaching a sink.
+    init(folder: [UInt8]?, kinds: [TreeKind], base: [UInt8], config: String?) throws {
+        self.config = config
         if let folder {
             target = .folder(try DocumentFolder(folder, kinds: kinds, base: base))
         } else {
@@ -60,6 +63,8 @@ actor RunWriter {
                 switch message.kind {
                 case .row(let row): try await self.take(row)
                 case .summary(let summary): isComplete = await summary.rows == self.rows
+                case .header(let header) where header.hasSink:
+                    return try await self.passOverSink(header, batch: batch, isLast: isLast)
                 case .header, nil: break
                 }
             }
@@ -81,6 +86,21 @@ actor RunWriter {
         return end + max(Self.shortestRest, (end - start) * Self.restFactor)
     }
 
+    /// The nodes have no results of a batch with a sink.
+    private func passOverSink(_ header: Ocr_V1_ExportHeader, batch: String, isLast: Bool) async throws -> RunSummary {
+        let results = try await SinkResults(
+            at: header.sink, batch: batch, config: config, expected: Int(clamping: header.counts.total))
+        while let record = try results.merge.next() { try write(record) }
+        summary.addPending(header.counts.pending + header.counts.running)
+        let result: RunSummary = try end()
+        if isLast, let problem = results.problem {
+            throw CommandFailure(
+                problem.text, hint: "restore the sink, or remove the batch (node batch rm) and rerun the command",
+                exitCode: 2)
+        }
+        return result
+    }
+
     private func take(_ row: Ocr_V1_ExportRow) throws {
         rows += 1
         let record: ExportRecord
@@ -89,6 +109,10 @@ actor RunWriter {
         } catch {
             throw CommandFailure("the result of job \(row.job) is damaged: \(error)")
         }
+        try write(record)
+    }
+
+    private func write(_ record: ExportRecord) throws {
         let hasFailed = record.outcome == "failed" || (record.result?.unreadPageCount ?? 0) > 0
         if !record.isWithdrawn, !hasFailed || !leftOut.contains(record.job) { summary.add(record) }
         switch target {
