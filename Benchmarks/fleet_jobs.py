@@ -59,7 +59,9 @@ def released_binary(folder: Path) -> str:
 
 def idle_cost(settings: Settings, count: int, binary: str) -> float:
     """CPU milliseconds per second and node of an idle cluster."""
-    with Fleet(binary, count, settings.limit_seconds) as fleet:
+    # The release saturates two cores when idle, and its `status` then never reports a complete cluster.
+    is_ours = binary == product_binary(settings, "node")
+    with Fleet(binary, count, settings.limit_seconds, awaits_status=is_ours) as fleet:
         time.sleep(SETTLE_SECONDS)
         begin, before = time.monotonic(), fleet.cpu_seconds()
         time.sleep(size(settings, "IDLE_SECONDS", 60, 5))

@@ -70,9 +70,12 @@ class Fleet:
     """`with Fleet(...) as fleet`: nodes with one worker each that start in waves.
 
     `favours_first` raises the scheduling priority of the node that takes the commands, if the user may do that.
+    Without `awaits_status`, the fleet is ready once every node has joined.
     """
 
-    def __init__(self, binary: str, count: int, limit_seconds: float, favours_first: bool = False) -> None:
+    def __init__(self, binary: str, count: int, limit_seconds: float, favours_first: bool = False,
+                 awaits_status: bool = True) -> None:
+        self.awaits_status = awaits_status
         self.first_prefix = ["nice", "-n", "-10"] if favours_first else []
         self.binary, self.count, self.limit_seconds = binary, count, limit_seconds
         self.processes: list[subprocess.Popen[bytes]] = []
@@ -115,7 +118,9 @@ class Fleet:
             if (index + 1) % WAVE_COUNT == 0 or index + 1 == self.count:
                 until(f"{index + 1} nodes have started", self._has_wave_started, self.limit_seconds, 0.1)
                 wait_for_spare_cpu()
-        until(f"{self.count} nodes have formed a cluster", self.is_settled, self.limit_seconds, 1 + self.count / 25)
+        if self.awaits_status:
+            until(f"{self.count} nodes have formed a cluster", self.is_settled, self.limit_seconds,
+                  1 + self.count / 25)
 
     def _has_wave_started(self) -> bool:
         self.check_alive()
