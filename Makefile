@@ -45,7 +45,7 @@ fuzz: toolchain packages-build ## decoders of bytes from the network under libFu
 	@scripts/fuzz.sh
 
 check: toolchain packages-build packages-check ## format, linters, warnings (errors in our own targets), links of the documents
-	$(SWIFT) format lint -s -r Sources Tests Benchmarks Fuzz Package.swift
+	$(SWIFT) format lint -s -r Sources Tools Tests Benchmarks Fuzz Package.swift
 	@scripts/check-languages.sh
 	$(DEBUG) --explicit-target-dependency-import-check error
 	$(BUILD) --product bench-engine

@@ -13,398 +13,341 @@ let strict: [SwiftSetting] = [
 /// times as long.
 let optimised = strict + [.unsafeFlags(["-O"], .when(configuration: .debug))]
 
-/// The HTTP client of the machine's cloud and of object storage.
-let httpClient = Target.Dependency.product(name: "AsyncHTTPClient", package: "async-http-client")
-
 /// Leptonica 1.83 renamed its library from `lept`. Earlier versions install it under both names.
 let leptonica: LinkerSetting = .linkedLibrary("leptonica")
 
-/// What browsers load from a node; Sources/Dashboard/Serving/StaticFile.swift gives them out.
+/// What browsers load from a node; Sources/Interfaces/Dashboard/Serving/StaticFile.swift gives them out.
 let webFiles = [
     "shell.html", "login.html", "style.css", "icon.svg", "main.js", "dom.js", "ask.js", "overview.js", "batch.js",
     "page.js", "lists.js", "nodes.js", "review.js",
 ]
 
+/// The libraries of each package that targets use.
+let products: [String: [String]] = [
+    "async-http-client": ["AsyncHTTPClient"],
+    "grpc-swift-2": ["GRPCCore"],
+    "grpc-swift-nio-transport": ["GRPCNIOTransportHTTP2"],
+    "grpc-swift-protobuf": ["GRPCProtobuf"],
+    "hummingbird": ["Hummingbird", "HummingbirdCore", "HummingbirdTLS", "HummingbirdTesting"],
+    "swift-argument-parser": ["ArgumentParser"],
+    "swift-asn1": ["SwiftASN1"],
+    "swift-certificates": ["X509"],
+    "swift-crypto": ["Crypto"],
+    "swift-http-types": ["HTTPTypes"],
+    "swift-log": ["Logging"],
+    "swift-nio": ["NIOCore", "NIOHTTP1", "NIOPosix", "NIOTLS"],
+    "swift-nio-ssl": ["NIOSSL"],
+    "swift-protobuf": ["SwiftProtobuf"],
+    "swift-service-lifecycle": ["ServiceLifecycle"],
+    "swift-system": ["SystemPackage"],
+]
+
+/// Targets and libraries by their names, separated by white space.
+func dependencies(_ names: String) -> [Target.Dependency] {
+    names.split(whereSeparator: \.isWhitespace).map(String.init).map { name in
+        products.first { $0.value.contains(name) }.map { .product(name: name, package: $0.key) } ?? .target(name: name)
+    }
+}
+
+/// A target has the name of its folder.
+func name(of path: String) -> String { String(path.split(separator: "/").last ?? "") }
+
+func library(_ path: String, uses: String = "", settings: [SwiftSetting] = strict, resources: [Resource]? = nil)
+    -> Target
+{
+    .target(
+        name: name(of: path), dependencies: dependencies(uses), path: path, resources: resources,
+        swiftSettings: settings)
+}
+
+/// lld comes with Swift, and unlike gold it can pack relocations (see the Makefile). The runtime finds its metadata by the
+/// bounds of sections, which must not be collected.
+let lld: LinkerSetting = .unsafeFlags(
+    ["-use-ld=lld", "-Xlinker", "-z", "-Xlinker", "nostart-stop-gc"], .when(configuration: .release))
+
+func program(_ path: String, uses: String) -> Target {
+    .executableTarget(
+        name: name(of: path), dependencies: dependencies(uses), path: path, swiftSettings: strict, linkerSettings: [lld]
+    )
+}
+
+func tests(_ path: String, uses: String, settings: [SwiftSetting] = strict, exclude: [String] = []) -> Target {
+    .testTarget(
+        name: name(of: path), dependencies: dependencies(uses), path: path, exclude: exclude, swiftSettings: settings)
+}
+
 let package = Package(
     name: "ocr-cluster",
+    // Without their default traits, swift-protobuf and Hummingbird need no more of Foundation than FoundationEssentials: no ICU.
     dependencies: [
         .package(url: "https://github.com/apple/swift-argument-parser.git", exact: "1.8.2"),
+        .package(url: "https://github.com/apple/swift-system.git", exact: "1.8.1"),
         .package(url: "https://github.com/apple/swift-log.git", exact: "1.16.2"),
         .package(url: "https://github.com/apple/swift-nio.git", exact: "2.101.2"),
         .package(url: "https://github.com/apple/swift-nio-ssl.git", exact: "2.37.6"),
         .package(url: "https://github.com/apple/swift-crypto.git", exact: "4.5.2"),
         .package(url: "https://github.com/apple/swift-asn1.git", exact: "1.7.4"),
         .package(url: "https://github.com/apple/swift-certificates.git", exact: "1.21.1"),
-        .package(url: "https://github.com/apple/swift-protobuf.git", exact: "1.39.0"),
+        .package(url: "https://github.com/apple/swift-protobuf.git", exact: "1.39.0", traits: []),
         .package(url: "https://github.com/apple/swift-http-types.git", exact: "1.8.0"),
-        .package(url: "https://github.com/groue/GRDB.swift.git", exact: "7.10.0"),
-        .package(url: "https://github.com/hummingbird-project/hummingbird.git", exact: "2.28.1"),
+        .package(url: "https://github.com/hummingbird-project/hummingbird.git", exact: "2.28.1", traits: []),
         .package(url: "https://github.com/swift-server/async-http-client.git", exact: "1.37.0"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle.git", exact: "2.13.0"),
         .package(url: "https://github.com/grpc/grpc-swift-2.git", exact: "2.4.3"),
         .package(url: "https://github.com/grpc/grpc-swift-nio-transport.git", exact: "2.9.2"),
         .package(url: "https://github.com/grpc/grpc-swift-protobuf.git", exact: "2.4.1"),
-        .package(url: "https://github.com/LebJe/TOMLKit.git", exact: "0.6.0"),
     ],
     targets: [
-        // Cores and the model: standard library only.
-        .target(name: "ClusterModel", swiftSettings: optimised),
+        // Core: the standard library only.
+        library("Sources/Core/ClusterModel", settings: optimised),
+        library("Sources/Core/Membership", uses: "ClusterModel", settings: optimised),
+        library("Sources/Core/Coordination", uses: "ClusterModel", settings: optimised),
+        library("Sources/Core/NodeCore", uses: "ClusterModel Coordination Membership", settings: optimised),
 
-        .target(name: "Membership", dependencies: ["ClusterModel"], swiftSettings: optimised),
-        .target(name: "Coordination", dependencies: ["ClusterModel"], swiftSettings: optimised),
+        // Platform
+        .target(name: "CShims", path: "Sources/Platform/CShims"),
         .target(
-            name: "NodeCore", dependencies: ["ClusterModel", "Coordination", "Membership"], swiftSettings: optimised),
+            name: "CCompression", path: "Sources/Platform/CCompression",
+            linkerSettings: [.linkedLibrary("z"), .linkedLibrary("zstd")]),
+        .target(name: "CToml", path: "Sources/Platform/CToml"),
+        .systemLibrary(name: "CUnicode", path: "Sources/Platform/CUnicode"),
+        library(
+            "Sources/Platform/SystemSupport", uses: "CShims CUnicode ClusterModel SystemPackage", settings: optimised),
 
-        // Optimised in debug builds, too: what it replaces is.
+        // Storage
+        .systemLibrary(name: "CSQLite", path: "Sources/Storage/CSQLite"),
+        library(
+            "Sources/Storage/SQLite", uses: "CSQLite ClusterModel SystemPackage SystemSupport", settings: optimised),
+        library("Sources/Storage/SearchWords", uses: "CSQLite SystemSupport", settings: optimised),
+        library(
+            "Sources/Storage/Ledger",
+            uses: "CSQLite ClusterModel Crypto SQLite SearchWords SystemPackage SystemSupport", settings: optimised),
+
+        // Network
+        library(
+            "Sources/Network/Wire", uses: "CCompression ClusterModel Crypto GRPCCore GRPCProtobuf SwiftProtobuf",
+            settings: optimised),
+        library(
+            "Sources/Network/Transport",
+            uses:
+                """
+                ClusterModel Crypto GRPCCore GRPCNIOTransportHTTP2 GRPCProtobuf NIOCore NIOPosix NIOSSL NIOTLS
+                SwiftASN1 SwiftProtobuf SystemPackage SystemSupport Wire X509
+                """),
+        library("Sources/Network/CloudMetadata", uses: "AsyncHTTPClient ClusterModel NIOCore NIOHTTP1"),
+        library(
+            "Sources/Network/ObjectStorage",
+            uses:
+                """
+                AsyncHTTPClient CloudMetadata ClusterModel Crypto NIOCore NIOHTTP1 NIOPosix NIOSSL SystemPackage
+                SystemSupport
+                """),
+
+        // Recognition. The fast engine is optimised in debug builds, too: what it replaces is.
         .target(
-            name: "CFastEngine", cxxSettings: [.unsafeFlags(["-O2"], .when(configuration: .debug))],
+            name: "CFastEngine", path: "Sources/Recognition/CFastEngine",
+            cxxSettings: [.unsafeFlags(["-O2"], .when(configuration: .debug))],
             linkerSettings: [.linkedLibrary("tesseract"), leptonica, .linkedLibrary("m")]),
         .target(
-            name: "CTesseract", dependencies: ["CFastEngine"],
+            name: "CTesseract", dependencies: ["CFastEngine"], path: "Sources/Recognition/CTesseract",
             linkerSettings: [
                 .linkedLibrary("tesseract"), leptonica, .linkedLibrary("tiff"), .linkedLibrary("jpeg"),
                 .linkedLibrary("webp"), .linkedLibrary("z"),
             ]),
         .target(
-            name: "CPoppler",
+            name: "CPoppler", path: "Sources/Recognition/CPoppler",
             linkerSettings: [.linkedLibrary("poppler-cpp"), .linkedLibrary("qpdf"), .linkedLibrary("z")]),
-        .target(
-            name: "OCR",
-            dependencies: [
-                "ClusterModel", "CPoppler", "CTesseract", .product(name: "Crypto", package: "swift-crypto"),
-            ],
-            swiftSettings: optimised),
+        .target(name: "CWorkerSandbox", path: "Sources/Recognition/CWorkerSandbox"),
+        library("Sources/Recognition/OCR", uses: "CPoppler CTesseract ClusterModel Crypto", settings: optimised),
+        library(
+            "Sources/Recognition/WorkerPool", uses: "CWorkerSandbox ClusterModel SystemPackage SystemSupport",
+            settings: optimised),
+        library("Sources/Recognition/WorkerMain", uses: "ClusterModel OCR Readers Wire WorkerPool"),
+        // Resources are inside the binary, which is all that a machine needs.
+        library(
+            "Sources/Recognition/Readers",
+            uses:
+                """
+                AsyncHTTPClient CWorkerSandbox CloudMetadata ClusterModel Crypto NIOCore NIOHTTP1 ObjectStorage
+                SystemPackage SystemSupport WorkerPool
+                """,
+            resources: ["paddle_reader.py", "reading_order.py", "line_protocol.py", "requirements.txt"].map {
+                .embedInCode("Paddle/\($0)")
+            }),
 
-        .target(name: "CWorkerSandbox"),
-        .target(name: "WorkerPool", dependencies: ["ClusterModel", "CWorkerSandbox"], swiftSettings: optimised),
+        // Data
+        .target(name: "CQpdf", path: "Sources/Data/CQpdf", linkerSettings: [.linkedLibrary("qpdf")]),
+        library(
+            "Sources/Data/Submission", uses: "CCompression CShims ClusterModel SystemPackage SystemSupport",
+            settings: optimised),
+        library(
+            "Sources/Data/ImageSources", uses: "CShims ClusterModel Crypto SystemPackage SystemSupport",
+            settings: optimised),
+        library(
+            "Sources/Data/Results",
+            uses:
+                """
+                CCompression CQpdf CShims ClusterModel Crypto SQLite SearchWords SystemPackage SystemSupport Wire
+                """, settings: optimised),
+        library("Sources/Data/Reports", uses: "ClusterModel Results Wire", settings: optimised),
 
-        .target(
-            name: "SearchWords", dependencies: [.product(name: "GRDBSQLite", package: "GRDB.swift")],
-            swiftSettings: optimised),
-        .target(
-            name: "Ledger",
-            dependencies: [
-                "ClusterModel", "SearchWords",
-                .product(name: "Crypto", package: "swift-crypto"),
-                .product(name: "GRDB", package: "GRDB.swift"),
-                .product(name: "GRDBSQLite", package: "GRDB.swift"),
-            ],
-            swiftSettings: optimised),
-        .target(
-            name: "Wire",
-            dependencies: [
-                "CZstandard", "ClusterModel",
-                .product(name: "Crypto", package: "swift-crypto"),
-                .product(name: "GRPCCore", package: "grpc-swift-2"),
-                .product(name: "GRPCProtobuf", package: "grpc-swift-protobuf"),
-                .product(name: "SwiftProtobuf", package: "swift-protobuf"),
-            ],
-            swiftSettings: optimised),
-        .target(
-            name: "Simulator", dependencies: ["ClusterModel", "Coordination", "Ledger", "Membership", "NodeCore"],
-            swiftSettings: optimised),
-        .executableTarget(
-            name: "simulate",
-            dependencies: [
-                "ClusterModel", "Coordination", "Membership", "Simulator",
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
-            ],
-            swiftSettings: strict),
-        .target(
-            name: "Transport",
-            dependencies: [
-                "ClusterModel", "Wire",
-                .product(name: "Crypto", package: "swift-crypto"),
-                .product(name: "GRPCCore", package: "grpc-swift-2"),
-                .product(name: "GRPCNIOTransportHTTP2", package: "grpc-swift-nio-transport"),
-                .product(name: "GRPCProtobuf", package: "grpc-swift-protobuf"),
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOPosix", package: "swift-nio"),
-                .product(name: "NIOSSL", package: "swift-nio-ssl"),
-                .product(name: "NIOTLS", package: "swift-nio"),
-                .product(name: "SwiftASN1", package: "swift-asn1"),
-                .product(name: "SwiftProtobuf", package: "swift-protobuf"),
-                .product(name: "X509", package: "swift-certificates"),
-            ],
-            swiftSettings: strict),
-        .target(name: "CBuildCommit"),
-        .target(name: "CSystemSupport"),
-        .target(name: "SystemSupport", dependencies: ["CSystemSupport", "ClusterModel"], swiftSettings: optimised),
-        .target(name: "CHeap"),
-        .target(name: "CMemoryFile"),
-        .target(
-            name: "CloudMetadata",
-            dependencies: [
-                "ClusterModel", httpClient,
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-            ],
-            swiftSettings: strict),
-        .target(
-            name: "ObjectStorage",
-            dependencies: [
-                "CloudMetadata", "ClusterModel", httpClient,
-                .product(name: "Crypto", package: "swift-crypto"),
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "NIOPosix", package: "swift-nio"),
-                .product(name: "NIOSSL", package: "swift-nio-ssl"),
-            ],
-            swiftSettings: strict),
-        .target(
-            name: "Readers",
-            dependencies: [
-                "CWorkerSandbox", "CloudMetadata", "ClusterModel", "ObjectStorage", "SystemSupport", "WorkerPool",
-                httpClient,
-                .product(name: "Crypto", package: "swift-crypto"),
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-            ],
-            // Part of the binary, which is all that a machine needs.
-            resources: [
-                .embedInCode("Paddle/paddle_reader.py"), .embedInCode("Paddle/reading_order.py"),
-                .embedInCode("Paddle/line_protocol.py"), .embedInCode("Paddle/requirements.txt"),
-            ],
-            swiftSettings: strict),
-        .target(
-            name: "ImageSources",
-            dependencies: [
-                "CMemoryFile", "ClusterModel", "SystemSupport", .product(name: "Crypto", package: "swift-crypto"),
-            ],
-            swiftSettings: optimised),
-        .target(
-            name: "Dashboard",
-            dependencies: [
-                .product(name: "HTTPTypes", package: "swift-http-types"),
-                .product(name: "Hummingbird", package: "hummingbird"),
-                .product(name: "HummingbirdCore", package: "hummingbird"),
-                .product(name: "HummingbirdTLS", package: "hummingbird"),
-                .product(name: "Logging", package: "swift-log"),
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOSSL", package: "swift-nio-ssl"),
-                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-            ],
-            // Inside the binary: a node is one file.
-            resources: webFiles.map { .embedInCode("Web/\($0)") }, swiftSettings: strict),
-        .target(
-            name: "NodeRuntime",
-            dependencies: [
-                "CBuildCommit",
-                "CFolderFacts", "CHeap", "CloudMetadata", "ClusterModel", "Coordination", "Dashboard", "ImageSources",
-                "Ledger", "Membership", "NodeCore", "OCR", "ObjectStorage", "Readers", "Results", "Submission",
-                "SystemSupport", "Transport", "Wire", "WorkerPool",
-                .product(name: "GRPCCore", package: "grpc-swift-2"),
-                .product(name: "GRPCNIOTransportHTTP2", package: "grpc-swift-nio-transport"),
-                .product(name: "Logging", package: "swift-log"),
-            ],
-            swiftSettings: strict),
-        .target(
-            name: "ClusterConfiguration",
-            dependencies: ["ClusterModel", .product(name: "TOMLKit", package: "TOMLKit")],
-            swiftSettings: strict),
-        .target(name: "CFolderFacts"),
-        .target(name: "CFolderSync"),
-        .target(name: "CInflate", linkerSettings: [.linkedLibrary("z")]),
-        .target(name: "CQpdf", linkerSettings: [.linkedLibrary("qpdf")]),
-        .target(name: "CZstandard", linkerSettings: [.linkedLibrary("zstd")]),
-        .target(
-            name: "Submission", dependencies: ["CFolderFacts", "CInflate", "ClusterModel", "SystemSupport"],
-            swiftSettings: optimised),
-        .target(
-            name: "Results",
-            dependencies: [
-                "CFolderSync", "CQpdf", "CZstandard", "ClusterModel", "SearchWords", "Wire",
-                .product(name: "GRDB", package: "GRDB.swift"),
-                .product(name: "Crypto", package: "swift-crypto"),
-            ],
-            swiftSettings: optimised),
-        .executableTarget(
-            name: "node",
-            dependencies: [
-                "CWorkerSandbox", "CloudMetadata", "ClusterModel", "ClusterConfiguration", "Dashboard", "NodeRuntime",
-                "OCR", "ObjectStorage", "Readers", "Results", "Submission", "Transport", "Wire", "WorkerPool",
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
-                .product(name: "GRPCCore", package: "grpc-swift-2"),
-                .product(name: "GRPCNIOTransportHTTP2", package: "grpc-swift-nio-transport"),
-                .product(name: "Logging", package: "swift-log"),
-                .product(name: "SwiftProtobuf", package: "swift-protobuf"),
-            ],
-            swiftSettings: strict),
+        // Node
+        library("Sources/Node/ClusterConfiguration", uses: "CToml ClusterModel SystemPackage SystemSupport"),
+        library(
+            "Sources/Node/NodeSupport",
+            uses:
+                """
+                CShims CloudMetadata ClusterModel Coordination GRPCCore GRPCNIOTransportHTTP2 Logging ObjectStorage
+                Readers ServiceLifecycle SystemPackage SystemSupport Wire WorkerPool
+                """),
+        library(
+            "Sources/Node/NodeCluster",
+            uses:
+                """
+                CloudMetadata ClusterModel Coordination Ledger Logging Membership NodeCore NodeSupport ObjectStorage
+                Reports SystemPackage SystemSupport Transport Wire
+                """),
+        library(
+            "Sources/Node/NodeEngine",
+            uses:
+                """
+                ClusterModel Coordination ImageSources Ledger Logging Membership NodeCluster NodeCore NodeSupport
+                OCR ObjectStorage Readers ServiceLifecycle SystemSupport Transport Wire WorkerMain WorkerPool
+                """),
+        library(
+            "Sources/Node/NodeServices",
+            uses:
+                """
+                CloudMetadata ClusterModel Coordination GRPCCore ImageSources Ledger Logging Membership NodeCluster
+                NodeCore NodeEngine NodeSupport ObjectStorage Reports Results ServiceLifecycle Submission
+                SystemPackage SystemSupport Transport Wire WorkerMain WorkerPool
+                """),
+        library(
+            "Sources/Node/NodeRuntime",
+            uses:
+                """
+                CShims ClusterModel Coordination GRPCCore GRPCNIOTransportHTTP2 ImageSources Ledger Logging
+                NodeCluster NodeCore NodeEngine NodeServices NodeSupport ServiceLifecycle SystemSupport Transport
+                WorkerPool
+                """),
 
-        // Measurements.
-        .executableTarget(
-            name: "bench-engine",
-            dependencies: [
-                "ClusterModel", "Coordination", "Ledger", "NodeRuntime", "Wire",
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
-            ],
-            path: "Benchmarks/bench-engine", swiftSettings: strict),
-        .executableTarget(
-            name: "bench-cluster",
-            dependencies: [
-                "ClusterModel", "NodeRuntime", "OCR", "Wire", "WorkerPool",
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
-                .product(name: "GRPCCore", package: "grpc-swift-2"),
-                .product(name: "GRPCNIOTransportHTTP2", package: "grpc-swift-nio-transport"),
-                .product(name: "Logging", package: "swift-log"),
-            ],
-            path: "Benchmarks/bench-cluster", swiftSettings: strict),
-        .executableTarget(
-            name: "ledger-bench", dependencies: ["ClusterModel", "Ledger"], path: "Benchmarks/ledger-bench",
-            swiftSettings: strict),
+        // Interfaces
+        library(
+            "Sources/Interfaces/Dashboard",
+            uses:
+                """
+                ClusterModel HTTPTypes Hummingbird HummingbirdCore HummingbirdTLS Logging NIOCore NIOSSL
+                ServiceLifecycle SystemSupport
+                """, resources: webFiles.map { .embedInCode("Web/\($0)") }),
+        library("Sources/Interfaces/Terminal", uses: "ClusterModel Reports Results Wire"),
+        library(
+            "Sources/Interfaces/Operations",
+            uses:
+                """
+                CloudMetadata ClusterConfiguration ClusterModel Dashboard GRPCCore GRPCNIOTransportHTTP2 NodeCluster
+                NodeEngine NodeServices NodeSupport OCR ObjectStorage Readers Reports Results Submission
+                SystemPackage SystemSupport Transport Wire WorkerPool
+                """),
+        library(
+            "Sources/Interfaces/NodeWeb",
+            uses:
+                """
+                ClusterModel Dashboard GRPCCore GRPCNIOTransportHTTP2 ImageSources Logging NodeEngine NodeRuntime
+                NodeServices NodeSupport Operations Reports Results SystemPackage SystemSupport Wire WorkerPool
+                """),
+        program(
+            "Sources/Interfaces/node",
+            uses:
+                """
+                ArgumentParser CloudMetadata ClusterConfiguration ClusterModel Dashboard GRPCCore Logging
+                NodeRuntime NodeServices NodeSupport NodeWeb OCR Operations Readers Reports Results Submission
+                SystemPackage SystemSupport Terminal Wire WorkerMain WorkerPool
+                """),
 
+        // Simulation and measurements
+        library("Tools/Simulator", uses: "ClusterModel Coordination Ledger Membership NodeCore", settings: optimised),
+        program("Tools/simulate", uses: "ArgumentParser ClusterModel Coordination Membership Simulator"),
+        program(
+            "Benchmarks/bench-engine",
+            uses: "ArgumentParser ClusterModel Coordination Ledger NodeEngine NodeSupport Wire"),
+        program(
+            "Benchmarks/bench-cluster",
+            uses:
+                """
+                ArgumentParser ClusterModel GRPCCore GRPCNIOTransportHTTP2 Logging NodeEngine NodeRuntime
+                NodeSupport OCR Wire WorkerPool
+                """),
+        program("Benchmarks/ledger-bench", uses: "ClusterModel Ledger"),
         .executableTarget(
             name: "compare-engine", dependencies: ["CFastEngine"], path: "Benchmarks/compare-engine",
             linkerSettings: [.linkedLibrary("tesseract"), leptonica]),
-        .executableTarget(name: "bare-loop", linkerSettings: [.linkedLibrary("tesseract"), leptonica]),
+        .executableTarget(
+            name: "bare-loop", path: "Benchmarks/bare-loop", linkerSettings: [.linkedLibrary("tesseract"), leptonica]),
 
-        // Tests and the programs that they start.
-        .target(name: "CHostileProbe", path: "Tests/CHostileProbe"),
+        // What tests use and start
+        .target(name: "CHostileProbe", path: "Tests/Support/CHostileProbe"),
         .executableTarget(
-            name: "engine-faults", dependencies: ["CFastEngine"], path: "Tests/engine-faults",
-            cxxSettings: [.headerSearchPath("../../Sources/CFastEngine")],
+            name: "engine-faults", dependencies: ["CFastEngine"], path: "Tests/Support/engine-faults",
+            cxxSettings: [.headerSearchPath("../../../Sources/Recognition/CFastEngine")],
             linkerSettings: [.linkedLibrary("tesseract"), leptonica]),
         .executableTarget(
-            name: "engine-probes", dependencies: ["CFastEngine"], path: "Tests/engine-probes",
-            cxxSettings: [.headerSearchPath("../../Sources/CFastEngine")],
+            name: "engine-probes", dependencies: ["CFastEngine"], path: "Tests/Support/engine-probes",
+            cxxSettings: [.headerSearchPath("../../../Sources/Recognition/CFastEngine")],
             linkerSettings: [.linkedLibrary("tesseract"), leptonica]),
-        .executableTarget(
-            name: "worker-fixture", dependencies: ["CHostileProbe", "ClusterModel", "WorkerPool"],
-            path: "Tests/worker-fixture", swiftSettings: strict),
+        program("Tests/Support/worker-fixture", uses: "CHostileProbe ClusterModel WorkerPool"),
+        program("Tests/Support/ledger-crasher", uses: "ClusterModel Ledger LedgerWorkload"),
+        library("Tests/Support/LedgerWorkload", uses: "ClusterModel"),
+        library("Tests/Support/MetadataFixture", uses: "NIOCore NIOHTTP1 NIOPosix"),
+        library("Tests/Support/NodeObservation", uses: "GRPCCore GRPCNIOTransportHTTP2 Reports Results Wire"),
+        library("Tests/Support/PageFiles"),
         .target(
-            name: "LedgerWorkload", dependencies: ["ClusterModel", "Ledger"], path: "Tests/LedgerWorkload",
+            name: "WireDecoders", dependencies: dependencies("ClusterModel SwiftProtobuf Wire"), path: "Fuzz/Decoders",
             swiftSettings: strict),
-        .executableTarget(
-            name: "ledger-crasher", dependencies: ["ClusterModel", "Ledger", "LedgerWorkload"],
-            path: "Tests/ledger-crasher", swiftSettings: strict),
-        .target(
-            name: "WireDecoders",
-            dependencies: [
-                "ClusterModel", "Wire", .product(name: "SwiftProtobuf", package: "swift-protobuf"),
-            ],
-            path: "Fuzz/Decoders", swiftSettings: strict),
-        .target(
-            name: "MetadataFixture",
-            dependencies: [
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "NIOPosix", package: "swift-nio"),
-            ],
-            path: "Tests/MetadataFixture", swiftSettings: strict),
-        .testTarget(
-            name: "CloudMetadataTests", dependencies: ["CloudMetadata", "ClusterModel", "MetadataFixture"],
-            swiftSettings: strict),
-        .testTarget(
-            name: "ObjectStorageCredentialsTests",
-            dependencies: ["CloudMetadata", "ClusterModel", "MetadataFixture", "ObjectStorage"],
-            swiftSettings: strict),
-        .target(name: "PageFiles", path: "Tests/PageFiles", swiftSettings: strict),
-        .testTarget(name: "ClusterModelTests", dependencies: ["ClusterModel"], swiftSettings: strict),
-        .testTarget(
-            name: "CoordinationTests", dependencies: ["ClusterModel", "Coordination", "Ledger"],
-            swiftSettings: optimised),
-        .testTarget(name: "MembershipTests", dependencies: ["ClusterModel", "Membership"], swiftSettings: optimised),
-        .testTarget(
-            name: "SimulatorTests",
-            dependencies: ["ClusterModel", "Coordination", "Membership", "NodeCore", "Simulator", "simulate"],
-            exclude: ["Scenarios"], swiftSettings: strict),
-        .testTarget(
-            name: "TransportTests",
-            dependencies: [
-                "ClusterModel", "Transport", "Wire", .product(name: "GRPCCore", package: "grpc-swift-2"),
-                .product(name: "Crypto", package: "swift-crypto"),
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOPosix", package: "swift-nio"),
-                .product(name: "SwiftASN1", package: "swift-asn1"),
-                .product(name: "X509", package: "swift-certificates"),
-            ],
-            swiftSettings: strict),
-        .target(
-            name: "NodeObservation",
-            dependencies: [
-                "Results", "Wire", .product(name: "GRPCCore", package: "grpc-swift-2"),
-                .product(name: "GRPCNIOTransportHTTP2", package: "grpc-swift-nio-transport"),
-            ],
-            path: "Tests/NodeObservation", swiftSettings: strict),
-        .testTarget(
-            name: "ClusterTests", dependencies: ["ClusterModel", "NodeObservation", "node"], swiftSettings: strict),
-        .testTarget(
-            name: "SearchWordsTests",
-            dependencies: ["SearchWords", .product(name: "GRDBSQLite", package: "GRDB.swift")], swiftSettings: strict),
-        .testTarget(
-            name: "LedgerTests",
-            dependencies: [
-                "ClusterModel", "Ledger", "LedgerWorkload", "ledger-crasher",
-                .product(name: "GRDB", package: "GRDB.swift"),
-                .product(name: "GRDBSQLite", package: "GRDB.swift"),
-            ],
-            swiftSettings: optimised),
-        .testTarget(
-            name: "ClusterConfigurationTests", dependencies: ["ClusterModel", "ClusterConfiguration"],
-            swiftSettings: strict),
-        .testTarget(
-            name: "OCRTests",
-            dependencies: [
-                "ClusterModel", "OCR", "PageFiles", "bare-loop", "compare-engine", "engine-faults",
-                "engine-probes", .product(name: "Crypto", package: "swift-crypto"),
-            ],
-            swiftSettings: strict),
-        .testTarget(
-            name: "WorkerPoolTests", dependencies: ["ClusterModel", "WorkerPool", "worker-fixture"],
-            swiftSettings: strict),
-        .testTarget(
-            name: "WireTests",
-            dependencies: [
-                "ClusterModel", "Wire", "WireDecoders",
-                .product(name: "Crypto", package: "swift-crypto"),
-                .product(name: "GRPCCore", package: "grpc-swift-2"),
-                .product(name: "SwiftProtobuf", package: "swift-protobuf"),
-            ],
-            swiftSettings: optimised),
-        .testTarget(
-            name: "ImageSourcesTests",
-            dependencies: ["CMemoryFile", "ClusterModel", "ImageSources"],
-            swiftSettings: optimised),
-        .testTarget(
-            name: "ObjectStorageTests",
-            dependencies: [
-                "ClusterModel", "MetadataFixture", "ObjectStorage", .product(name: "Crypto", package: "swift-crypto"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-            ],
-            swiftSettings: strict),
-        .testTarget(
-            name: "ReadersTests", dependencies: ["ClusterModel", "MetadataFixture", "ObjectStorage", "Readers"],
-            swiftSettings: strict),
-        .testTarget(name: "SubmissionTests", dependencies: ["ClusterModel", "Submission"], swiftSettings: optimised),
-        .testTarget(
-            name: "ResultsTests",
-            dependencies: ["ClusterModel", "Results", "Wire", .product(name: "GRDB", package: "GRDB.swift")],
-            swiftSettings: optimised),
-        .testTarget(
-            name: "NodeTests",
-            dependencies: [
-                "CloudMetadata", "ClusterModel", "ClusterConfiguration", "Coordination", "Dashboard", "ImageSources",
-                "Membership", "MetadataFixture", "NodeCore", "NodeObservation", "NodeRuntime", "ObjectStorage",
-                "PageFiles",
-                "Readers", "Results", "SystemSupport", "Transport", "Wire", "WorkerPool", "bare-loop", "bench-cluster",
-                "node",
-                .product(name: "Logging", package: "swift-log"),
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
-                .product(name: "HTTPTypes", package: "swift-http-types"),
-                .product(name: "HummingbirdTesting", package: "hummingbird"),
-                .product(name: "NIOCore", package: "swift-nio"),
-            ],
-            swiftSettings: strict),
-        .testTarget(
-            name: "DashboardTests",
-            dependencies: [
-                "Dashboard", .product(name: "HTTPTypes", package: "swift-http-types"),
-                .product(name: "Hummingbird", package: "hummingbird"),
-                .product(name: "HummingbirdTesting", package: "hummingbird"),
-                .product(name: "NIOCore", package: "swift-nio"),
-            ],
-            swiftSettings: strict),
-        .testTarget(name: "TidyTests", dependencies: ["ClusterModel"], swiftSettings: optimised),
+
+        tests("Tests/CloudMetadataTests", uses: "CloudMetadata ClusterModel MetadataFixture"),
+        tests("Tests/ClusterConfigurationTests", uses: "ClusterConfiguration ClusterModel"),
+        tests("Tests/ClusterModelTests", uses: "ClusterModel"),
+        tests("Tests/ClusterTests", uses: "ClusterModel NodeObservation node"),
+        tests("Tests/CoordinationTests", uses: "ClusterModel Coordination Ledger", settings: optimised),
+        tests("Tests/DashboardTests", uses: "ClusterModel Dashboard HTTPTypes Hummingbird HummingbirdTesting NIOCore"),
+        tests("Tests/ImageSourcesTests", uses: "CShims ClusterModel ImageSources", settings: optimised),
+        tests(
+            "Tests/LedgerTests", uses: "CSQLite ClusterModel Ledger LedgerWorkload SQLite ledger-crasher",
+            settings: optimised),
+        tests("Tests/MembershipTests", uses: "ClusterModel Membership", settings: optimised),
+        tests(
+            "Tests/NodeTests",
+            uses:
+                """
+                ArgumentParser CloudMetadata ClusterConfiguration ClusterModel Coordination Dashboard HTTPTypes
+                HummingbirdTesting ImageSources Logging Membership MetadataFixture NIOCore NodeCluster NodeCore
+                NodeEngine NodeObservation NodeServices NodeSupport NodeWeb ObjectStorage Operations PageFiles
+                Readers Results ServiceLifecycle Submission SystemSupport Terminal Transport Wire WorkerPool
+                bare-loop bench-cluster node
+                """),
+        tests(
+            "Tests/OCRTests",
+            uses:
+                """
+                CTesseract ClusterModel Crypto OCR PageFiles bare-loop compare-engine engine-faults engine-probes
+                """),
+        tests("Tests/ObjectStorageCredentialsTests", uses: "CloudMetadata ClusterModel MetadataFixture ObjectStorage"),
+        tests("Tests/ObjectStorageTests", uses: "ClusterModel Crypto MetadataFixture NIOHTTP1 ObjectStorage"),
+        tests("Tests/ReadersTests", uses: "ClusterModel MetadataFixture ObjectStorage Readers"),
+        tests("Tests/ResultsTests", uses: "ClusterModel Reports Results SQLite Terminal Wire", settings: optimised),
+        tests("Tests/SearchWordsTests", uses: "CSQLite SearchWords"),
+        tests(
+            "Tests/SimulatorTests", uses: "ClusterModel Coordination Membership NodeCore Simulator simulate",
+            exclude: ["Scenarios"]),
+        tests("Tests/SubmissionTests", uses: "ClusterModel Submission", settings: optimised),
+        tests("Tests/SystemSupportTests", uses: "SystemPackage SystemSupport"),
+        tests("Tests/TidyTests", uses: "ClusterModel", settings: optimised),
+        tests(
+            "Tests/TransportTests", uses: "ClusterModel Crypto GRPCCore NIOCore NIOPosix SwiftASN1 Transport Wire X509"),
+        tests(
+            "Tests/WireTests", uses: "ClusterModel Crypto GRPCCore SwiftProtobuf Wire WireDecoders", settings: optimised
+        ),
+        tests("Tests/WorkerPoolTests", uses: "ClusterModel WorkerPool worker-fixture"),
     ]
 )
 

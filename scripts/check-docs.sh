@@ -70,6 +70,7 @@ done < <(grep -noE '(^|[^A-Za-z0-9])[A-Z][A-Za-z]+ §' "${others[@]}" | grep -vE
 
 while IFS= read -r key; do
     grep -qE "\`$key\`|\"$key\"" docs/reference/json.md || complain "docs/reference/json.md: the JSON key $key is not there"
-done < <(cat Sources/node/{,Commands/}*.swift Sources/Results/{StatusReport,StatusTroubles,ExportRecord}.swift |
+done < <(cat Sources/Interfaces/node/{,Commands/}*.swift Sources/Interfaces/Operations/{Submit,Wait,Run}/*.swift \
+    Sources/Data/Reports/{StatusReport,StatusTroubles}.swift Sources/Data/Results/ExportRecord.swift |
     tr '\n' ' ' | grep -oE '[^A-Za-z]\( *"[a-z_0-9]+", *(\.|JSONValue|JobText|number|json\(|[a-z]+\.has)' | cut -d'"' -f2 | sort -u)
 exit $status

@@ -28,7 +28,7 @@ if is_there shellcheck "shell scripts are"; then
 fi
 
 mapfile -d '' -t python < <(files -name '*.py')
-modules=(Benchmarks Benchmarks/tests Sources/Readers/Paddle Tests/Deployment)
+modules=(Benchmarks Benchmarks/tests Sources/Recognition/Readers/Paddle Tests/Deployment)
 
 if is_there ruff "the style of Python is"; then
     # Dashes and times signs in texts are meant as they are.
@@ -63,8 +63,8 @@ if is_there deno "the modules of the web page are"; then
 }
 END
     export DENO_DIR="$scratch/deno" DENO_NO_UPDATE_CHECK=1
-    deno check --quiet --config "$scratch/deno.json" --no-remote --no-npm --no-lock Sources/Dashboard/Web/*.js || status=1
+    deno check --quiet --config "$scratch/deno.json" --no-remote --no-npm --no-lock Sources/Interfaces/Dashboard/Web/*.js || status=1
     deno lint --quiet --config "$scratch/deno.json" --rules-include=eqeqeq,guard-for-in,no-eval,no-throw-literal \
-        Sources/Dashboard/Web || status=1
+        Sources/Interfaces/Dashboard/Web || status=1
 fi
 exit $status

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Compiles the current commit into an object file for the linker and prints its path: scripts/commit-object.sh
 #
-# The path contains the commit, so a new commit changes the link command and nothing else. Sources/CBuildCommit reads the symbol.
+# The path contains the commit, so a new commit changes the link command and nothing else. Sources/Platform/CShims reads the symbol.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

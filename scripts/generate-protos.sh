@@ -1,5 +1,5 @@
 #!/bin/sh
-# Writes Sources/Wire/Generated from Protos/. The result is committed, so that a build needs no protoc.
+# Writes Sources/Network/Wire/Generated from Protos/. The result is committed, so that a build needs no protoc.
 #
 # Needs Debian's protobuf-compiler. The two plugins are built from the pinned packages unless PLUGIN_DIR names a
 # directory that has them.
@@ -17,7 +17,7 @@ if [ -z "${PLUGIN_DIR:-}" ]; then
     PLUGIN_DIR=$(swift build --build-system native --show-bin-path)
 fi
 
-output=Sources/Wire/Generated
+output=Sources/Network/Wire/Generated
 rm -rf "$output"
 mkdir -p "$output"
 protoc -I Protos Protos/*.proto \
@@ -27,7 +27,7 @@ protoc -I Protos Protos/*.proto \
 protoc -I Protos Protos/admin.proto Protos/peer.proto \
     --plugin=protoc-gen-grpc-swift-2="$PLUGIN_DIR/protoc-gen-grpc-swift-2" \
     --grpc-swift-2_out="$output" --grpc-swift-2_opt=Visibility=Package --grpc-swift-2_opt=UseAccessLevelOnImports=true
-# The calls between nodes, for the one path that serves them all (Sources/Wire/PeerCall.swift).
+# The calls between nodes, for the one path that serves them all (Sources/Network/Wire/PeerCall.swift).
 {
     echo "// DO NOT EDIT."
     echo "// swift-format-ignore-file"

@@ -150,7 +150,7 @@ def commands_page(binary: Path) -> str:
         blocks.append(f"## {title}")
         for name in names:
             blocks += command_blocks(commands[name], f"{PROGRAM} {name}", 3)
-    return page("Commands", "the help texts in Sources/node", blocks)
+    return page("Commands", "the help texts in Sources/Interfaces/node", blocks)
 
 
 @dataclass

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Compiles the kernels of the networks (Sources/CFastEngine/kernel*) with each compiler that is here, and compares
+# Compiles the kernels of the networks (Sources/Recognition/CFastEngine/kernel*) with each compiler that is here, and compares
 # them with plain code: for this processor, and for 64-bit ARM with and without dot products where a cross compiler
 # and QEMU are installed. Takes about half a minute, needs no package, and says what it left out.
 set -euo pipefail
@@ -13,7 +13,7 @@ status=0
 # compile COMPILER [OPTION…]: makes $build/test
 compile() {
     "$@" -std=c++17 -O2 -Wall -Wextra -Werror -Wno-psabi \
-        Tests/kernels/main.cpp Sources/CFastEngine/kernel.cpp -o "$build/test"
+        Tests/kernels/main.cpp Sources/Recognition/CFastEngine/kernel.cpp -o "$build/test"
 }
 
 # run NAME COMMAND…

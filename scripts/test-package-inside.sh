@@ -69,6 +69,8 @@ end=$(date +%s%N)
 [ -s first.txt ] || fail "the first text is empty"
 echo "   $(((end - begin) / 100000000))" | sed -E 's/(.)$/.\1 s/; s/ \./ 0./'
 if ldd /usr/bin/ocr-node | grep 'not found'; then fail "libraries are missing"; fi
+# Importing all of Foundation anywhere would add 40 MB.
+if grep -qa icudt /usr/bin/ocr-node; then fail "ICU is linked into the binary"; fi
 IFS=+ read -r release commit < <(ocr-node --version)
 [[ "$(dpkg-query -W -f '${Version}' ocr-cluster)" == "$release"+*"$commit" ]] ||
     fail "the package's version does not name release $release and commit $commit"

@@ -11,7 +11,7 @@ cd "$(dirname "$0")/.."
 archived='$Format:%H$'
 
 case "${1:-}" in
-release) sed -n 's/.*static let release: String = "\(.*\)"$/\1/p' Sources/NodeRuntime/BuildVersion.swift | grep . ;;
+release) sed -n 's/.*static let release: String = "\(.*\)"$/\1/p' Sources/Node/NodeSupport/BuildVersion.swift | grep . ;;
 commit)
     # Without the first test, a tree unpacked inside another repository would report that repository's commit.
     if [ -e .git ] && commit=$(git rev-parse --verify --quiet HEAD); then

@@ -4,7 +4,9 @@ import ArgumentParser
 internal import ClusterModel
 import Foundation
 internal import Logging
+import NodeEngine
 internal import NodeRuntime
+import NodeSupport
 internal import OCR
 internal import WorkerPool
 

@@ -2,7 +2,8 @@
 
 internal import ClusterModel
 import Dispatch
-internal import NodeRuntime
+import NodeEngine
+import NodeSupport
 import Synchronization
 internal import Wire
 

@@ -7,7 +7,8 @@ internal import ClusterModel
 internal import Coordination
 import Foundation
 internal import Ledger
-internal import NodeRuntime
+import NodeEngine
+import NodeSupport
 internal import Wire
 
 /// Ends each assignment at once with a result of the wanted size.

@@ -72,7 +72,6 @@ import Testing
             try Data(repeating: 10, count: NodeConfiguration.fileByteCount + 1).write(to: large)
             #expect(throws: ConfigurationError.self) { try NodeConfiguration.load(path: large.path) }
         }
-        #expect(ConfigurationError.exitCode == 78)
     }
 
     @Test(arguments: [

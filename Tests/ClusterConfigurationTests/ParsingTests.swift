@@ -61,7 +61,7 @@ private func parsed(_ text: String) throws -> NodeConfiguration {
         expected.worker.memoryByteCount = 2 << 30
         expected.ocr.language = "deu+eng"
         expected.ocr.profile.pageSegmentationMode = 6
-        expected.ocr.dpi = 300
+        expected.ocr.profile.dpi = 300
         expected.log.level = .debug
         expected.listen.address = "[::1]:7400"
         let text = """

@@ -9,7 +9,8 @@ import Testing
         deskews: true, quality: .better, shrinks: true, reader: "paddle")
 
     @Test func `every property of a profile is an option`() {
-        #expect(Set(Profile.options.map(\.name)).count == Mirror(reflecting: unusual).children.count)
+        let properties = Mirror(reflecting: unusual).children.filter { $0.label != "unknownOptions" }
+        #expect(Set(Profile.options.map(\.name)).count == properties.count)
     }
 
     @Test func `the texts of its options make one profile of any other`() {
@@ -21,6 +22,36 @@ import Testing
             }
             #expect(profile == wanted)
         }
+    }
+
+    @Test func `pairs name only what differs from the defaults, and give the profile back`() {
+        #expect(Profile.standard.pairs.isEmpty)
+        #expect(Profile(deskews: true).pairs == [OptionPair("deskew", "true")])
+        #expect(Profile(pairs: unusual.pairs) == unusual && unusual.laterPairs.isEmpty)
+    }
+
+    @Test func `options and values of a later release are kept, and change the digest`() throws {
+        let later = [OptionPair("quality", "superb"), OptionPair("word_list", "a=b c")]
+        let profile = try #require(Profile(pairs: later + [OptionPair("psm", "6")]))
+        #expect(profile.pageSegmentationMode == 6 && profile.laterPairs == later)
+        #expect(Profile(pairs: profile.pairs) == profile)
+        #expect(
+            profile.canonicalText(language: "eng")
+                == "v1;language=eng;psm=6;dpi=auto;outputs=text;quality=superb;word_list=a=b c")
+    }
+
+    @Test(arguments: [[("", "1")], [("A", "1")], [("a=b", "1")], [("a", "1\npsm=6")], [("a", "1"), ("a", "2")]])
+    func `pairs that could not be stored are malformed`(pairs: [(String, String)]) {
+        #expect(Profile(pairs: pairs.map(OptionPair.init)) == nil)
+    }
+
+    @Test(arguments: [
+        ("word_list", "a", "option-unknown"), ("psm", "2", "psm"), ("dpi", "9", "dpi"),
+        ("outputs", "pdf,x", "output-unknown"), ("models", "x", "models-unknown"),
+    ])
+    func `a request for what does not exist is refused`(name: String, value: String, code: String) {
+        let error = #expect(throws: OperationError.self) { try Profile.standard.applying([name: value]) }
+        #expect(error?.code == code && error?.kind == .refused)
     }
 
     @Test func `a text that is no value changes nothing`() {

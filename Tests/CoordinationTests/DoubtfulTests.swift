@@ -3,20 +3,16 @@
 import ClusterModel
 import Coordination
 import Ledger
-import Synchronization
 import Testing
 
 @Suite("A doubtful page") struct DoubtfulTests {
     private static let pass = BatchID(name: "books.redo-paddle")
     private static let profile = Profile(reader: "paddle")
 
-    /// Whether the node has its reader now.
-    private final class Switch: Sendable { let isOn = Mutex(true) }
-
     /// A node that runs job 1 of a batch with a reader. Results below 5 are doubtful.
-    private func world(_ reader: Switch = Switch()) throws -> World {
+    private func world() throws -> World {
         var world = try World(slots: 1) { configuration in
-            configuration.readerTurns = { name in name == "paddle" && reader.isOn.withLock { $0 } ? 1 : 0 }
+            configuration.abilities.readerTurns = ["paddle": 1]
             configuration.isDoubtful = { result, language, name in
                 language == "eng" && name == "paddle" && result.digest.high < 5
             }
@@ -66,12 +62,11 @@ import Testing
     }
 
     @Test func `waits for a reader that does not answer, and goes on by itself`() throws {
-        let reader = Switch()
-        reader.isOn.withLock { $0 = false }
-        var world = try world(reader)
+        var world = try world()
+        try world.change { $0.readerTurns = [:] }
         try world.end(0, .recognised(World.result(3)))
         #expect(world.running.isEmpty)
-        reader.isOn.withLock { $0 = true }
+        try world.change { $0.readerTurns = ["paddle": 1] }
         try world.advance(.seconds(6))
         #expect(world.running.first?.assignment.specification.batch == Self.pass)
     }

@@ -3,7 +3,6 @@
 import ClusterModel
 import Coordination
 import Ledger
-import Synchronization
 import Testing
 
 @Suite struct FetchingTests {
@@ -159,9 +158,8 @@ import Testing
     @Test func `a node leaves jobs alone whose language it lacks, does those behind them, and goes on when it has it`()
         throws
     {
-        let installed = Mutex<Set<String>>(["eng"])
-        let readable = Readable(installed)
-        var world = try World(slots: 1) { $0.canRead = { language, _ in readable.contains(language) } }
+
+        var world = try World(slots: 1) { $0.abilities.models = [.fast: ["eng"]] }
         try world.open()
         let french = (0..<3_000).map { Self.submission($0, "/scans/\($0)", language: "fra") }
         for start in stride(from: 0, to: french.count, by: 1_000) {
@@ -173,19 +171,13 @@ import Testing
         let waits = try #require(world.coordinator.snapshot.waits.first)
         #expect(waits.need == .language("fra", .fast) && waits.count == Limits.laneEntryCount && waits.hasMore)
         #expect(try world.record(0)?.attempts == 0)
-        readable.insert("fra")
+        try world.change { $0.models = [.fast: ["eng", "fra"]] }
         try world.end()
         try world.advance(.seconds(10))
         #expect(world.running.first?.assignment.specification.language == "fra")
         #expect(world.coordinator.snapshot.waits.isEmpty)
     }
 
-    private final class Readable: Sendable {
-        private let names: Mutex<Set<String>>
-        init(_ names: consuming Mutex<Set<String>>) { self.names = names }
-        func contains(_ name: String) -> Bool { names.withLock { $0.contains(name) } }
-        func insert(_ name: String) { names.withLock { _ = $0.insert(name) } }
-    }
 }
 
 @Suite struct LedgerRecoveryTests {

@@ -3,38 +3,43 @@
 import ClusterModel
 import Coordination
 import Ledger
-import Synchronization
 import Testing
 
 @Suite struct MachineFaultTests {
-    private final class Fault: Sendable {
-        let state = Mutex(true)
-        var isPresent: Bool { state.withLock { $0 } }
-        func repair() { state.withLock { $0 = false } }
-    }
 
     @Test func `a slot whose worker cannot start gets no jobs until it can`() throws {
-        let fault = Fault()
-        var world = try World { $0.closedSlots = { fault.isPresent ? [SlotIndex(0)] : [] } }
+        var world = try World { $0.abilities.closedSlots = [SlotIndex(0)] }
         try world.open()
         try world.submit(0..<10)
         #expect(Set(world.running.map(\.slot)) == [SlotIndex(1)] && world.recalls.isEmpty)
-        fault.repair()
-        try world.step()
+        try world.change { $0.closedSlots = [] }
         #expect(Set(world.running.map(\.slot)).count == 2)
     }
 
     @Test func `jobs that need the orientation model wait while it is unusable`() throws {
-        let fault = Fault()
-        var world = try World { $0.canRead = { name, _ in name != "osd" || !fault.isPresent } }
+        var world = try World { $0.abilities.lacked = [.fast: ["osd"]] }
         try world.open(profile: Profile(rotatesPages: true))
         try world.step(.submit(world.request(), [World.submission(1, batch: world.opened)]))
         #expect(world.running.isEmpty)
         #expect(world.coordinator.snapshot.waits.map(\.need) == [.language("osd", .fast)])
-        fault.repair()
+        try world.change { $0.lacked = [:] }
         try world.advance(.seconds(6))
         try world.advance(.seconds(6))
         #expect(world.running.count == 1)
+    }
+
+    @Test func `a job with an unknown option is left to other nodes, and those behind it run`() throws {
+        let later = OptionPair("word_list", "names")
+        var world = try World()
+        try world.open(profile: try #require(Profile(pairs: [later])))
+        try world.step(.submit(world.request(), [World.submission(1, batch: world.opened)]))
+        try world.advance(.seconds(6))
+        #expect(world.running.isEmpty)
+        #expect(world.coordinator.snapshot.waits.map(\.need) == [.option(later)])
+        #expect(try world.record(1)?.attempts == 0)
+        try world.open("plain")
+        try world.step(.submit(world.request(), [World.submission(2, batch: BatchID(name: "plain"))]))
+        #expect(world.running.map(\.assignment.key) == [World.key(2)])
     }
 
     @Test func `the jobs of an unavailable folder wait, are tried rarely, and resume`() throws {

@@ -21,7 +21,7 @@ import Testing
 
     private static func world(slots: Int, turns: Int, connections: Int = 0) throws -> World {
         var world = try World(slots: slots) { configuration in
-            configuration.readerTurns = { $0 == "paddle" ? turns : 0 }
+            configuration.abilities.readerTurns = ["paddle": turns]
             configuration.fetchCount = connections
         }
         for draft in drafts() { try world.step(.openBatch(world.request(), draft)) }
@@ -116,7 +116,7 @@ import Testing
 
     @Test func `a thief whose reader is busy does first readings besides`() throws {
         let cluster = try MiniCluster(2, replicas: 2, slots: 4) { number, configuration in
-            configuration.readerTurns = { _ in number }
+            configuration.abilities.readerTurns = ["paddle": number]
         }
         let (victim, thief) = (cluster.members[0], cluster.members[1])
         for draft in Self.drafts() { try cluster.step(victim, [.openBatch(cluster.request(), draft)]) }

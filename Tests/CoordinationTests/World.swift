@@ -68,6 +68,13 @@ struct World {
         }
     }
 
+    /// Tells the core that the node can run something else now.
+    mutating func change(_ edit: (inout NodeAbilities) -> Void) throws {
+        var abilities = coordinator.configuration.abilities
+        edit(&abilities)
+        try step(.abilities(abilities))
+    }
+
     mutating func request() -> RequestID {
         nextRequest += 1
         return RequestID(nextRequest)

@@ -1,3 +1,4 @@
+import ClusterModel
 import Testing
 
 @testable import Dashboard
@@ -71,6 +72,6 @@ import Testing
         "read \(String(repeating: "ä", count: 40))\noperator \(tokens.read)\n",
     ])
     func `a file with tokens that are missing, short, equal or doubled is refused`(text: String) {
-        #expect(throws: AnswerFailure.self) { try AccessTokens(text: text) }
+        #expect(throws: OperationError.self) { try AccessTokens(text: text) }
     }
 }

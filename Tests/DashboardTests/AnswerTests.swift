@@ -1,3 +1,4 @@
+import ClusterModel
 import Foundation
 import Testing
 
@@ -85,12 +86,13 @@ import Testing
                 == .redo(job: "ab", Change.Reading(language: "deu")))
         #expect(
             try change(#"{"kind":"redo","below":40,"batch":"b","rotates_pages":true,"quality":"better"}"#)
-                == .redoPoor(batch: "b", below: 40, Change.Reading(quality: "better", rotatesPages: true)))
+                == .redoPoor(
+                    batch: "b", below: 40, Change.Reading(options: ["quality": "better", "rotate_pages": "true"])))
         for wrong in [
             "", "[]", "{}", #"{"kind":"drain"}"#, #"{"kind":"format","node":"a"}"#, #"{"kind":"redo"}"#,
             #"{"kind":"redo","below":0}"#,
         ] {
-            #expect(throws: AnswerFailure.self) { try change(wrong) }
+            #expect(throws: OperationError.self) { try change(wrong) }
         }
     }
 }

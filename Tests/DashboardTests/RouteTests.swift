@@ -1,3 +1,4 @@
+import ClusterModel
 import Foundation
 import HTTPTypes
 import Hummingbird
@@ -14,40 +15,42 @@ struct FixedAnswers: Answers {
     /// Called at every look at the cluster.
     var onOverview: @Sendable () -> Void = {}
 
-    func overview() async throws(AnswerFailure) -> Overview {
+    func overview() async throws(OperationError) -> Overview {
         onOverview()
         return Overview(
             cluster: "archive", answeredBy: "a", work: WorkRow(jobs: JobCounts(done: 1, total: 2)), troubles: [],
             failures: FailureSummary(), batches: [BatchRow(name: Self.hostile, jobs: JobCounts())], nodes: [])
     }
-    func figures() async throws(AnswerFailure) -> NodeFigures { NodeFigures(version: "1", engine: "e") }
-    func batch(_ name: String) async throws(AnswerFailure) -> BatchAnswer {
-        guard name == Self.hostile else { throw AnswerFailure(.notFound, "there is no batch \(name)", hint: "see") }
+    func figures() async throws(OperationError) -> NodeFigures { NodeFigures(version: "1", engine: "e") }
+    func batch(_ name: String) async throws(OperationError) -> BatchAnswer {
+        guard name == Self.hostile else {
+            throw OperationError("there is no batch \(name)", hint: "see", kind: .notFound)
+        }
         return BatchAnswer(
             batch: BatchRow(name: name, jobs: JobCounts()), language: "eng", outputs: ["text"], createdSeconds: 0,
             sink: nil, failures: FailureSummary())
     }
-    func download(_ batch: String, as format: Download.Format, isPartial: Bool) async throws(AnswerFailure) -> Download
+    func download(_ batch: String, as format: Download.Format, isPartial: Bool) async throws(OperationError) -> Download
     {
         let (pieces, maker) = AsyncThrowingStream.makeStream(of: [UInt8].self)
         for piece in ["a\n", "b\n"] { maker.yield(Array(piece.utf8)) }
         maker.finish()
         return Download(pieces: pieces)
     }
-    func review(_ question: ReviewQuestion) async throws(AnswerFailure) -> ReviewAnswer {
+    func review(_ question: ReviewQuestion) async throws(OperationError) -> ReviewAnswer {
         ReviewAnswer(jobs: [])
     }
-    func page(_ question: PageQuestion) async throws(AnswerFailure) -> PageAnswer {
-        throw AnswerFailure(.notFound, "there is no job \(question.job)")
+    func page(_ question: PageQuestion) async throws(OperationError) -> PageAnswer {
+        throw OperationError("there is no job \(question.job)", kind: .notFound)
     }
-    func picture(_ question: PageQuestion) async throws(AnswerFailure) -> Picture {
+    func picture(_ question: PageQuestion) async throws(OperationError) -> Picture {
         Picture(format: .png, bytes: [1, 2, 3])
     }
-    func search(_ question: SearchQuestion) async throws(AnswerFailure) -> SearchAnswer { SearchAnswer(hits: []) }
-    func node(_ name: String) async throws(AnswerFailure) -> NodeAnswer {
+    func search(_ question: SearchQuestion) async throws(OperationError) -> SearchAnswer { SearchAnswer(hits: []) }
+    func node(_ name: String) async throws(OperationError) -> NodeAnswer {
         NodeAnswer(node: NodeRow(name: name, id: "", state: "alive"), facts: [])
     }
-    func change(_ change: Change) async throws(AnswerFailure) -> ChangeAnswer { ChangeAnswer("done", count: 1) }
+    func change(_ change: Change) async throws(OperationError) -> ChangeAnswer { ChangeAnswer("done", count: 1) }
 }
 
 /// All requests go to a server of the test itself, on loopback.

@@ -1,6 +1,6 @@
 // Images in stores and on web servers, which every node reads by itself.
 
-import CMemoryFile
+import CShims
 import ClusterModel
 import Testing
 

@@ -1,6 +1,6 @@
 // Where a job's bytes come from.
 
-import CMemoryFile
+import CShims
 import ClusterModel
 import Foundation
 import Glibc

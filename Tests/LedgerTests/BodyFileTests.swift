@@ -4,6 +4,7 @@ import LedgerWorkload
 import Testing
 
 @testable import Ledger
+@testable import SQLite
 
 @Suite("Bodies in files")
 struct BodyFileTests {
@@ -201,6 +202,7 @@ struct BodyFileTests {
         // No batch had a sink then.
         var batch = Workload.batch(Workload.batchIDs[0])
         batch.sink = nil
+        batch.profile = .standard
         try commit(ledger) { _ = try ledger.merge(batch) }
         try commit(ledger) { _ = try ledger.merge(done(1, result(1)), result: result(1)) }
         try ledger.close()
@@ -209,12 +211,14 @@ struct BodyFileTests {
         insert.bind(1, result(1).body)
         try insert.run()
         try connection.execute("DROP INDEX result_files; ALTER TABLE results DROP COLUMN file")
-        for column in [
-            "models", "rotates", "deskews", "sink", "improves_name", "improves_generation", "quality", "shrinks",
-            "reader",
-        ] {
+        for column in ["options", "sink", "improves_name", "improves_generation"] {
             try connection.execute("ALTER TABLE batches DROP COLUMN \(column)")
         }
+        try connection.execute(
+            """
+            ALTER TABLE batches ADD COLUMN page_segmentation INTEGER; ALTER TABLE batches ADD COLUMN dpi INTEGER;
+            ALTER TABLE batches ADD COLUMN outputs TEXT; UPDATE batches SET page_segmentation = 3, outputs = 'text'
+            """)
         try connection.execute(
             """
             ALTER TABLE batches DROP COLUMN creations; ALTER TABLE records DROP COLUMN cohorts;

@@ -6,6 +6,7 @@ import LedgerWorkload
 import Testing
 
 @testable import Ledger
+@testable import SQLite
 
 @Suite struct ConfidenceTests {
     private let directory = TemporaryDirectory()

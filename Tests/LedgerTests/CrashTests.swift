@@ -1,6 +1,6 @@
 import ClusterModel
 import Glibc
-import GRDBSQLite
+import CSQLite
 import Ledger
 import LedgerWorkload
 import Testing

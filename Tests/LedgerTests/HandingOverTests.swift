@@ -3,6 +3,7 @@ import LedgerWorkload
 import Testing
 
 @testable import Ledger
+@testable import SQLite
 
 /// The rules of dropping and of origins, for both ledgers alike.
 @Suite("Handing over records")

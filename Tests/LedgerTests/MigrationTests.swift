@@ -3,6 +3,7 @@ import LedgerWorkload
 import Testing
 
 @testable import Ledger
+@testable import SQLite
 
 @Suite("A ledger of an earlier schema version")
 struct MigrationTests {
@@ -148,7 +149,7 @@ struct MigrationTests {
         #expect(again.opening == LedgerOpening(wasClosedCleanly: true))
     }
 
-    @Test("of version 6 keeps its batches and their checksums, and takes a better quality from then on")
+    @Test("of version 6 keeps its batches and their checksums, and takes any option from then on")
     func version6() throws {
         let profile = Profile(dpi: 300, models: .best, deskews: true)
         var batch = Batch(
@@ -162,8 +163,11 @@ struct MigrationTests {
         let connection = try SQLConnection(path: directory.path + "/ledger.sqlite")
         try connection.execute(
             """
-            ALTER TABLE batches DROP COLUMN quality; ALTER TABLE batches DROP COLUMN shrinks;
-            ALTER TABLE batches DROP COLUMN reader;
+            ALTER TABLE batches DROP COLUMN options;
+            ALTER TABLE batches ADD COLUMN page_segmentation INTEGER DEFAULT 3;
+            ALTER TABLE batches ADD COLUMN dpi INTEGER DEFAULT 300; ALTER TABLE batches ADD COLUMN outputs TEXT DEFAULT 'text';
+            ALTER TABLE batches ADD COLUMN models TEXT DEFAULT 'best'; ALTER TABLE batches ADD COLUMN rotates INTEGER DEFAULT 0;
+            ALTER TABLE batches ADD COLUMN deskews INTEGER DEFAULT 1;
             ALTER TABLE batches DROP COLUMN creations; ALTER TABLE records DROP COLUMN cohorts;
             DROP TABLE holdings; DROP TABLE inventories; DROP TABLE inventory_versions;
             PRAGMA user_version = 6
@@ -175,6 +179,7 @@ struct MigrationTests {
         batch.profile.quality = .better
         batch.profile.shrinks = true
         batch.profile.reader = "paddle"
+        batch.profile = try #require(Profile(pairs: batch.profile.pairs + [OptionPair("word_list", "a=b")]))
         try ledger.begin()
         _ = try ledger.merge(batch)
         try ledger.commit()

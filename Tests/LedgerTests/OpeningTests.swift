@@ -4,6 +4,7 @@ import LedgerWorkload
 import Testing
 
 @testable import Ledger
+@testable import SQLite
 
 @Suite("Opening a ledger")
 struct OpeningTests {

@@ -5,6 +5,7 @@ import Synchronization
 import Testing
 
 @testable import Ledger
+@testable import SQLite
 
 @Suite("Reading a ledger beside its writer")
 struct ReaderTests {

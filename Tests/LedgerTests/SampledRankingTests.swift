@@ -4,6 +4,7 @@ import ClusterModel
 import Testing
 
 @testable import Ledger
+@testable import SQLite
 
 @Suite("Sampled ranking")
 struct SampledRankingTests {

@@ -1,9 +1,8 @@
 // What call-backs prove about the address that a node advertises.
 
+@testable import NodeCluster
 import NodeCore
 import Testing
-
-@testable import NodeRuntime
 
 @Suite struct AddressEvidenceTests {
     private let timeout = AddressTrouble(tcp: "nobody answers there", udp: nil)

@@ -2,7 +2,7 @@
 
 import ClusterModel
 import Coordination
-import NodeRuntime
+@testable import NodeServices
 import Results
 import Testing
 import Wire

@@ -1,8 +1,7 @@
 // What open pages share.
 
+@testable import NodeWeb
 import Testing
-
-@testable import NodeRuntime
 
 @Suite struct AnswerMemoryTests {
     private let start = ContinuousClock.now

@@ -4,6 +4,7 @@ import ClusterModel
 import ClusterConfiguration
 import Foundation
 import Glibc
+@testable import Operations
 import Testing
 import Wire
 
@@ -58,7 +59,7 @@ private struct ScriptedSeeds: SeedProbe {
     @Test func `the key must be there, a secret and a key`() throws {
         try withDirectory { directory in
             var configuration = NodeConfiguration()
-            func check() -> DoctorCommand.Finding { ClusterChecks.key(configuration, directory: directory) }
+            func check() -> Finding { ClusterChecks.key(configuration, directory: directory) }
             #expect(check().verdict == .ok)
             configuration.cluster.seeds = ["10.0.0.1"]
             #expect(check().verdict == .fail)
@@ -110,7 +111,7 @@ private struct ScriptedSeeds: SeedProbe {
         try withDirectory { directory in
             var configuration = NodeConfiguration()
             var asked: [String] = []
-            func check(_ state: PortState, running: Ocr_V1_NodeStatus? = nil) -> DoctorCommand.Finding {
+            func check(_ state: PortState, running: Ocr_V1_NodeStatus? = nil) -> Finding {
                 ClusterChecks.listen(configuration, directory: directory, running: running) { address in
                     asked.append(address)
                     return state

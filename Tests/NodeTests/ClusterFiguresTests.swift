@@ -1,10 +1,10 @@
 // What scrapes of `/metrics` share.
 
 import Dashboard
+@testable import NodeEngine
+@testable import NodeWeb
 import Testing
 import Wire
-
-@testable import NodeRuntime
 
 @Suite struct ClusterFiguresTests {
     private let start = ContinuousClock.now

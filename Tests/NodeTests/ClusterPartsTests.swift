@@ -2,10 +2,12 @@
 
 import ClusterModel
 import Coordination
+@testable import NodeCluster
+@testable import NodeEngine
+@testable import NodeServices
+@testable import NodeSupport
 import Testing
 import Wire
-
-@testable import NodeRuntime
 
 @Suite struct ShardChoiceTests {
     private let layout = ShardLayout(exponent: 6)
@@ -114,7 +116,7 @@ import Wire
                 try await conduit.send(value)
                 made.add(1)
             }
-            conduit.finish(.failure(AdminError(code: "x", message: "the end")))
+            conduit.finish(.failure(OperationError("the end", code: "x")))
         }
         var taken: [Int] = []
         do {
@@ -123,7 +125,7 @@ import Wire
                 #expect(made.value <= UInt64(taken.count) + 2)
             }
             Issue.record("the error was lost")
-        } catch let error as AdminError {
+        } catch let error as OperationError {
             #expect(error.message == "the end")
         }
         #expect(taken == Array(0..<100))
@@ -173,9 +175,9 @@ import Wire
 
     @Test func `a job that two nodes give, and a stream out of order, end the export`() async throws {
         let doubled = [try await stream("a", [row("/a", "1")]), try await stream("b", [row("/a", "1")])]
-        await #expect(throws: AdminError.self) { try await merged(doubled) }
+        await #expect(throws: OperationError.self) { try await merged(doubled) }
         let mixed = [try await stream("a", [row("/b", "1"), row("/a", "2")])]
-        await #expect(throws: AdminError.self) { try await merged(mixed) }
+        await #expect(throws: OperationError.self) { try await merged(mixed) }
     }
 }
 
@@ -250,7 +252,7 @@ import Wire
 
     @Test func `one that is not there, or is not the only one, is refused`() {
         for text in ["scan", "", "ab", "scan-2"] {
-            #expect(throws: AdminError.self) { try NamedNode.find(text, among: nodes) }
+            #expect(throws: OperationError.self) { try NamedNode.find(text, among: nodes) }
         }
     }
 }

@@ -2,8 +2,9 @@
 
 import ArgumentParser
 import ClusterConfiguration
+import ClusterModel
 import Foundation
-import Results
+@testable import Results
 import Testing
 import Wire
 
@@ -23,12 +24,12 @@ import Wire
 
     private func refusal(
         _ arguments: [String], file: String = "", seeds: [String] = [], existing: Set<String> = []
-    ) -> CommandFailure? {
+    ) -> OperationError? {
         do {
             _ = try place(arguments, file: file, seeds: seeds, existing: existing)
             return nil
         } catch {
-            return error as? CommandFailure
+            return error as? OperationError
         }
     }
 
@@ -69,7 +70,7 @@ import Wire
 
     @Test func `a node that others can reach needs a key`() throws {
         let refused = refusal(["--listen", "0.0.0.0:7400"])
-        #expect(refused?.exitCode == 78)
+        #expect(refused?.kind.exitStatus == 78)
         #expect(refused?.hint.contains("node keygen /data/cluster.key") == true)
         #expect(try place(["--listen", "0.0.0.0:7400"], existing: ["/data/cluster.key"]).keyFile == nil)
         #expect(try place(["--listen", "0.0.0.0:7400"], existing: ["/data/cluster.keys"]).keyFile == nil)
@@ -77,21 +78,21 @@ import Wire
             #expect(try place(["--listen", listen]).listen == listen)
         }
         for listen in ["[::]:7400", "10.0.0.1:7400", "scan-1:7400", "[fe80::1]:7400", "127.0.0.1.example:7400"] {
-            #expect(refusal(["--listen", listen])?.exitCode == 78, "\(listen)")
+            #expect(refusal(["--listen", listen])?.kind.exitStatus == 78, "\(listen)")
         }
         #expect(try place([]).listen == nil)
     }
 
     @Test func `seeds need a key, except on loopback`() throws {
-        #expect(refusal([], seeds: ["10.0.0.1"])?.exitCode == 78)
-        #expect(refusal([], file: "cluster.seeds = [\"10.0.0.1\"]")?.exitCode == 78)
+        #expect(refusal([], seeds: ["10.0.0.1"])?.kind.exitStatus == 78)
+        #expect(refusal([], file: "cluster.seeds = [\"10.0.0.1\"]")?.kind.exitStatus == 78)
         #expect(try place(["--listen", "127.0.0.1:7401"], seeds: ["127.0.0.1"]).seeds == ["127.0.0.1"])
         #expect(try place([], seeds: ["10.0.0.1"], existing: ["/data/cluster.key"]).listen == nil)
     }
 
     @Test func `a key file that was named must be there`() {
         let refused = refusal(["--key", "/nowhere.key", "--listen", "127.0.0.1:7400"])
-        #expect(refused?.exitCode == 78)
+        #expect(refused?.kind.exitStatus == 78)
         #expect(refused?.message == "the key file /nowhere.key does not exist")
     }
 

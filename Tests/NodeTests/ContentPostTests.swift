@@ -3,11 +3,11 @@
 import ClusterModel
 import Foundation
 import ImageSources
+@testable import NodeEngine
 import Synchronization
+import SystemSupport
 import Testing
 import Wire
-
-@testable import NodeRuntime
 
 @Suite struct ContentPostTests {
     private static let peer = NodeID(Bits128(high: 0xA, low: 2))
@@ -31,14 +31,14 @@ import Wire
     }
 
     private static func ask(_ number: UInt64, _ post: ContentPost) async throws -> JobKey? {
-        try await BlockingQueue("ask").run {
+        await BlockingQueue("ask").run {
             post.ask(content(number), at: peer, cancellation: SourceCancellation())
         }
     }
 
     /// Looks again until the condition holds, on a thread of its own; a generous deadline, no race.
     private static func settle(_ condition: @escaping @Sendable () -> Bool) async throws {
-        try await BlockingQueue("look").run {
+        await BlockingQueue("look").run {
             let end = Date(timeIntervalSinceNow: 300)
             while !condition(), Date() < end { poll(nil, 0, 5) }
         }
@@ -102,7 +102,7 @@ import Wire
             await withCheckedContinuation { $0.resume() }
             return []
         }
-        let job = try await BlockingQueue("ask").run {
+        let job = await BlockingQueue("ask").run {
             post.ask(Self.content(1), at: Self.peer, cancellation: cancellation)
         }
         #expect(job == nil)
@@ -113,13 +113,13 @@ import Wire
         #expect(try ContentCodec.decode(ContentCodec.encode(letter)) == letter)
         var message = ContentCodec.encode(letter)
         message.wanted.append(Data([1]))
-        #expect(throws: AdminError.self) { try ContentCodec.decode(message) }
+        #expect(throws: OperationError.self) { try ContentCodec.decode(message) }
         message = ContentCodec.encode(letter)
         message.notes[0].job = Data(repeating: 0, count: 17)
-        #expect(throws: AdminError.self) { try ContentCodec.decode(message) }
+        #expect(throws: OperationError.self) { try ContentCodec.decode(message) }
         message = ContentCodec.encode(letter)
         message.wanted = Array(repeating: message.wanted[0], count: Limits.contentCallCount + 1)
-        #expect(throws: AdminError.self) { try ContentCodec.decode(message) }
+        #expect(throws: OperationError.self) { try ContentCodec.decode(message) }
 
         var answer = ContentCodec.encode(found: [Self.note(1), Self.note(2)])
         #expect(ContentCodec.decode(answer, wanted: [Self.content(2)]) == [Self.note(2)])

@@ -2,9 +2,8 @@
 
 import ClusterModel
 import Foundation
+@testable import NodeCluster
 import Testing
-
-@testable import NodeRuntime
 
 @Suite struct CostBookTests {
     private let start = ContinuousClock.now

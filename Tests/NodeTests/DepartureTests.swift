@@ -4,7 +4,7 @@ import ClusterModel
 import Testing
 
 @testable import Coordination
-@testable import NodeRuntime
+@testable import NodeSupport
 
 @Suite struct DepartureTests {
     private static func core(_ phase: DrainPhase, jobsLeft: Int = 0) -> DrainProgress {

@@ -3,12 +3,11 @@
 import ClusterModel
 import Foundation
 import Glibc
+@testable import NodeEngine
 import Synchronization
 import Testing
 
 import WorkerPool
-
-@testable import NodeRuntime
 
 @Suite(.waitsForPrograms) struct EngineModeTests {
     /// What the status says once the first worker is ready.

@@ -4,9 +4,9 @@ import ClusterModel
 import Coordination
 import Membership
 import NodeCore
+@testable import NodeEngine
+@testable import NodeServices
 import Testing
-
-@testable import NodeRuntime
 
 @Suite struct LargeClusterPaceTests {
     @Test(arguments: [25, 200, 1_000])

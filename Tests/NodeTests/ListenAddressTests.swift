@@ -1,11 +1,10 @@
 // One port for TCP and UDP.
 
 import ClusterModel
+@testable import NodeCluster
 import Testing
 import Transport
 import Wire
-
-@testable import NodeRuntime
 
 @Suite struct ListenAddressTests {
     /// Binds on loopback while other sockets take the first `takenCount` ports for UDP. Returns the ports that were tried.
@@ -40,7 +39,7 @@ import Wire
 
     @Test func `a configured port is never replaced, and the search for a free one ends`() async throws {
         let port = try LoopbackPort.free()
-        await #expect(throws: NodeFailure.self) { try await bind(port: port, takenCount: 1) }
-        await #expect(throws: NodeFailure.self) { try await bind(port: 0, takenCount: .max) }
+        await #expect(throws: OperationError.self) { try await bind(port: port, takenCount: 1) }
+        await #expect(throws: OperationError.self) { try await bind(port: 0, takenCount: .max) }
     }
 }

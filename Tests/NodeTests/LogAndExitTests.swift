@@ -2,9 +2,8 @@
 
 import Foundation
 import Glibc
+@testable import NodeSupport
 import Testing
-
-@testable import NodeRuntime
 
 @Suite struct LogBufferTests {
     @Test func `lines that do not fit are counted where they are missing, and the last words are always kept`() {
@@ -32,6 +31,23 @@ struct LogAndExitTests {
     }
 
     private func text(_ path: String) -> String { (try? String(contentsOfFile: path, encoding: .utf8)) ?? "" }
+
+    @Test func `a JSON log has one object per line, with the job and the reason of an exit as fields`() throws {
+        let cluster = try RunningCluster()
+        let path = cluster.directory + "/json.log"
+        let node = try cluster.add("a", configuration: "[log]\nformat = \"json\"\nfile = \"\(path)\"\n")
+        try failJob("broken", at: node)
+        let second = node.command("start", "--config", node.directory + "/test.conf")
+        #expect(second.exitCode == 3 && node.end(SIGTERM) == 0)
+        let lines = try text(path).split(separator: "\n").map { line in
+            try #require(try JSONSerialization.jsonObject(with: Data(line.utf8)) as? [String: String], "\(line)")
+        }
+        #expect(lines.allSatisfy { $0["time"] != nil && $0["level"] != nil && $0["message"] != nil })
+        let failed = try #require(lines.first { $0["job"] != nil })
+        #expect(
+            failed["job"]?.count == 32 && failed["source"] == node.directory + "/broken.png" && failed["node"] == "a")
+        #expect(lines.contains { $0["level"] == "critical" && $0["error"] == "refused" })
+    }
 
     @Test func `a node whose log is a full pipe works, and exits on SIGTERM`() throws {
         let cluster = try RunningCluster()

@@ -2,10 +2,9 @@
 
 import ClusterModel
 import Foundation
+@testable import NodeServices
 import Testing
 import Wire
-
-@testable import NodeRuntime
 
 @Suite struct LostJobsTests {
     private let layout: ShardLayout = ShardLayout(exponent: 0)

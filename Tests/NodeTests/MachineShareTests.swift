@@ -2,7 +2,8 @@
 
 import ClusterConfiguration
 import Foundation
-import NodeRuntime
+@testable import NodeSupport
+@testable import Operations
 import SystemSupport
 import Testing
 import WorkerPool
@@ -63,7 +64,7 @@ import WorkerPool
         func limit(_ files: [String: String], slots: Int) throws -> UInt64 {
             let groups = ["proc/self/cgroup": "0::/\n", "proc/self/mountinfo": Self.second]
             let share = try Machine(groups.merging(files) { $1 }).share
-            return RunOptions.workers(NodeConfiguration(), slotCount: slots, tessdata: "", share: share)
+            return NodeSettings.workers(NodeConfiguration(), slotCount: slots, tessdata: "", share: share)
                 .memoryLimitBytes >> 20
         }
         let container = ["sys/fs/cgroup/memory.max": "\(4 << 30)\n"]
@@ -137,10 +138,10 @@ import WorkerPool
             ]
         ).share
         #expect(
-            DoctorCommand.cores(share, 2).message
+            Doctor.cores(share, 2).message
                 == "2 workers on 2 cores (affinity or cpuset: 4 of 16 cores; quota: 1.5 cores; memory limit: 953 MiB)")
-        #expect(DoctorCommand.memory(share, 2).message == "476 MiB of memory for each of 2 workers")
-        #expect(DoctorCommand.memory(share, 3).verdict == .warn && DoctorCommand.cores(share, 3).verdict == .warn)
+        #expect(Doctor.memory(share, 2).message == "476 MiB of memory for each of 2 workers")
+        #expect(Doctor.memory(share, 3).verdict == .warn && Doctor.cores(share, 3).verdict == .warn)
     }
 
     @Test func `texts that make no sense limit nothing`() throws {

@@ -7,6 +7,7 @@ import MetadataFixture
 import Testing
 
 @testable import ObjectStorage
+@testable import Operations
 @testable import node
 
 @Suite struct OwnRegionTests {

@@ -3,10 +3,9 @@
 import ClusterModel
 import Dashboard
 import Foundation
+@testable import NodeWeb
 import Testing
 import Wire
-
-@testable import NodeRuntime
 
 @Suite struct PageNeighboursTests {
     private static let batch = BatchID(name: "b", generation: 1)

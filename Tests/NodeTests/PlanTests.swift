@@ -2,6 +2,7 @@
 
 import ClusterModel
 import Foundation
+@testable import Operations
 import Testing
 
 @testable import node

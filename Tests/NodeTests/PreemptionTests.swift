@@ -2,10 +2,12 @@
 
 import CloudMetadata
 import ClusterConfiguration
+import ClusterModel
 import Foundation
 import Glibc
 import MetadataFixture
-import NodeRuntime
+@testable import NodeSupport
+@testable import Operations
 import Testing
 
 @testable import node
@@ -237,21 +239,21 @@ struct PreemptionTests {
 
     @Test func `on no cloud there is nowhere to listen`() throws {
         let standard = try settings("")
-        #expect(try RunOptions.cloud(standard, environment: [:], machine: Self.nowhere) == nil)
+        #expect(try NodeSettings.cloud(standard, environment: [:], machine: Self.nowhere) == nil)
     }
 
     @Test func `a cloud that is named is listened to at its own address or at the one that is given`() throws {
         let named = try settings("[cloud]\nprovider = \"azure\"\npoll = \"1s\"\nmargin = \"3s\"\n")
-        let found = try RunOptions.cloud(named, environment: [:], machine: Self.nowhere)
+        let found = try NodeSettings.cloud(named, environment: [:], machine: Self.nowhere)
         #expect(
             found?.place == CloudPlace(cloud: .azure, endpoint: "http://169.254.169.254", evidence: "configuration"))
         #expect(found?.poll == .seconds(1) && found?.margin == .seconds(3))
         // The environment goes before the file.
         #expect(
-            try RunOptions.cloud(named, environment: ["NODE_CLOUD_PROVIDER": "none"], machine: Self.nowhere) == nil)
+            try NodeSettings.cloud(named, environment: ["NODE_CLOUD_PROVIDER": "none"], machine: Self.nowhere) == nil)
         let elsewhere = try settings("[cloud]\nmetadata_endpoint = \"http://127.0.0.1:1\"\n")
         #expect(
-            try RunOptions.cloud(elsewhere, environment: ["NODE_CLOUD_PROVIDER": "ec2"], machine: Self.nowhere)?.place
+            try NodeSettings.cloud(elsewhere, environment: ["NODE_CLOUD_PROVIDER": "ec2"], machine: Self.nowhere)?.place
                 .endpoint == "http://127.0.0.1:1")
     }
 
@@ -266,12 +268,12 @@ struct PreemptionTests {
 
     @Test func `an address without a cloud, and a cloud that nobody knows, are errors`() throws {
         let elsewhere = try settings("[cloud]\nmetadata_endpoint = \"http://127.0.0.1:1\"\n")
-        let error = #expect(throws: CommandFailure.self) {
-            try RunOptions.cloud(elsewhere, environment: [:], machine: Self.nowhere)
+        let error = #expect(throws: OperationError.self) {
+            try NodeSettings.cloud(elsewhere, environment: [:], machine: Self.nowhere)
         }
-        #expect(error?.exitCode == 78)
-        #expect(throws: CommandFailure.self) {
-            try RunOptions.cloud(settings(""), environment: ["NODE_CLOUD_PROVIDER": "ibm"], machine: Self.nowhere)
+        #expect(error?.kind.exitStatus == 78)
+        #expect(throws: OperationError.self) {
+            try NodeSettings.cloud(settings(""), environment: ["NODE_CLOUD_PROVIDER": "ibm"], machine: Self.nowhere)
         }
     }
 }

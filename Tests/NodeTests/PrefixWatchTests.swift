@@ -2,12 +2,11 @@
 
 import ClusterModel
 import Foundation
+@testable import NodeServices
 import ObjectStorage
 import Synchronization
 import Testing
 import Wire
-
-@testable import NodeRuntime
 
 /// A prefix in memory.
 private final class ScriptedPrefix: PrefixLister {

@@ -1,7 +1,7 @@
 // The status table cannot import the coordinator, so it has its own copy of this setting.
 
 import Coordination
-import Results
+@testable import Terminal
 import Testing
 
 @Suite struct ReplacementTimeTests {

@@ -3,11 +3,10 @@
 import ClusterModel
 import Foundation
 import ImageSources
+@testable import NodeEngine
 import Synchronization
 import Testing
 import Wire
-
-@testable import NodeRuntime
 
 @Suite struct ResultReuseTests {
     private static let node = NodeID(Bits128(high: 0xA, low: 1))

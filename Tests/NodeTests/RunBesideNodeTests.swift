@@ -1,7 +1,9 @@
 // `node run` where a node, or a batch of the same sources, exists already.
 
+import ClusterModel
 import Foundation
 import Glibc
+@testable import Operations
 import Testing
 
 @testable import node
@@ -11,11 +13,11 @@ import Testing
     func `a private node does not displace a regular one, even a silent one`(isSilent: Bool) async throws {
         let node = try RunningNode()
         if isSilent { node.signal(SIGSTOP) }
-        let failure = await #expect(throws: CommandFailure.self) {
-            try await PrivateNode.start(at: node.dataDirectory, flags: [])
+        let failure = await #expect(throws: OperationError.self) {
+            try await PrivateNode.start(at: node.dataDirectory, flags: [], context: node.context())
         }
         node.signal(SIGCONT)
-        #expect(failure?.exitCode == 3)
+        #expect(failure?.kind.exitStatus == 3)
         #expect(node.command("status").exitCode == 0)
     }
 

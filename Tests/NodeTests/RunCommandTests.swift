@@ -4,6 +4,7 @@ import ArgumentParser
 import ClusterModel
 import Foundation
 import Glibc
+@testable import Operations
 import Testing
 import Wire
 

@@ -2,10 +2,12 @@
 
 import ClusterModel
 import Foundation
+import Logging
+@testable import NodeEngine
+import ServiceLifecycle
 import Synchronization
+import SystemSupport
 import Testing
-
-@testable import NodeRuntime
 
 @Suite struct SearchIndexerTests {
     private struct Ledger {
@@ -32,7 +34,8 @@ import Testing
                     return !ledger.isDraining
                 }
             }, warn: { _ in })
-        indexer.start()
+        let group = ServiceGroup(services: [indexer], logger: Logger(label: "test"))
+        async let running: Void = group.run()
         try await BlockingQueue("wait").run {
             func wait(until condition: (Ledger) -> Bool) throws {
                 let end = Date(timeIntervalSinceNow: 300)
@@ -48,6 +51,7 @@ import Testing
             ledger.withLock { $0.missingCount = 10 }
             try wait { $0.missingCount == 0 }
         }
-        await indexer.stop()
+        await group.triggerGracefulShutdown()
+        try await running
     }
 }

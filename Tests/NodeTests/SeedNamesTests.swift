@@ -1,9 +1,8 @@
 // Names of seeds that get their addresses after the node has started.
 
 import ClusterModel
+@testable import NodeCluster
 import Testing
-
-@testable import NodeRuntime
 
 @Suite struct SeedNamesTests {
     private let own = Endpoint(ipv4: 0x7F00_0001, port: 7_400)

@@ -1,6 +1,8 @@
 // Which data directory a command means that names none.
 
+import ClusterModel
 import Glibc
+@testable import Operations
 import Testing
 
 @testable import node
@@ -10,7 +12,7 @@ import Testing
 
     private func chosen(_ directory: String, where folders: Set<String>) -> String {
         String(
-            decoding: ClientSettings.orService(Array(directory.utf8)) { folders.contains($0) }, as: UTF8.self)
+            decoding: DataDirectories.orService(Array(directory.utf8)) { folders.contains($0) }, as: UTF8.self)
     }
 
     @Test func `the node of the service is meant where there is no other`() {

@@ -3,7 +3,7 @@
 
 import Foundation
 import Glibc
-import NodeRuntime
+import SystemSupport
 import Testing
 
 @Suite(.waitsForPrograms)

@@ -3,11 +3,12 @@
 import ClusterModel
 import Foundation
 import ImageSources
+@testable import NodeCluster
+@testable import NodeEngine
+import SystemSupport
 import Testing
 import Transport
 import Wire
-
-@testable import NodeRuntime
 
 @Suite struct SourcePeerTests {
     private static let keyring = Keyring(.random())
@@ -77,7 +78,7 @@ import Wire
     private static func open(
         _ job: SpoolCandidate, _ resolver: SourceResolver
     ) async throws -> Result<[UInt8], Failure> {
-        try await BlockingQueue("slot").run {
+        await BlockingQueue("slot").run {
             SourcePrefetcher(resolver, budgetBytes: 1 << 20)
                 .open(
                     Assignment(
@@ -115,7 +116,7 @@ import Wire
                             .sourceUnreachable,
                             "its file is on scan-1, which cannot serve it: it has no such job")))
             // A digest comes without bytes; a cancelled call ends at once.
-            let ends = try await BlockingQueue("slot").run {
+            let ends = await BlockingQueue("slot").run {
                 let taker = Taker()
                 let cancelled = SourceCancellation()
                 cancelled.cancel()

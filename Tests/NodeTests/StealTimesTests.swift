@@ -1,9 +1,8 @@
 // How long victims take to answer, in constant memory.
 
 import ClusterModel
+@testable import NodeEngine
 import Testing
-
-@testable import NodeRuntime
 
 @Suite struct StealTimesTests {
     private func at(_ milliseconds: Int64) -> Instant { Instant(nanoseconds: milliseconds * 1_000_000) }

@@ -2,7 +2,8 @@
 
 import ClusterModel
 import Foundation
-import NodeRuntime
+@testable import NodeEngine
+@testable import NodeServices
 import Testing
 
 @Suite(.waitsForPrograms)

@@ -1,10 +1,9 @@
 // What a reader without scores may do to a page of which Tesseract was certain of no word.
 
 import ClusterModel
+@testable import NodeEngine
 import Readers
 import Testing
-
-@testable import NodeRuntime
 
 @Suite struct UncheckedTextTests {
     private let first = "The arbour master wrote a eter abost the light\n"

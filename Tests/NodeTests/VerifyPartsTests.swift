@@ -1,11 +1,10 @@
 // The parts of `node verify` that need no node: what differs and why, the sample of several nodes, who looks at what.
 
 import ClusterModel
+@testable import NodeServices
 import Synchronization
 import Testing
 import Wire
-
-@testable import NodeRuntime
 
 @Suite struct ResultComparisonTests {
     private func result(_ texts: String..., change: (inout JobResult) -> Void = { _ in }) -> JobResult {
@@ -213,8 +212,8 @@ private final class Crowd: Sendable {
         #expect(try count(0) { $0.share = 1 } == 0)
         #expect(try count(10) { $0.count = 3 } == 3)
         #expect(try count(10) { $0.count = .max } == 10)
-        for share in [0, -1, 1.01, .nan] { #expect(throws: AdminError.self) { try count(10) { $0.share = share } } }
-        #expect(throws: AdminError.self) { try count(10) { $0.count = 0 } }
-        #expect(throws: AdminError.self) { try count(10) { _ in } }
+        for share in [0, -1, 1.01, .nan] { #expect(throws: OperationError.self) { try count(10) { $0.share = share } } }
+        #expect(throws: OperationError.self) { try count(10) { $0.count = 0 } }
+        #expect(throws: OperationError.self) { try count(10) { _ in } }
     }
 }

@@ -5,6 +5,7 @@ import ClusterConfiguration
 import ClusterModel
 import Dashboard
 import Foundation
+@testable import Operations
 import Testing
 import Transport
 
@@ -49,15 +50,15 @@ import Transport
             do {
                 _ = try Self.address(["--http", "0.0.0.0:7480"], in: directory)
                 Issue.record("it was allowed")
-            } catch let failure as CommandFailure {
-                #expect(failure.hint.contains("node http-token") && failure.exitCode == 78)
+            } catch let failure as OperationError {
+                #expect(failure.hint.contains("node http-token") && failure.kind.exitStatus == 78)
             }
             let path = directory + "/http.tokens"
             let tokens = try WebAccess.writeTokens(at: path)
             #expect(try WebAccess.readTokens(at: path) == tokens)
             let mode = try FileManager.default.attributesOfItem(atPath: path)[.posixPermissions] as? Int
             #expect(mode == 0o600)
-            #expect(throws: CommandFailure.self) { try WebAccess.writeTokens(at: path) }
+            #expect(throws: OperationError.self) { try WebAccess.writeTokens(at: path) }
             // Nobody can open 0.0.0.0.
             #expect(try Self.address(["--http", "0.0.0.0:7480"], in: directory) == "http://\(Self.machine):7480")
             let named = "[http]\nnames = [\"ocr.lan\"]\n"
@@ -80,9 +81,9 @@ import Transport
         try Self.withDirectory { directory in
             let path = directory + "/http.tokens"
             try Data().write(to: URL(filePath: path))
-            let empty = #expect(throws: CommandFailure.self) { try WebAccess.readTokens(at: path) }
-            #expect(empty?.message == "\(path): it holds no tokens" && empty?.exitCode == 78)
-            let folder = #expect(throws: CommandFailure.self) { try WebAccess.readTokens(at: directory) }
+            let empty = #expect(throws: OperationError.self) { try WebAccess.readTokens(at: path) }
+            #expect(empty?.message == "\(path): it holds no tokens" && empty?.kind.exitStatus == 78)
+            let folder = #expect(throws: OperationError.self) { try WebAccess.readTokens(at: directory) }
             #expect(folder?.hint == "it must be a regular file")
         }
     }

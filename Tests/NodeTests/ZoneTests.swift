@@ -3,14 +3,17 @@
 import ArgumentParser
 import CloudMetadata
 import ClusterConfiguration
+import ClusterModel
 import Foundation
 import Glibc
 import Logging
 import MetadataFixture
+@testable import NodeCluster
+@testable import NodeSupport
+@testable import Operations
 import Testing
 import WorkerPool
 
-@testable import NodeRuntime
 @testable import node
 
 @Suite(.waitsForPrograms) struct ZoneTests {
@@ -89,7 +92,7 @@ import WorkerPool
         #expect(try zone(["--zone", "flag"], "variable") == "flag")
         #expect(try zone([], "variable") == "variable")
         #expect(try zone([], "") == "file")
-        #expect(throws: CommandFailure.self) { try zone([], "rack 7") }
+        #expect(throws: OperationError.self) { try zone([], "rack 7") }
     }
 
     @Test func `the private node of run keeps the cloud settings`() throws {

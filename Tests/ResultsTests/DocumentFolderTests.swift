@@ -2,6 +2,7 @@
 
 import ClusterModel
 import Foundation
+@testable import Reports
 import Testing
 
 @testable import Results

@@ -1,8 +1,9 @@
 import ClusterModel
 import Foundation
-import GRDB
 import Glibc
+@testable import Reports
 import Results
+@testable import SQLite
 import Testing
 import Wire
 
@@ -104,9 +105,9 @@ import Wire
         #expect(try scratch.text(export(.dolma, "u.jsonl", [record])).contains(#""damaged_pages":1,"unread_pages":1"#))
         _ = try export(.text, "u", [record])
         #expect(try scratch.output("jq .unread_pages u/index.jsonl") == "1\n")
-        let database = try DatabaseQueue(path: String(decoding: export(.sqlite, "u.db", [record]), as: UTF8.self))
-        let pages = try database.read { try Int.fetchAll($0, sql: "SELECT page FROM damaged_pages WHERE unread") }
-        #expect(pages == [2])
+        _ = try export(.sqlite, "u.db", [record])
+        #expect(try scratch.output("sqlite3 u.db 'SELECT page FROM damaged_pages WHERE unread'") == "2\n")
+
         var summary = RunSummary()
         summary.add(record)
         #expect(summary.counts == "1 done, 0 failed, 1 page not read")
@@ -192,23 +193,17 @@ import Wire
     @Test func `a SQLite export has a row a job and answers a full-text query`() throws {
         let path = try export(.sqlite, "x.sqlite")
         #expect(try scratch.names() == ["x.sqlite", "x.sqlite.failures.jsonl", "x.sqlite.manifest.json"])
-        let database = try DatabaseQueue(path: String(decoding: path, as: UTF8.self))
-        try database.read { database in
-            let hits = try String.fetchAll(
-                database,
-                sql: """
-                    SELECT jobs.source FROM search JOIN jobs ON jobs.id = search.rowid
-                    WHERE search MATCH 'text:grusse OR text:grüße' ORDER BY rank
-                    """)
-            #expect(hits == ["/scans/a/one, \"1\".png"])
-            let rows = try Row.fetchAll(
-                database, sql: "SELECT outcome, reason, confidence, blank FROM jobs ORDER BY id")
-            #expect(rows.count == 2)
-            #expect(rows[1]["reason"] == "undecodable: no")
-            #expect(rows[0]["confidence"] == 91.25)
-            let bytes = try Data.fetchOne(database, sql: "SELECT source_bytes FROM jobs WHERE outcome = 'failed'")
-            #expect(bytes.map(Array.init) == Self.records[1].source.bytes)
-        }
+        let database = try SQLConnection(path: String(decoding: path, as: UTF8.self))
+        let hits = """
+            SELECT group_concat(jobs.source) FROM search JOIN jobs ON jobs.id = search.rowid
+            WHERE search MATCH 'text:grusse OR text:grüße'
+            """
+        #expect(try database.text(hits) == "/scans/a/one, \"1\".png")
+        #expect(try database.integer("SELECT count(*) FROM jobs") == 2)
+        #expect(try database.text("SELECT confidence FROM jobs WHERE id = 1") == "91.25")
+        let failed = try database.prepare("SELECT reason, source_bytes FROM jobs WHERE outcome = 'failed'")
+        #expect(
+            try failed.step() && failed.text(0) == "undecodable: no" && failed.bytes(1) == Self.records[1].source.bytes)
     }
 
     @Test func `a tree of texts mirrors the sources below what they have in common`() throws {

@@ -1,6 +1,6 @@
 // A node that fails jobs which others finish is named.
 
-import Results
+@testable import Reports
 import Testing
 import Wire
 

@@ -2,7 +2,7 @@
 
 import ClusterModel
 import Foundation
-import Results
+@testable import Reports
 import Testing
 import Wire
 

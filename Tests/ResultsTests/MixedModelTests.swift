@@ -1,6 +1,6 @@
 // Nodes that use different files under one model name.
 
-import Results
+@testable import Reports
 import Testing
 import Wire
 

@@ -3,7 +3,7 @@
 import ClusterModel
 import Foundation
 import Glibc
-import Results
+@testable import Results
 import Testing
 
 @Suite struct ParquetTests {

@@ -1,4 +1,7 @@
+import FoundationEssentials
+@testable import Reports
 import Results
+@testable import Terminal
 import Testing
 import Wire
 

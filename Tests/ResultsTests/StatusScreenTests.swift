@@ -1,6 +1,8 @@
 // The screen of a cluster: every state told apart, on any terminal, with any number of members.
 
-import Results
+@testable import Reports
+@testable import Results
+@testable import Terminal
 import Testing
 import Wire
 

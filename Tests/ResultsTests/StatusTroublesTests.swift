@@ -1,6 +1,6 @@
 // What stands at the top of the status when something is wrong: what, which node, what to type.
 
-import Results
+@testable import Reports
 import Testing
 import Wire
 

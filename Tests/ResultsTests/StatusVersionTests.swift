@@ -1,6 +1,7 @@
 // The status screen names the versions that the members run.
 
-import Results
+@testable import Reports
+@testable import Terminal
 import Testing
 import Wire
 

@@ -1,6 +1,6 @@
 // What any SQLite finds in a database that was written by this tokenizer.
 
-import GRDBSQLite
+import CSQLite
 import Testing
 
 @testable import SearchWords

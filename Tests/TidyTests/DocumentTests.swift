@@ -27,7 +27,7 @@ import Testing
     @Test func `every limit of the model is enforced somewhere`() throws {
         let declaration = #/static let (\w+)/#
         let files = try SourceTree.swift()
-        let limits = try #require(files.first { $0.path == "Sources/ClusterModel/Limits.swift" })
+        let limits = try #require(files.first { $0.path == "Sources/Core/ClusterModel/Limits.swift" })
         let names = limits.code.compactMap { $0.firstMatch(of: declaration).map { String($0.output.1) } }
         #expect(names.contains("sourceByteCount"))
         let use = #/\bLimits\.(\w+)/#
@@ -40,6 +40,7 @@ import Testing
     @Test func `the changelog begins with the current version`() throws {
         let heading = try SourceTree.text("CHANGELOG.md").split(separator: "\n").first { $0.hasPrefix("## ") }
         let version = try #require(heading).split(separator: " ")[1]
-        #expect(try SourceTree.text("Sources/NodeRuntime/BuildVersion.swift").contains("String = \"\(version)\"\n"))
+        #expect(
+            try SourceTree.text("Sources/Node/NodeSupport/BuildVersion.swift").contains("String = \"\(version)\"\n"))
     }
 }

@@ -7,54 +7,35 @@ import Testing
     /// The cores: synchronous values without I/O, clocks or chance of their own.
     private static let cores: Set<String> = ["ClusterModel", "Membership", "Coordination", "NodeCore"]
 
-    /// Own targets that a target may import. A new target is added here with the layer it stands on.
-    private static let layers: [String: Set<String>] = [
-        "ClusterModel": [],
-        "SystemSupport": ["CSystemSupport", "ClusterModel"],
-        "Wire": ["CZstandard", "ClusterModel"],
-        "Membership": ["ClusterModel"],
-        "Coordination": ["ClusterModel"],
-        "NodeCore": ["ClusterModel", "Membership", "Coordination"],
-        "Simulator": ["ClusterModel", "Membership", "Coordination", "NodeCore", "Ledger"],
-        "simulate": ["ClusterModel", "Membership", "Coordination", "Simulator"],
-        "Transport": ["ClusterModel", "Wire"],
-        "SearchWords": [],
-        "Ledger": ["ClusterModel", "SearchWords"],
-        "OCR": ["ClusterModel", "CPoppler", "CTesseract"],
-        "WorkerPool": ["ClusterModel", "CWorkerSandbox"],
-        "CloudMetadata": ["ClusterModel"],
-        "ObjectStorage": ["ClusterModel", "CloudMetadata"],
-        "Readers": ["CWorkerSandbox", "CloudMetadata", "ClusterModel", "ObjectStorage", "SystemSupport", "WorkerPool"],
-        "ImageSources": ["ClusterModel", "CMemoryFile", "SystemSupport"],
-        "Submission": ["CFolderFacts", "CInflate", "ClusterModel", "SystemSupport"],
-        "Results": ["CFolderSync", "CQpdf", "CZstandard", "ClusterModel", "Ledger", "SearchWords", "Wire"],
-        "ClusterConfiguration": ["ClusterModel"],
-        "Dashboard": [],
-        "NodeRuntime": [
-            "ClusterModel", "Wire", "Membership", "Coordination", "NodeCore", "Ledger", "OCR",
-            "WorkerPool", "ImageSources", "ObjectStorage", "Readers", "Submission", "Results", "ClusterConfiguration",
-            "Transport", "CloudMetadata", "CHeap", "CFolderFacts", "Dashboard", "SystemSupport", "CBuildCommit",
-        ],
-        "node": [
-            "ClusterModel", "Wire", "Membership", "Transport", "Coordination", "Ledger", "OCR", "WorkerPool",
-            "CWorkerSandbox", "CloudMetadata", "ImageSources", "ObjectStorage", "Readers",
-            "Submission", "Results", "ClusterConfiguration", "NodeRuntime", "Dashboard",
-        ],
+    /// The folders of Sources, lowest first.
+    private static let layers: [String] = [
+        "Core", "Platform", "Storage", "Network", "Recognition", "Data", "Node", "Interfaces",
     ]
 
-    /// Each folder of Sources is a target, those in C too.
-    private static func targets() throws -> Set<String> {
-        Set(try FileManager.default.contentsOfDirectory(atPath: SourceTree.root.appending(path: "Sources").path))
+    private static func folders(in path: String) throws -> [String] {
+        try FileManager.default.contentsOfDirectory(atPath: SourceTree.root.appending(path: path).path).sorted()
+    }
+
+    /// The position of each target's layer; those of Tools stand above all.
+    private static func ranks() throws -> [String: Int] {
+        let places: [String] = layers.map { "Sources/" + $0 } + ["Tools"]
+        return Dictionary(
+            uniqueKeysWithValues: try places.enumerated().flatMap { rank, path in
+                try folders(in: path).map { ($0, rank) }
+            })
     }
 
     /// Packages that are the business of a few targets only.
     private static let reserved: [String: Set<String>] = [
-        "TOMLKit": ["ClusterConfiguration"],
+        "CToml": ["ClusterConfiguration"],
         "AsyncHTTPClient": ["CloudMetadata", "ObjectStorage", "Readers"],
         "ArgumentParser": ["node", "simulate"],
         "Hummingbird": ["Dashboard"],
-        "GRDB": ["Ledger", "Results"],
-        "GRDBSQLite": ["Ledger", "Results", "SearchWords"],
+        "CSQLite": ["SQLite", "Ledger", "SearchWords"],
+        "Terminal": ["node"],
+        // They bring ICU into the binary.
+        "Foundation": [],
+        "FoundationInternationalization": [],
     ]
 
     /// The modules that a file imports, with the line of each.
@@ -68,19 +49,40 @@ import Testing
     }
 
     @Test func `a target imports only what stands below it`() throws {
-        let targets = try Self.targets()
+        #expect(try Self.folders(in: "Sources") == Self.layers.sorted())
+        let ranks = try Self.ranks()
         for file in try SourceTree.swift() {
-            guard let allowed = Self.layers[file.target] else {
-                Issue.record("\(file.path): the target \(file.target) has no layer; add it to the table of this test")
-                continue
-            }
+            let own = try #require(ranks[file.target])
             for (line, module) in Self.imports(of: file) {
-                if targets.contains(module) {
-                    #expect(allowed.contains(module), "\(file.path):\(line): \(file.target) imports \(module)")
-                }
+                #expect(ranks[module] ?? 0 <= own, "\(file.path):\(line): \(file.target) imports \(module)")
                 if let owners = Self.reserved[module] {
                     #expect(owners.contains(file.target), "\(file.path):\(line): \(file.target) imports \(module)")
                 }
+            }
+        }
+    }
+
+    @Test func `the diagram of ARCHITECTURE.md has each layer with its Swift targets`() throws {
+        let diagram = try #require(
+            try SourceTree.text("ARCHITECTURE.md").components(separatedBy: "```").dropFirst().first)
+        let rows: [[String]] = diagram.split(separator: "\n").map { $0.split { !$0.isLetter }.map(String.init) }.filter
+        { Self.layers.contains($0.first ?? "") }
+        #expect(rows.map { $0[0] } == Self.layers.reversed())
+        let targets = Set(try SourceTree.swift().map(\.target))
+        for row in rows {
+            #expect(try row.dropFirst().sorted() == Self.folders(in: "Sources/" + row[0]).filter(targets.contains))
+        }
+    }
+
+    @Test func `operations neither print, exit nor read the environment`() throws {
+        let words =
+            #/\b(?:print|exit|_exit|getenv|isatty)\(|\b(?:Output|CommandLine|ExitCode)\b|processInfo\.environment|STDOUT_|STDERR_|kind\.exitStatus/#
+        let files = try SourceTree.swift().filter { $0.target == "Operations" }
+        #expect(files.count > 20)
+        for file in files {
+            // A person who types on standard input writes a list, not an image.
+            for (number, line) in file.code.enumerated() where !line.contains("isatty(STDIN_FILENO)") {
+                #expect(!line.contains(words), "\(file.path):\(number + 1): \(line)")
             }
         }
     }
@@ -121,8 +123,8 @@ import Testing
     @Test func `this test finds the sources it speaks of`() throws {
         let targets = Set(try SourceTree.swift().map(\.target))
         #expect(targets.isSuperset(of: ["ClusterModel", "ClusterConfiguration"]))
-        #expect(try Self.targets().isSuperset(of: targets.union(["CPoppler", "CTesseract"])))
+        #expect(Set(try Self.ranks().keys).isSuperset(of: targets.union(["CPoppler", "CTesseract"])))
         let model = try #require(try SourceTree.swift().first { $0.path.hasSuffix("NodeConfiguration+Loading.swift") })
-        #expect(Self.imports(of: model).map(\.module) == ["ClusterModel", "Glibc", "TOMLKit"])
+        #expect(Self.imports(of: model).map(\.module).starts(with: ["ClusterModel", "Glibc"]))
     }
 }

@@ -19,13 +19,13 @@ import Testing
         "packaging/prometheus/alerts.yml", "packaging/grafana/ocr-cluster.json", "docs/reference/http.md",
     ])
     func `each metric that is named is written by the node`(path: String) throws {
-        let written = try Self.names(in: "Sources/Dashboard/Metrics/Exposition.swift")
+        let written = try Self.names(in: "Sources/Interfaces/Dashboard/Metrics/Exposition.swift")
         let named = try Self.names(in: path)
         #expect(named.count > 4 && named.isSubset(of: written), "\(named.subtracting(written))")
     }
 
     @Test func `each metric is documented`() throws {
-        let written = try Self.names(in: "Sources/Dashboard/Metrics/Exposition.swift")
+        let written = try Self.names(in: "Sources/Interfaces/Dashboard/Metrics/Exposition.swift")
         #expect(written.subtracting(try Self.names(in: "docs/reference/http.md")).isEmpty)
     }
 

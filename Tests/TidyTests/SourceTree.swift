@@ -9,7 +9,7 @@ enum SourceTree {
         .deletingLastPathComponent()
 
     struct File: Sendable {
-        /// Relative to the root: "Sources/Ledger/Schema.swift".
+        /// Relative to the root: "Sources/Storage/Ledger/Schema.swift".
         let path: String
         let lines: [Substring]
         /// What stands before a line comment. Good enough for words; block comments and texts are not told apart.
@@ -40,8 +40,10 @@ enum SourceTree {
         /// Whether it stands anywhere, comments included. To look through all lines of all files takes a minute.
         func mentions(_ word: String) -> Bool { strstr(text, word) != nil }
 
-        /// The target's name: the folder under Sources.
-        var target: String { path.split(separator: "/").dropFirst().first.map(String.init) ?? "" }
+        /// The target's name: the folder under a layer of Sources, or under Tools.
+        var target: String {
+            path.split(separator: "/").dropFirst(path.hasPrefix("Tools/") ? 1 : 2).first.map(String.init) ?? ""
+        }
         var isGenerated: Bool { path.contains("/Generated/") }
     }
 
@@ -59,7 +61,9 @@ enum SourceTree {
         return files.sorted { $0.path < $1.path }
     }
 
-    private static let ownSources = Result { try files(in: "Sources", suffixes: [".swift", ".c", ".cpp", ".h"]) }
+    private static let ownSources = Result {
+        try ["Sources", "Tools"].flatMap { try files(in: $0, suffixes: [".swift", ".c", ".cpp", ".h"]) }
+    }
 
     /// All files of the product that compilers read, read once for all tests.
     static func sources() throws -> [File] { try ownSources.get().filter { !$0.isGenerated } }

@@ -18,64 +18,98 @@ import Testing
 
     /// Where a forbidden word is right, and why. An entry without its word is an error: the list only shrinks by itself.
     private static let allowed: [(path: String, word: String, reason: String)] = [
-        ("Sources/Readers/AnswerShelf.swift", "Date(timeIntervalSinceNow", "compared with the times of files"),
-        ("Sources/node/StartCommand.swift", "Task.sleep", "polls for the socket of a process that was just started"),
-        ("Sources/node/Commands/StatusCommand.swift", "Task.sleep", "rate of the refreshed screen"),
-        ("Sources/NodeRuntime/Cluster/AddressWatch.swift", "Task.sleep", "rate of polls of the network interfaces"),
-        ("Sources/NodeRuntime/Cluster/SeedCheck.swift", "Task.sleep", "rate of calls while a seed is not reached"),
         (
-            "Sources/NodeRuntime/Machine/FormerSelf.swift", "Task.sleep",
+            "Sources/Recognition/Readers/AnswerShelf.swift", "Date(timeIntervalSinceNow",
+            "compared with the times of files"
+        ),
+        ("Sources/Platform/SystemSupport/SpawnedProcess.swift", "Task.sleep", "polls for the end of a child"),
+        ("Sources/Interfaces/node/Commands/StatusCommand.swift", "Task.sleep", "rate of the refreshed screen"),
+        ("Sources/Node/NodeCluster/AddressWatch.swift", "Task.sleep", "rate of polls of the network interfaces"),
+        ("Sources/Node/NodeCluster/SeedCheck.swift", "Task.sleep", "rate of calls while a seed is not reached"),
+        (
+            "Sources/Node/NodeCluster/FormerSelf.swift", "Task.sleep",
             "rate of questions while others take a node that has ended for alive"
         ),
-        ("Sources/NodeRuntime/Gossip/SeedNames.swift", "Task.sleep", "rate of looks at the names of seeds"),
-        ("Sources/NodeRuntime/Gossip/RegistryVisitor.swift", "Task.sleep", "rate of visits to a seed registry"),
-        ("Sources/NodeRuntime/Departure/IdleExit.swift", "Task.sleep", "rate of checks whether the cluster is idle"),
-        ("Sources/NodeRuntime/Admin/AdminService+DrainGroup.swift", "Task.sleep", "rate of checks of the sinks"),
-        ("Sources/node/IdleCommand.swift", "Task.sleep", "pause before a failed command is run again"),
-        ("Sources/NodeRuntime/Node.swift", "Task.sleep", "gives open streams a bounded time to end"),
-        ("Sources/NodeRuntime/Admin/AdminService+Drain.swift", "Task.sleep", "rate of the progress messages"),
+        ("Sources/Node/NodeCluster/Gossip/SeedNames.swift", "Task.sleep", "rate of looks at the names of seeds"),
+        ("Sources/Node/NodeCluster/Gossip/RegistryVisitor.swift", "Task.sleep", "rate of visits to a seed registry"),
         (
-            "Sources/NodeRuntime/Answers/NodeAnswers+Sample.swift", "Task.sleep",
+            "Sources/Node/NodeServices/Departure/IdleExit.swift", "Task.sleep",
+            "rate of checks whether the cluster is idle"
+        ),
+        ("Sources/Node/NodeServices/Admin/AdminService+DrainGroup.swift", "Task.sleep", "rate of checks of the sinks"),
+        ("Sources/Interfaces/node/IdleCommand.swift", "Task.sleep", "pause before a failed command is run again"),
+        ("Sources/Node/NodeEngine/Sources/SpoolSweeper.swift", "Task.sleep", "rate of sweeps"),
+        ("Sources/Node/NodeRuntime/Node.swift", "Task.sleep", "gives open streams a bounded time to end"),
+        ("Sources/Node/NodeServices/Admin/AdminService+Drain.swift", "Task.sleep", "rate of the progress messages"),
+        (
+            "Sources/Node/NodeServices/Answers/NodeAnswers+Sample.swift", "Task.sleep",
             "rate of the signs of life for another node that waits for a recognition"
         ),
-        ("Sources/NodeRuntime/Departure/DrainControl.swift", "Task.sleep", "rate of offers of files"),
+        ("Sources/Node/NodeServices/Departure/DrainControl.swift", "Task.sleep", "rate of offers of files"),
         (
-            "Sources/NodeRuntime/Peers/PeerPost.swift", "Task.sleep",
+            "Sources/Node/NodeCluster/Peers/PeerPost.swift", "Task.sleep",
             "pause before what a busy peer did not take is sent again"
         ),
         (
-            "Sources/NodeRuntime/Watches/WatchSupervisor.swift", "Task.sleep",
+            "Sources/Node/NodeServices/Watches/WatchSupervisor.swift", "Task.sleep",
             "rate of looks at the catalogue and the members"
         ),
         (
-            "Sources/NodeRuntime/Watches/PrefixRunner.swift", "Task.sleep",
+            "Sources/Node/NodeServices/Watches/PrefixRunner.swift", "Task.sleep",
             "pause between looks at a store, which tells nothing by itself"
         ),
         (
-            "Sources/NodeRuntime/Readers/SecondReaders.swift", "Task.sleep",
+            "Sources/Node/NodeEngine/Readers/SecondReaders.swift", "Task.sleep",
             "gives pages that are being read a bounded time to end"
         ),
-        ("Sources/NodeRuntime/Engine/SnapshotWaiters.swift", "Task.sleep", "bounds the wait for a snapshot"),
-        ("Sources/NodeRuntime/Sinks/SinkKeeper.swift", "Task.sleep", "rate of checks for batches that have finished"),
+        ("Sources/Node/NodeEngine/SnapshotWaiters.swift", "Task.sleep", "bounds the wait for a snapshot"),
         (
-            "Sources/NodeRuntime/Submissions/AdminService+Listing.swift", "Task.sleep",
+            "Sources/Node/NodeServices/Sinks/SinkKeeper.swift", "Task.sleep",
+            "rate of checks for batches that have finished"
+        ),
+        (
+            "Sources/Node/NodeServices/Submissions/AdminService+Listing.swift", "Task.sleep",
             "rate of progress messages and of retries, and the time limit of a probe"
         ),
-        ("Sources/NodeRuntime/Submissions/RepairRun.swift", "Task.sleep", "pause between passes and between surveys"),
-        ("Sources/NodeRuntime/Submissions/SubmissionTasks.swift", "Task.sleep", "pause before a task restarts"),
-        ("Sources/NodeRuntime/Sinks/SinkWriter.swift", "Task.sleep", "rate of looks at what is not in a sink yet"),
-        ("Sources/node/Commands/SubmitCommand+Watch.swift", "Task.sleep", "rate of questions for the first look"),
-        ("Sources/NodeRuntime/Questions/ClusterQuestions+Status.swift", "Task.sleep", "rate of the progress messages"),
         (
-            "Sources/NodeRuntime/Questions/ClusterSurvey+Completeness.swift", "Task.sleep",
+            "Sources/Node/NodeServices/Submissions/RepairRun.swift", "Task.sleep",
+            "pause between passes and between surveys"
+        ),
+        ("Sources/Node/NodeServices/Submissions/SubmissionTasks.swift", "Task.sleep", "pause before a task restarts"),
+        (
+            "Sources/Node/NodeServices/Sinks/SinkWriter.swift", "Task.sleep",
+            "rate of looks at what is not in a sink yet"
+        ),
+        (
+            "Sources/Interfaces/Operations/Submit/WatchOperation.swift", "Task.sleep",
+            "rate of questions for the first look"
+        ),
+        (
+            "Sources/Node/NodeServices/Questions/ClusterQuestions+Status.swift", "Task.sleep",
+            "rate of the progress messages"
+        ),
+        (
+            "Sources/Node/NodeServices/Questions/ClusterSurvey+Completeness.swift", "Task.sleep",
             "pause while nodes compare their inventories, before they are asked again"
         ),
-        ("Sources/Dashboard/Serving/OverviewFeed.swift", "Task.sleep", "rate of looks at the cluster for open pages"),
-        ("Sources/Dashboard/Serving/Delivery.swift", "Task.sleep", "bounds how long a reader may take nothing"),
-        ("Sources/node/Commands/RunObstacle.swift", "Task.sleep", "rate of questions for what keeps sources waiting"),
-        ("Sources/CloudMetadata/NoticeWatch.swift", "Task.sleep", "rate of looks at the metadata service"),
-        ("Sources/CloudMetadata/WholeExchange.swift", "Task.sleep", "bounds a request from its start to its last byte"),
-        ("Sources/ObjectStorage/HTTP/RetryPolicy.swift", "Task.sleep", "pause before a store is asked again"),
+        (
+            "Sources/Interfaces/Dashboard/Serving/OverviewFeed.swift", "Task.sleep",
+            "rate of looks at the cluster for open pages"
+        ),
+        (
+            "Sources/Interfaces/Dashboard/Serving/Delivery.swift", "Task.sleep",
+            "bounds how long a reader may take nothing"
+        ),
+        (
+            "Sources/Interfaces/Operations/Run/RunObstacle.swift", "Task.sleep",
+            "rate of questions for what keeps sources waiting"
+        ),
+        ("Sources/Network/CloudMetadata/NoticeWatch.swift", "Task.sleep", "rate of looks at the metadata service"),
+        (
+            "Sources/Network/CloudMetadata/WholeExchange.swift", "Task.sleep",
+            "bounds a request from its start to its last byte"
+        ),
+        ("Sources/Network/ObjectStorage/HTTP/RetryPolicy.swift", "Task.sleep", "pause before a store is asked again"),
     ]
 
     @Test func `forbidden words stand only where the list allows them`() throws {

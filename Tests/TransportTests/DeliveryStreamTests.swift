@@ -73,7 +73,7 @@ import Wire
     @Test func `when the peer ends the stream, the next delivery is a call`() async throws {
         try await withPair { pair in
             try await pair.open()
-            pair.handler.work.withLock { $0.error = AdminError.badUsage("refused") }
+            pair.handler.work.withLock { $0.error = OperationError.badUsage("refused") }
             await pair.deliver()
             #expect(await eventually { !pair.isOpen })
             #expect(await pair.deliver() == .failed)

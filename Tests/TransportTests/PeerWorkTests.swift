@@ -262,15 +262,15 @@ import Wire
     // MARK: Refusals
 
     private static let refusals = [
-        AdminError.notFound("no such job here", hint: "see `node jobs`"),
-        AdminError(Failure(.sourceUnreadable, "/a.png: permission denied")),
-        AdminError.refused("drain-denied", "nö", hint: "Zeile 1\nZeile 2"),
+        OperationError.notFound("no such job here", hint: "see `node jobs`"),
+        OperationError(Failure(.sourceUnreadable, "/a.png: permission denied")),
+        OperationError.refused("drain-denied", "nö", hint: "Zeile 1\nZeile 2"),
         // As unavailable as a connection that broke, and yet no reason to ask again.
-        AdminError(code: "starting", message: "the node is starting", exitCode: 69),
+        OperationError("the node is starting", kind: .unavailable, code: "starting"),
     ]
 
     @Test(arguments: refusals) func `a refusal arrives with its hint and exit code, and is not asked for twice`(
-        refusal: AdminError
+        refusal: OperationError
     ) async throws {
         try await with { clients, endpoint, handler in
             handler.work.withLock { $0.error = refusal }
@@ -302,7 +302,7 @@ import Wire
 
     @Test func `a node that wants no more of a file says why, and the sender ends`() async throws {
         try await with { clients, endpoint, handler in
-            let refusal = AdminError.refused("spool-full", "the disk is full", hint: "make room")
+            let refusal = OperationError.refused("spool-full", "the disk is full", hint: "make room")
             handler.work.withLock { work in
                 work.error = refusal
                 work.sentBeforeError = 3

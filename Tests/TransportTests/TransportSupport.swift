@@ -174,6 +174,6 @@ final class SilentListener {
 
 extension Result where Failure == PeerFailure {
     var failureKind: PeerFailure.Kind? { if case .failure(let failure) = self { failure.kind } else { nil } }
-    var failureAnswer: AdminError? { if case .failure(let failure) = self { failure.answer } else { nil } }
+    var failureAnswer: OperationError? { if case .failure(let failure) = self { failure.answer } else { nil } }
     var failureText: String { if case .failure(let failure) = self { failure.message } else { "success" } }
 }

@@ -241,11 +241,17 @@ import WireDecoders
             ),
             ("language", { $0.language = "deu++eng" }),
             ("version of a batch", { $0.version = CoordinationCodec.versionLimit + 1 }),
+            ("options", { $0.options = [Ocr_V1_OptionMessage()] }),
             ("node id", { $0.writer = Data() }),
             ("name of a batch", { $0.name = "" }),
         ]
         for (part, change) in changes {
-            #expect(refusal(of: copies(.pending)) { change(&$0.copies.batches[0]) } == .malformed(part), "\(part)")
+            let refused = refusal(of: copies(.pending)) { message in
+                // As release 0.1 sends it.
+                message.copies.batches[0].options = []
+                change(&message.copies.batches[0])
+            }
+            #expect(refused == .malformed(part), "\(part)")
         }
     }
 
@@ -560,7 +566,7 @@ import WireDecoders
     @Test(arguments: Failure.Code.allCases)
     func `why a file cannot be had arrives as it was said`(code: Failure.Code) {
         let failure = Failure(code, "/a/b.png: no such file")
-        #expect(AdminError(failure).failure == failure)
-        #expect(AdminError.notFound("no such job").failure == nil)
+        #expect(OperationError(failure).failure == failure)
+        #expect(OperationError.notFound("no such job").failure == nil)
     }
 }

@@ -57,8 +57,8 @@ import Wire
     }
 
     @Test func `an error of the node arrives as it was thrown`() {
-        let error = AdminError.refused("language-not-installed", "no model for 'Ä'", hint: "apt install …\nor else")
-        #expect(AdminError(RPCError(error)) == error)
-        #expect(AdminError(RPCError(code: .unavailable, message: "gone")) == nil)
+        let error = OperationError.refused("language-not-installed", "no model for 'Ä'", hint: "apt install …\nor else")
+        #expect(OperationError(sent: RPCError(error)) == error)
+        #expect(OperationError(sent: RPCError(code: .unavailable, message: "gone")) == nil)
     }
 }

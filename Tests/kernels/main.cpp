@@ -3,7 +3,7 @@
 //
 // scripts/test-kernels.sh builds and starts it, also for 64-bit ARM.
 
-#include "../../Sources/CFastEngine/kernel.h"
+#include "../../Sources/Recognition/CFastEngine/kernel.h"
 
 #include <algorithm>
 #include <cmath>
@@ -12,7 +12,7 @@
 #include <random>
 #include <vector>
 
-#include "../../Sources/CFastEngine/kernel_lanes.h"
+#include "../../Sources/Recognition/CFastEngine/kernel_lanes.h"
 
 #if defined(__x86_64__)
 #include <immintrin.h>
@@ -76,7 +76,7 @@ inline Floats multiply_add(Floats a, Floats b, Floats c) {
 #endif
 }
 
-#include "../../Sources/CFastEngine/kernel_loops.h"
+#include "../../Sources/Recognition/CFastEngine/kernel_loops.h"
 
 }  // namespace plain
 
@@ -105,9 +105,9 @@ inline __m256i multiply_bytes(__m256i sums, __m256i unsigned_bytes, __m256i sign
     return sums;
 }
 
-#include "../../Sources/CFastEngine/kernel_x86.h"
-#include "../../Sources/CFastEngine/kernel_vnni.h"
-#include "../../Sources/CFastEngine/kernel_loops.h"
+#include "../../Sources/Recognition/CFastEngine/kernel_x86.h"
+#include "../../Sources/Recognition/CFastEngine/kernel_vnni.h"
+#include "../../Sources/Recognition/CFastEngine/kernel_loops.h"
 
 }  // namespace emulated_vnni
 

@@ -1,0 +1,110 @@
+// What a reader of a page should know besides its text.
+
+/// Remarks on a page. They are no part of a result's digest, so that nodes which know fewer of them agree on it.
+package struct PageNotes: Hashable, Sendable {
+    package static let none = PageNotes()
+    /// Begins the `damage` of a page that could not be read. Records keep these words, and no other mark of such pages.
+    package static let unreadMark = "not read: "
+
+    /// What of the page is damaged or why it was not read, for people; nil where nothing is: "5 of 940 rows are damaged:
+    /// Fax4Decode: …".
+    package var damage: String?
+    /// Whether the page could not be read, while others of its file were: it has no text and no figures, and `damage` says why.
+    package var isUnread: Bool
+    /// Whether there is something on a page of which no word was read.
+    package var hasUnreadInk: Bool
+    /// What was done to read the page better; nil where it was read as it is.
+    package var care: PageCare?
+    /// What a second reader made of the page in this recognition; nil where none had it.
+    package var secondReading: SecondReading?
+    /// What second readers made of it in other passes over the job, the latest first: their texts are not the page's.
+    package var otherReadings: [SecondReading]
+    /// Set by a worker where the page is to be read again, and gone when that was done.
+    package var doubt: PageDoubt?
+
+    package init(
+        damage: String? = nil, isUnread: Bool = false, hasUnreadInk: Bool = false, care: PageCare? = nil,
+        secondReading: SecondReading? = nil, otherReadings: [SecondReading] = [], doubt: PageDoubt? = nil
+    ) {
+        self.damage = damage
+        self.isUnread = isUnread
+        self.hasUnreadInk = hasUnreadInk
+        self.care = care
+        self.secondReading = secondReading
+        self.otherReadings = otherReadings
+        self.doubt = doubt
+    }
+
+    /// All that second readers made of the page. One whose text is kept is the first.
+    package var readings: [SecondReading] { (secondReading.map { [$0] } ?? []) + otherReadings }
+}
+
+/// What another engine than Tesseract made of a page. Both texts stay: that of the page is the one which was kept.
+package struct SecondReading: Hashable, Sendable {
+    package var reader: String
+    /// Whether its text is that of the page.
+    package var isKept: Bool
+    /// The text that was not kept: Tesseract's, or the reader's. Only the first of a page's readings has it.
+    package var otherText: String
+    /// Why it gave no text; nil where it gave one.
+    package var trouble: String?
+    /// Millionths of a dollar.
+    package var costMicros: Int
+    package var milliseconds: Int
+
+    package init(
+        reader: String, isKept: Bool = false, otherText: String = "", trouble: String? = nil, costMicros: Int = 0,
+        milliseconds: Int = 0
+    ) {
+        self.reader = reader
+        self.isKept = isKept
+        self.otherText = otherText
+        self.trouble = trouble
+        self.costMicros = costMicros
+        self.milliseconds = milliseconds
+    }
+}
+
+extension Sequence<SecondReading> {
+    /// What they cost together, in millionths of a dollar.
+    package var costMicros: Int { reduce(0) { $0 + Swift.min($1.costMicros, .max - $0) } }
+}
+
+/// Why a page is to be read again, and what a second text has to agree with.
+package struct PageDoubt: Hashable, Sendable {
+    /// Long words of which Tesseract was certain, in small letters alone.
+    package var certainWords: [String]
+
+    package init(certainWords: [String]) { self.certainWords = certainWords }
+}
+
+/// What was done for the text of a page beyond one reading of it as it was scanned.
+package struct PageCare: Hashable, Sendable {
+    /// Size at which the page was read, as a share of the scanned one: 2 is twice as wide and high. More than 0.
+    package var scale: Float
+    /// How often the page was read to choose the best reading; 1 or more.
+    package var readings: Int
+    /// Lines that were left out because they are dirt.
+    package var droppedLines: Int
+
+    package init(scale: Float = 1, readings: Int = 1, droppedLines: Int = 0) {
+        self.scale = scale
+        self.readings = readings
+        self.droppedLines = droppedLines
+    }
+
+    /// Whether nothing was done.
+    package var isNone: Bool { self == PageCare() }
+}
+
+extension PageNotes {
+    /// Whether the damage of a job has the mark of a page that was not read.
+    package static func marksUnreadPages(_ damage: String) -> Bool { damage.contains(unreadMark) }
+}
+
+extension Failure.Code {
+    /// Why pages were not read, by the `damage` of a job or a page.
+    package static func ofUnreadPages(in damage: String) -> [Failure.Code] {
+        allCases.filter { damage.contains(PageNotes.unreadMark + $0.name) }
+    }
+}

@@ -1,0 +1,85 @@
+// A profile as name/value pairs, which is how messages and the ledger carry it (docs/internals/protocol.md#options).
+
+/// One option with its value as text.
+package struct OptionPair: Hashable, Sendable {
+    package let name: String
+    package let value: String
+
+    /// Most pairs of a profile, and most bytes of a name and of a value.
+    package static let countLimit: Int = 64
+    private static let nameByteLimit: Int = 32
+    private static let valueByteLimit: Int = 4_096
+
+    package init(_ name: String, _ value: String) {
+        self.name = name
+        self.value = value
+    }
+
+    /// Whether it can be stored, whatever it means.
+    var isWellFormed: Bool {
+        (1...Self.nameByteLimit).contains(name.utf8.count) && value.utf8.count <= Self.valueByteLimit
+            && name.allSatisfy { $0.isASCII && ($0.isLowercase || $0.isNumber || $0 == "_") }
+            && value.utf8.allSatisfy { $0 >= 0x20 }
+    }
+}
+
+extension Profile {
+    /// The options that release 0.1 has fields, digest terms and checksum terms for. This list never grows.
+    private static let firstNames: Set<String> = [
+        "psm", "dpi", "outputs", "models", "rotate_pages", "deskew", "quality", "shrink", "reader",
+    ]
+
+    /// The row of an option; nil if this release does not know it.
+    package static func option(_ name: String) -> Option? { options.first { $0.name == name } }
+
+    /// The options that differ from their defaults, by name.
+    package var pairs: [OptionPair] { pairs(of: Self.options) }
+
+    /// Those of `pairs` that release 0.1 cannot express.
+    package var laterPairs: [OptionPair] { pairs(of: Self.laterOptions) }
+
+    private static let laterOptions: [Option] = options.filter { !firstNames.contains($0.name) }
+
+    private func pairs(of options: [Option]) -> [OptionPair] {
+        var values: [String: String] = unknownOptions
+        for option in options where option.text(self) != option.text(.standard) {
+            values[option.name] = option.text(self)
+        }
+        return values.map(OptionPair.init).sorted { $0.name < $1.name }
+    }
+
+    /// A profile that another node or an earlier run has written. Keeps what it does not understand; nil for malformed pairs.
+    package init?(pairs: [OptionPair]) {
+        guard pairs.count <= OptionPair.countLimit, pairs.allSatisfy(\.isWellFormed),
+            Set(pairs.map(\.name)).count == pairs.count
+        else { return nil }
+        self.init()
+        for pair in pairs where Self.option(pair.name)?.set(&self, pair.value) != true {
+            unknownOptions[pair.name] = pair.value
+        }
+    }
+
+    /// This profile with what a user asks for. Refuses unknown options and invalid values.
+    package func applying(_ asked: [String: String]) throws(OperationError) -> Profile {
+        var profile: Profile = self
+        for (name, value) in asked.sorted(by: { $0.key < $1.key }) {
+            guard let option = Self.option(name) else {
+                throw .refused(
+                    "option-unknown", "this node does not know the option '\(name)'",
+                    hint: "upgrade it, or leave the option out")
+            }
+            guard OptionPair(name, value).isWellFormed, option.set(&profile, value) else { throw option.refusal(value) }
+            profile.unknownOptions[name] = nil
+        }
+        // One order, each once and the text always: the same wishes are the same profile.
+        if asked["outputs"] != nil {
+            profile.outputs = Output.allCases.filter { [outputs = profile.outputs] in
+                $0 == .text || outputs.contains($0)
+            }
+        }
+        return profile
+    }
+
+    /// How many options are set that the first release does not know: a copy that came by it has lost them.
+    var laterOptionCount: Int { (quality == .plain ? 0 : 1) + (shrinks ? 1 : 0) + (reader == nil ? 0 : 1) }
+}

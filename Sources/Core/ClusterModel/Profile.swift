@@ -1,0 +1,131 @@
+// What decides a recognition's output besides the bytes of the image.
+//
+// A new option is a property with a default and a row of `Profile.options`. Flags, cluster.conf, JSON, `redo`, digests, the
+// wire and the ledger follow from that row.
+
+/// OCR options that change the output. Two jobs with equal bytes and equal profile give equal text.
+package struct Profile: Hashable, Sendable {
+    /// One of `pageSegmentationModes`; 3 is "auto".
+    package var pageSegmentationMode: Int
+    /// Resolution to assume, one of `resolutions`; nil takes that of the image, or Tesseract's estimate where it has none.
+    package var dpi: Int?
+    /// What is produced. Text always.
+    package var outputs: [Output]
+    /// Which set of models recognises.
+    package var models: ModelSet
+    /// Whether pages that lie on their side or head are found and turned upright first.
+    package var rotatesPages: Bool
+    /// Whether pages that are askew are straightened first.
+    package var deskews: Bool
+    /// What is done for a page that was read with doubt.
+    package var quality: Quality
+    /// Whether pages with large letters are read at a smaller size, which takes less time.
+    package var shrinks: Bool
+    /// The second reader, to which pages go that Tesseract doubts; nil: none does. See `Batch.jobProfile`.
+    package var reader: String?
+
+    /// Options and values of a later release, by name. They are stored and passed on, and their jobs are left to other nodes.
+    package internal(set) var unknownOptions: [String: String] = [:]
+
+    /// How much is done for the text of a page.
+    package enum Quality: String, Hashable, CaseIterable, Sendable {
+        /// Tesseract's result as it is.
+        case plain
+        /// A doubtful page is prepared and read again, and the better reading is kept.
+        case better
+    }
+
+    /// Two sets of models for the same languages, each in a directory of its own.
+    package enum ModelSet: String, Hashable, CaseIterable, Sendable {
+        /// Those of `[ocr] tessdata`, which distributions install.
+        case fast
+        /// Those of `[ocr] tessdata_best`: slower and more exact.
+        case best
+    }
+
+    /// What a recognition can give besides the text and its figures.
+    package enum Output: String, Hashable, CaseIterable, Sendable {
+        /// UTF-8 text; part of every result.
+        case text
+        /// hOCR: HTML with the boxes of blocks, lines and words.
+        case hocr
+        /// ALTO XML.
+        case alto
+        /// A line for each box, fields separated by tabs.
+        case tsv
+        /// Words with boxes and confidences, as JSON.
+        case words
+        /// The image with the text invisibly behind it.
+        case pdf
+
+        /// In the order of their names; nil when one is unknown.
+        package static func all(named names: [String]) -> [Output]? {
+            let outputs = names.compactMap(Output.init)
+            return outputs.count == names.count ? outputs : nil
+        }
+    }
+
+    package static let standard = Profile()
+
+    /// Tesseract's page segmentation modes but 0 and 2, which do not recognise.
+    package static let pageSegmentationModes = Set(1...13).subtracting([2])
+    /// Dots per inch that Tesseract believes.
+    package static let resolutions = 70...2_400
+
+    package init(
+        pageSegmentationMode: Int = 3, dpi: Int? = nil, outputs: [Output] = [.text], models: ModelSet = .fast,
+        rotatesPages: Bool = false, deskews: Bool = false, quality: Quality = .plain, shrinks: Bool = false,
+        reader: String? = nil
+    ) {
+        self.pageSegmentationMode = pageSegmentationMode
+        self.dpi = dpi
+        self.outputs = outputs
+        self.models = models
+        self.rotatesPages = rotatesPages
+        self.deskews = deskews
+        self.quality = quality
+        self.shrinks = shrinks
+        self.reader = reader
+    }
+
+    /// Whether Tesseract's detector of orientation may be needed for a page.
+    package var needsDetector: Bool { rotatesPages || quality == .better }
+
+    /// The text that the digest of a profile covers; the language is that of the job.
+    package func canonicalText(language: String) -> String {
+        "v1;language=\(language);psm=\(pageSegmentationMode);dpi=\(dpi.map(String.init) ?? "auto");"
+            + "outputs=\(outputs.map(\.rawValue).sorted().joined(separator: ","))"
+            // Nothing where nothing was asked for: the digests of plain profiles stay as they always were.
+            + (models == .fast ? "" : ";models=\(models.rawValue)") + (rotatesPages ? ";rotate" : "")
+            + (deskews ? ";deskew" : "") + (quality == .plain ? "" : ";quality=\(quality.rawValue)")
+            + (shrinks ? ";shrink" : "") + (reader.map { ";reader=\($0)" } ?? "")
+            + laterPairs.map { ";\($0.name)=\($0.value)" }.joined()
+    }
+}
+
+extension Profile {
+    /// Every option, in the order in which help and JSON show them.
+    package static let options: [Option] = [
+        Option(
+            "psm", \.pageSegmentationMode, allowed: pageSegmentationModes, expected: "1 or 3...13",
+            help: "Tesseract's page segmentation mode."),
+        Option(
+            "dpi", \.dpi, allowed: Set(resolutions), expected: "70...2400",
+            help: "Override the resolution stored in the image."),
+        Option(
+            "outputs", \.outputs,
+            help: "Outputs in addition to text: hocr, alto, tsv, words (JSON with boxes), pdf (searchable)."),
+        Option(
+            "models", flag: "model", \.models, noun: "set of models",
+            help: "Model set: fast, or best (slower and more accurate)."),
+        Option("rotate_pages", \.rotatesPages, help: "Automatically rotate pages that are sideways or upside down."),
+        Option("deskew", \.deskews, help: "Straighten skewed pages."),
+        Option(
+            "quality", \.quality, noun: "quality",
+            help: "plain: unmodified Tesseract output; better: enhance low-confidence pages and recognise them again."),
+        Option("shrink", \.shrinks, help: "Downscale pages with large text, such as 600 dpi scans, for speed."),
+        Option(
+            "reader", \.reader, isValid: ReaderName.isValid, expected: "the name of a reader (node readers)",
+            help: "Fallback OCR engine for low-confidence pages (node readers); \"\" for none."),
+    ]
+}

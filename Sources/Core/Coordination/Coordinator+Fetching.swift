@@ -1,0 +1,439 @@
+// Jobs go only where they can be done, and slots only get those whose files are here. What this node lacks (a language, an
+// answer of the place that has the files) keeps its jobs in lanes beside the queue; files come over a number of connections of
+// which no quiet place has more than its share.
+//
+//     (queue, lane, held) ──fetch──▶ under way ──arrived──▶ here ──claim──▶ (a slot's)
+//                             ▲          │ └─failed──▶ put off, or failed
+//                             └─abandon──┴───────────── here
+//
+// Fetching marks no attempt: a job that no slot has is pending for everybody, and a crash leaves nothing behind.
+
+import ClusterModel
+
+extension Coordinator {
+    /// How often it is looked whether a language has been installed.
+    private static let languageLook = Duration.seconds(5)
+    /// How long jobs wait that come for a place whose others were given up.
+    private static let secondChance = Duration.seconds(3_600)
+
+    // MARK: What a job needs
+
+    /// From where this node fetches the file of a job before a slot gets it; nil where the slot opens it.
+    func place(of specification: JobSpecification) -> SourcePlace? {
+        guard fetches.connectionCount > 0, !isBroken(by: .waitForFilesInSlots) else { return nil }
+        return specification.place(for: node)
+    }
+
+    mutating func entry(
+        of record: Record, at position: QueuePosition, ledger: some Ledger
+    ) throws(LedgerError) -> QueueEntry {
+        let profile = try catalogue.jobProfile(of: record.specification.batch, ledger: ledger)
+        return QueueEntry(
+            key: record.key, position: position, language: record.specification.language, models: profile.models,
+            place: place(of: record.specification), reader: profile.reader, support: JobNeed.support(for: profile),
+            source: record.specification.source)
+    }
+
+    /// What keeps this node from beginning a job now; nil when nothing does.
+    func lacking(_ entry: QueueEntry) -> JobNeed? {
+        if !configuration.abilities.canRead(entry.language, entry.models), !isBroken(by: .takeWhatCannotBeRead) {
+            return .language(entry.language, entry.models)
+        }
+        if let need = entry.support.first(where: { !canMeet($0) }) { return need }
+        if let folder = fetches.folder(of: entry.source) { return .place(folder) }
+        if let reader = entry.reader, !hasTurn(at: reader, fetching: entry.place != nil) { return .reader(reader) }
+        if let place = entry.place, fetches.isQuiet(place, at: latest) { return .place(place) }
+        return nil
+    }
+
+    /// Whether this node has the models of a language; of a place, whether it answers.
+    func canMeet(_ need: JobNeed) -> Bool {
+        switch need {
+        case .language(let language, let models): configuration.abilities.canRead(language, models)
+        case .reader(let name): configuration.hasReader(name)
+        case .option(let pair): Profile.option(pair.name)?.accepts(pair.value) ?? false
+        case .place(let place): !fetches.isQuiet(place, at: latest)
+        }
+    }
+
+    /// What this node has not got for a job that another one has let it have; nil when it has all.
+    func lack(of record: Record, _ profile: Profile) -> JobNeed? {
+        guard !isBroken(by: .takeWhatCannotBeRead) else { return nil }
+        let language = JobNeed.language(record.specification.language, profile.models)
+        if !canMeet(language) { return language }
+        if let need = JobNeed.support(for: profile).first(where: { !canMeet($0) }) { return need }
+        return profile.reader.map(JobNeed.reader).flatMap { canMeet($0) ? nil : $0 }
+    }
+
+    /// Puts a job into the queue, or into the lane of what this node lacks for it.
+    mutating func queueUp(_ entry: QueueEntry) { if !putAside(entry) { queue.insert(entry) } }
+
+    /// Puts a job aside that cannot be begun here now. Returns false for one that can.
+    mutating func putAside(_ entry: QueueEntry) -> Bool {
+        guard let need = lacking(entry) else { return false }
+        // It may have come into the window while it could be begun.
+        queue.remove(entry.key)
+        if setAside.insert(entry, lacking: need, at: latest) { return true }
+        deferred.insert(entry, due: latest + configuration.unreachableWait)
+        return true
+    }
+
+    /// Puts everything aside that cannot be begun now and stands in the queue's window. Returns whether there was something.
+    mutating func sweepQueue(at now: Instant) -> Bool {
+        let stuck = queue.entries.filter { lacking($0) != nil }
+        queue.remove(Set(stuck.map(\.key)))
+        for entry in stuck { _ = putAside(entry) }
+        return !stuck.isEmpty
+    }
+
+    /// The folder that a failure to read this source blames.
+    private func blamedFolder(_ failure: Failure, _ source: SourceReference) -> SourcePlace? {
+        guard failure.code == .sourceUnreachable, let path = configuration.unavailableFolder(failure, source) else {
+            return nil
+        }
+        return .host(path)
+    }
+
+    /// Learns from the end of a job whether the folder of its file is available.
+    mutating func noteFolder(of source: SourceReference, _ outcome: WorkOutcome, at now: Instant) {
+        if case .failed(let failure) = outcome, failure.code == .sourceUnreachable {
+            if let folder = blamedFolder(failure, source) { fetches.noteUnavailable(folder, failure, at: now) }
+        } else if outcome != .returned {
+            fetches.noteAvailable(source)
+        }
+    }
+
+    // MARK: Lanes
+
+    /// Brings back what can be begun again, and reads more of what others take.
+    mutating func tendLanes(in step: inout Step<some Ledger>) throws(LedgerError) {
+        fetches.forgetUntriedFolders(at: step.now)
+        guard !setAside.isEmpty else {
+            timers[.languages] = nil
+            return
+        }
+        let looksAtLanguages = !timers.isAhead(.languages, at: step.now)
+        if looksAtLanguages { timers[.languages] = step.now + Self.languageLook }
+        for need in setAside.lanes.keys.sorted() {
+            switch need {
+            case .language, .option:
+                guard looksAtLanguages, canMeet(need) else { continue }
+            // Its jobs leave it one by one, each for a turn.
+            case .reader: continue
+            case .place(let place):
+                guard !fetches.isQuiet(place, at: step.now) else {
+                    try giveUpIfGone(place, in: &step)
+                    continue
+                }
+            }
+            let (entries, isCut) = setAside.release(need)
+            for entry in entries { queueUp(entry) }
+            if isCut { queue.rescan() }
+        }
+        guard let (need, after) = setAside.wantsRefill else { return }
+        let limit = Limits.queueWindowCount
+        let read = try step.ledger.pending(after: after, limit: limit)
+        var entries: [QueueEntry] = []
+        for queued in read where isQueueable(queued.record.key) && !queue.contains(queued.record.key) {
+            let entry = try entry(of: queued.record, at: queued.position, ledger: step.ledger)
+            if entry.has(need) { entries.append(entry) }
+        }
+        setAside.refill(need, entries, last: read.count < limit ? nil : read.last?.position)
+    }
+
+    /// Fails the jobs in the lane of a place that has brought nothing for longer than anybody wants to wait.
+    private mutating func giveUpIfGone(_ place: SourcePlace, in step: inout Step<some Ledger>) throws(LedgerError) {
+        guard let patience = configuration.sourcePatience, let state = fetches.places[place],
+            let since = state.failingSince, let reason = state.failure
+        else { return }
+        // Whoever tries it once more finds out whether it has come back.
+        let limit = state.isGivenUp ? min(patience, Self.secondChance) : patience
+        guard step.now - since >= limit else { return }
+        let failure = Failure(
+            .sourceUnreachable,
+            "gave up after \(limit.nanoseconds / 3_600_000_000_000) h ([work] source_patience): \(reason.detail)")
+        let (entries, isCut) = setAside.release(.place(place))
+        for entry in entries {
+            guard let record = try step.ledger.record(entry.key), record.outcome == .pending else { continue }
+            try giveUp(record, AttemptFailure(attempt: record.attempts, failure: failure), in: &step)
+        }
+        if isCut { queue.rescan() } else { fetches.noteGivenUp(place) }
+    }
+
+    /// What this node lacks, as it tells those from which it wants work: known from the batches that there are, and from the
+    /// jobs that it had to leave.
+    mutating func lackedNeeds(in step: inout Step<some Ledger>) throws(LedgerError) -> [String] {
+        if step.now >= thief.lackedUntil {
+            thief.lackedUntil = step.now + Self.languageLook
+            thief.lacked = thief.lacked.filter { !canMeet($0) }
+            for batch in try step.ledger.batches() where !batch.isRemoved {
+                let profile = batch.jobProfile
+                let needs: [JobNeed] =
+                    [.language(batch.language, profile.models)] + (profile.reader.map { [.reader($0)] } ?? [])
+                for need in needs + JobNeed.support(for: profile) where !canMeet(need) { thief.lacked.insert(need) }
+            }
+        }
+        // A place that may be tried again is none of them: only a job from there shows whether it answers.
+        let closed = fetches.places.keys.filter { !fetches.hasRoom($0, at: step.now) }
+        let tools = thief.lacked.union(setAside.lanes.keys).filter { !$0.isPlace }
+        let needs = tools.union(closed.map { .place($0) }).union(suppliedReaders.map { .reader($0) })
+        return Array(
+            needs.sorted().lazy.map(\.text).filter { $0.utf8.count <= Limits.stealNeedByteCount }
+                .prefix(Limits.stealNeedCount))
+    }
+
+    // MARK: Fetching
+
+    /// Files that are wanted here ahead of the slots, those on their way included.
+    private var wantedFetchCount: Int {
+        let typical = slots.typicalDuration?.nanoseconds ?? 0
+        let more = typical > 0 ? 1 + (configuration.fetchAhead.nanoseconds - 1) / typical : 0
+        return min(slots.count * (Limits.slotDepth + Int(clamping: more)), Limits.prefetchedSourceCount)
+    }
+
+    /// Begins to fetch files, as many as slots will want soon.
+    mutating func startFetches(in step: inout Step<some Ledger>) throws(LedgerError) {
+        guard fetches.connectionCount > 0 else { return }
+        try returnStuck(in: &step)
+        let wanted = wantedFetchCount
+        while fetches.promisingCount(at: step.now) < wanted {
+            if fetches.promisingCount(at: step.now) >= slots.count, try isLastWork(ledger: step.ledger) { return }
+            let isFull = fetches.underWayCount >= fetches.connectionCount
+            if isFull {
+                guard hasPromisingWork(at: step.now), let worst = fetches.leastPromising(at: step.now) else { return }
+                try putBack(worst, in: &step)
+            }
+            guard
+                let next = try takeForFetch(isPromising: isFull, in: &step)
+            else { return }
+            fetches.begin(next)
+            claims[next.assignment.key] = Claim(
+                slot: nil, epoch: next.assignment.epoch, attempt: next.assignment.attempt,
+                position: held[next.assignment.key] == nil ? next.entry.position : nil,
+                batch: next.assignment.specification.batch, claimedAt: step.now)
+            // What was given up before may be the same file.
+            endAbandoned(in: &step)
+            step.effects.append(.fetch(next.assignment))
+        }
+    }
+
+    /// Whether a file is wanted from a place that answers.
+    private func hasPromisingWork(at now: Instant) -> Bool {
+        func isPromising(_ place: SourcePlace?) -> Bool {
+            place.map { !fetches.isQuiet($0, at: now) && fetches.hasRoom($0, at: now) } ?? false
+        }
+        return queue.entries.contains { isPromising($0.place) }
+            || held.waitingKeys.contains { isPromising(held[$0].flatMap { place(of: $0.record.specification) }) }
+    }
+
+    /// - Parameter isPromising: only from a place that answers.
+    private mutating func takeForFetch(
+        isPromising: Bool, in step: inout Step<some Ledger>
+    ) throws(LedgerError) -> Fetches.Fetch? {
+        let (book, node, now) = (fetches, node, step.now)
+        func isFetchable(_ place: SourcePlace?) -> Bool {
+            place.map { book.hasRoom($0, at: now) && !(isPromising && book.isQuiet($0, at: now)) } ?? false
+        }
+        if let isWaited = waitedTurn(fetching: true),
+            let own = try takeOwnForFetch(where: { isFetchable($0.place) && isWaited($0) }, in: &step)
+        {
+            return own
+        }
+        let full = fullReaders(fetching: true)
+        if let job = held.takeNext(
+            preferring: nil,
+            where: { isFetchable($0.record.specification.place(for: node)) && !$0.isRead(by: full) }),
+            let place = place(of: job.record.specification)
+        {
+            let record = job.record
+            // A stolen job stands in no queue of this node's.
+            let entry = QueueEntry(
+                key: record.key, position: QueuePosition(priority: 0, sequence: 0),
+                language: record.specification.language, models: job.profile.models, place: place,
+                reader: job.profile.reader)
+            return Fetches.Fetch(
+                assignment: Assignment(
+                    key: record.key, epoch: record.epoch, attempt: record.attempts,
+                    specification: record.specification, profile: job.profile),
+                entry: entry, place: place, since: step.now, isSuspect: wasSuspect(record))
+        }
+        return try takeOwnForFetch(where: { isFetchable($0.place) }, in: &step)
+    }
+
+    /// The next job of this node's own shards whose file is to be fetched.
+    private mutating func takeOwnForFetch(
+        where isSuitable: (QueueEntry) -> Bool, in step: inout Step<some Ledger>
+    ) throws(LedgerError) -> Fetches.Fetch? {
+        guard
+            let next = try takeNext(
+                for: node, preferring: nil,
+                allowsSuspect: !fetches.hasSuspect && !slots.hasSuspect,
+                where: isSuitable, in: &step),
+            let place = next.entry.place
+        else { return nil }
+        return Fetches.Fetch(
+            assignment: Assignment(
+                key: next.record.key, epoch: next.record.epoch, attempt: nextAttempt(of: next.record),
+                specification: next.record.specification, profile: next.batch.jobProfile),
+            entry: next.entry, place: place, since: step.now, isSuspect: next.isSuspect)
+    }
+
+    /// The end of a fetch: the file is here, or why it is not.
+    mutating func handleFetched(
+        _ assignment: Assignment, _ failure: Failure?, in step: inout Step<some Ledger>
+    ) throws(LedgerError) {
+        guard let failure else {
+            _ = fetches.arrive(assignment, at: step.now)
+            return
+        }
+        let isOfFolder = blamedFolder(failure, assignment.specification.source) != nil
+        guard fetches.fail(assignment, failure, isOfFolder: isOfFolder, at: step.now) else { return }
+        try finish(nil, assignment, .failed(failure), in: &step)
+    }
+
+    /// Claims a job for a slot whose file is here. Nil when none is.
+    mutating func claimFetched(
+        for slot: SlotIndex, allowsSuspect: Bool, in step: inout Step<some Ledger>
+    ) throws(LedgerError) -> Assignment? {
+        let full = fullReaders(fetching: false)
+        let readersFirst = leavesSlot
+        while let fetch = fetches.takeHere(
+            readersFirst: readersFirst,
+            where: { (allowsSuspect || !$0.isSuspect) && !($0.entry.reader.map(full.contains) ?? false) })
+        {
+            let key = fetch.assignment.key
+            let position = claims.removeValue(forKey: key)?.position
+            guard configuration.abilities.canRead(fetch.entry.language, fetch.entry.models),
+                fetch.entry.reader.map(configuration.hasReader) ?? true
+            else {
+                // Somebody has removed the language meanwhile, or the reader does not answer any more.
+                step.effects.append(.abandon(fetch.assignment))
+                if let job = held.remove(key) { giveBack([job], in: &step) } else { queueUp(fetch.entry) }
+                continue
+            }
+            if let job = held[key] {
+                return assign(
+                    job.record, job.profile, isSuspect: fetch.isSuspect, to: slot, position: nil, at: step.now)
+            }
+            guard let record = try step.ledger.record(key), record.outcome == .pending,
+                record.epoch == fetch.assignment.epoch,
+                let batch = try step.ledger.batch(record.specification.batch),
+                !batch.isRemoved
+            else {
+                step.effects.append(.abandon(fetch.assignment))
+                // It may have begun anew meanwhile.
+                try requeue(key, ledger: step.ledger)
+                continue
+            }
+            let marked = try mark(
+                MarkedJob(record: record, batch: batch, entry: fetch.entry, isSuspect: fetch.isSuspect), for: node,
+                in: &step)
+            return assign(
+                marked.record, batch.jobProfile, isSuspect: fetch.isSuspect, to: slot, position: position, at: step.now)
+        }
+        return nil
+    }
+
+    // MARK: Giving up
+
+    /// Ends the fetch of a job that nobody here will run.
+    mutating func giveUpFetch(_ key: JobKey) {
+        guard fetches.abandon(key) != nil else { return }
+        claims[key] = nil
+        held.remove(key)
+    }
+
+    /// Puts a job back whose file is not worth waiting for now: into its lane, or to its primary.
+    private mutating func putBack(_ key: JobKey, in step: inout Step<some Ledger>) throws(LedgerError) {
+        guard let fetch = fetches.abandon(key) else { return }
+        fetches.noteSilence(of: fetch.place, at: step.now)
+        claims[key] = nil
+        guard let job = held.remove(key) else { return queueUp(fetch.entry) }
+        giveBack([job], in: &step)
+    }
+
+    /// Gives all jobs back that no slot has: the node takes no work now.
+    mutating func giveBackFetches(in step: inout Step<some Ledger>) {
+        var back: [HeldJobs.Job] = []
+        for key in fetches.byKey.keys.sorted() {
+            guard let fetch = fetches.abandon(key) else { continue }
+            claims[key] = nil
+            if let job = held.remove(key) { back.append(job) } else { queueUp(fetch.entry) }
+        }
+        giveBack(back, in: &step)
+    }
+
+    /// Lets a thief have jobs whose files are fetched here and for which no slot is free soon.
+    mutating func freeFetches(for request: StealRequest, in step: inout Step<some Ledger>) {
+        let spare = min(fetches.count - slots.idleCount, Int(clamping: request.idle))
+        guard spare > 0 else { return }
+        let lacked = Set(request.lacked)
+        let youngest = fetches.byKey.values.filter { held[$0.assignment.key] == nil && $0.entry.suits(lacking: lacked) }
+            .sorted { ($0.since, $0.assignment.key) > ($1.since, $1.assignment.key) }
+        for fetch in youngest.prefix(spare) {
+            giveUpFetch(fetch.assignment.key)
+            queueUp(fetch.entry)
+            backlog += 1
+        }
+    }
+
+    /// Gives stolen jobs back that this node cannot run after all.
+    private mutating func returnStuck(in step: inout Step<some Ledger>) throws(LedgerError) {
+        guard held.waitingCount > 0, fetches.places.keys.contains(where: { fetches.isQuiet($0, at: step.now) }) else {
+            return
+        }
+        let (book, node) = (fetches, node)
+        let stuck = held.removeAll { job in
+            guard book.mayTry(job.record.specification.source, at: step.now) else { return true }
+            guard let place = job.record.specification.place(for: node) else { return false }
+            return book.isQuiet(place, at: step.now) && !book.hasRoom(place, at: step.now)
+        }
+        giveBack(stuck, in: &step)
+    }
+
+    /// Gives un-started jobs to their primaries.
+    mutating func giveBack(_ jobs: [HeldJobs.Job], in step: inout Step<some Ledger>) {
+        var byPrimary: [NodeID: [HeldJob]] = [:]
+        for job in jobs where !job.isLost {
+            guard let primary = placement.primary(of: job.record.key) else { continue }
+            guard primary != node else {
+                // Its victim has gone, and this node has become the heir.
+                unusedMarks[job.record.key] = UnusedMark(epoch: job.record.epoch, attempt: job.record.attempts)
+                queue.rescan()
+                continue
+            }
+            byPrimary[primary, default: []].append(HeldJob(unstarted: job.record))
+        }
+        for (primary, jobs) in byPrimary.inOrder {
+            for start in stride(from: 0, to: jobs.count, by: Limits.heldJobCount) {
+                send(.giveBack(Array(jobs[start...].prefix(Limits.heldJobCount))), to: primary, in: &step)
+            }
+        }
+    }
+
+    /// Tells whoever fetches what is not wanted any more.
+    mutating func endAbandoned(in step: inout Step<some Ledger>) {
+        for assignment in fetches.takeAbandoned() { step.effects.append(.abandon(assignment)) }
+    }
+
+    /// Jobs that wait for something that this node lacks, for people.
+    var waits: [WaitingJobs] {
+        var waits: [WaitingJobs] = []
+        let failing = fetches.places.filter { $0.value.failure != nil }
+        let needs = Set(setAside.lanes.keys).union(failing.keys.map { .place($0) })
+        for need in needs.sorted() {
+            let lane = setAside.lanes[need]
+            var wait = WaitingJobs(
+                need: need, count: lane?.entries.count ?? 0, hasMore: lane?.readTo != nil,
+                waited: lane.map { latest - $0.since } ?? .zero)
+            if case .place(let place) = need, let state = failing[place] {
+                // One that is tried again leaves the lane for a while.
+                wait.count += state.underWay + (deferred.unreachable[place] ?? 0)
+                wait.waited = max(wait.waited, latest - (state.failingSince ?? latest))
+                wait.failure = state.failure
+            }
+            if wait.count > 0 || wait.hasMore { waits.append(wait) }
+        }
+        return waits
+    }
+}

@@ -1,0 +1,216 @@
+// What a coordinator is made with.
+
+import ClusterModel
+
+package struct CoordinatorConfiguration: Sendable {
+    package var node: NodeID
+    package var boot: Boot
+    package var zone: String
+    package var slotCount: Int
+    package var layout: ShardLayout
+    /// Copies of each record, 1 or more.
+    package var replicas: Int
+    /// Whether the node claims work before it has heard of members: one that is no part of a cluster.
+    package var isAlone: Bool
+    /// The ledger can be read and not written: the node takes nothing in, and hands over what it holds. Its transactions
+    /// are rolled back; of its effects only those count that `CoordinatorEffect.isWithoutCommit` allows.
+    package var isReadOnly = false
+    /// Transient failures after which a job is failed; 1 or more.
+    package var maximumFailures: UInt32
+    /// Starts without any end (node died) after which a job is failed.
+    package var maximumInterruptions: UInt32
+    /// Backoff after the first transient failure; doubles with each.
+    package var backoffBase: Duration
+    package var backoffCeiling: Duration
+    /// Work that a slot should have ahead of it, so that it never waits for a commit.
+    package var readAhead: Duration
+    /// Work whose files are here, or on their way, where they come from other machines: a job that is much shorter than the
+    /// others must not end before the next file is here.
+    package var fetchAhead = Duration.seconds(1)
+    /// Files that are fetched at the same time; 0: slots open all files themselves.
+    package var fetchCount = 0
+    /// What the node can run at its start; `CoordinatorInput.abilities` changes it.
+    package var abilities = NodeAbilities()
+    /// The path of the folder that a failure to read this source blames; nil if it blames none.
+    package var unavailableFolder: @Sendable (Failure, SourceReference) -> String? = { _, _ in nil }
+    /// Whether a first result in that language has pages that the named reader is to read again.
+    package var isDoubtful: @Sendable (StoredResult, String, String) -> Bool = { _, _, _ in false }
+    /// How long a job waits whose source nobody can read now.
+    package var unreachableWait = Duration.seconds(15)
+    /// How long a place may bring nothing before the jobs are failed whose files are there; nil: they wait for ever.
+    package var sourcePatience: Duration?
+    package var timing = CoordinatorTiming()
+    package var seed: UInt64
+    /// Makes placement tables; a simulator shares them between its nodes.
+    package var makeTable: @Sendable ([PlacementMember], Int, ShardLayout) -> PlacementTable = {
+        PlacementTable(members: $0, wantedReplicas: $1, layout: $2)
+    }
+    /// Makes the key of a part of a file. The default is good enough where no other program makes keys.
+    package var makeKey: @Sendable (BatchID, SourceReference, PageRange) -> JobKey = { batch, source, pages in
+        var seed = UInt64(batch.generation) ^ 0xCBF2_9CE4_8422_2325
+        for byte in Array(batch.name.utf8) + [0] + source.bytes { seed = (seed ^ UInt64(byte)) &* 0x100_0000_01B3 }
+        seed = (seed ^ UInt64(pages == .all ? 0 : pages.firstPage)) &* 0x100_0000_01B3
+        var generator = SeededGenerator(seed: seed)
+        return JobKey(Bits128(high: generator.next(), low: generator.next()))
+    }
+    /// What stays of a result when the sink of its batch has it, under the same digest; nil keeps the whole.
+    package var makeRemainder: @Sendable (StoredResult) -> StoredResult? = { StoredResult(digest: $0.digest, body: []) }
+    /// The quality, 0...1,000, of the result of a second pass (given first) where it is better than that of the first one, as
+    /// whoever decodes results knows; nil where it is not. The default is for results that are no texts.
+    package var betterQuality: @Sendable (StoredResult, StoredResult) -> Int? = { second, first in
+        second.digest > first.digest ? Int(second.digest.high >> 55) : nil
+    }
+    /// The second result with what second readers made of its pages in the first one, too, under the same digest; nil where that
+    /// adds nothing. Both are of one job.
+    package var addReadings: @Sendable (StoredResult, StoredResult) -> StoredResult? = { _, _ in nil }
+    /// What of the pages of a result is damaged, as whoever decodes results knows; nil where nothing is.
+    package var damage: @Sendable (StoredResult, PageRange) -> String? = { _, _ in nil }
+    /// Faults that are built in on purpose, to show that the checkers see them. Empty in a real node.
+    package var sabotage: Set<Sabotage> = []
+
+    package init(
+        node: NodeID, boot: Boot = Boot(1), zone: String = "", slotCount: Int, layout: ShardLayout = .standard,
+        replicas: Int = 1, isAlone: Bool = true, maximumFailures: UInt32 = 3,
+        maximumInterruptions: UInt32 = UInt32(Limits.interruptionCount), backoffBase: Duration = .seconds(1),
+        backoffCeiling: Duration = .seconds(60), readAhead: Duration = .milliseconds(50), seed: UInt64
+    ) {
+        precondition((1...Limits.workerCount).contains(slotCount), "slots out of range")
+        precondition(maximumFailures >= 1 && maximumInterruptions >= 1, "attempt limits out of range")
+        precondition(replicas >= 1, "a record has at least one copy")
+        self.node = node
+        self.boot = boot
+        self.zone = zone
+        self.slotCount = slotCount
+        self.layout = layout
+        self.replicas = replicas
+        self.isAlone = isAlone
+        self.maximumFailures = maximumFailures
+        self.maximumInterruptions = maximumInterruptions
+        self.backoffBase = backoffBase
+        self.backoffCeiling = backoffCeiling
+        self.readAhead = readAhead
+        self.seed = seed
+    }
+
+    /// Whether pages can be given to a second reader of this node now, or as soon as it has a turn.
+    func hasReader(_ name: String) -> Bool { abilities.turns(at: name) > 0 }
+}
+
+/// The times of the protocol between coordinators (docs/internals/coordination.md).
+package struct CoordinatorTiming: Hashable, Sendable {
+    /// How long a dead member's shards wait for it before others take them over.
+    package var replaceAfter = Duration.seconds(300)
+    /// How long a lease lasts without a renewal, and how often a thief renews.
+    package var lease = Duration.seconds(60)
+    package var renewal = Duration.seconds(15)
+    /// How long a new primary leaves jobs alone that another node, which is there, may be running.
+    package var takeOverGrace = Duration.seconds(20)
+    /// How long a new primary leaves all jobs of a shard alone whose old primary is still there.
+    package var settling = Duration.seconds(2)
+    /// The longest that a busy node collects results before it sends them to their replicas.
+    package var batching = Duration.seconds(3)
+    /// How often replicas compare their digests in a small cluster.
+    package var comparison = Duration.seconds(10)
+    /// How often the catalogue is compared with that of a random member.
+    package var catalogue = Duration.seconds(10)
+    /// A message that is not answered for so long is sent again.
+    package var resend = Duration.seconds(5)
+    /// How long a submission waits for its primaries, and for its copies.
+    package var submission = Duration.seconds(15)
+    package var copies = Duration.seconds(5)
+    package var operation = Duration.seconds(20)
+    /// Backoff of a thief that was refused.
+    package var stealBackoffBase = Duration.milliseconds(100)
+    package var stealBackoffCeiling = Duration.seconds(1)
+    /// How long a thief waits for an answer.
+    package var stealPatience = Duration.seconds(2)
+    /// How long a victim that has to take a job back from a slot first holds a thief's request.
+    package var stealParking = Duration.milliseconds(300)
+    /// Work that a thief wants to have waiting, and the most that it gets at once, per slot.
+    package var lowWater = Duration.seconds(4)
+    package var grantCeiling = Duration.seconds(60)
+    /// The least age of a job that is run a second time.
+    package var backupFloor = Duration.seconds(10)
+    /// How long records of a shard that is not this node's may wait for their receipts before they are handed over.
+    package var strayPatience = Duration.seconds(10)
+    /// How often the primaries are asked whether they have written what a replica takes for unsunk.
+    package var sinkQuestion = Duration.seconds(10)
+    /// How long a drain waits for the sinks to take this node's results before it hands them over with their texts.
+    package var sinkFlush = Duration.seconds(5)
+    /// How long a draining node whose jobs have ended waits for more copies than the one that makes all of it safe.
+    package var drainExtra = Duration.seconds(5)
+    /// How long a look at where the copies are waits for answers.
+    package var proof = Duration.seconds(2)
+
+    package init() {}
+}
+
+/// Ways to break the core on purpose (see `CoordinatorConfiguration.sabotage`).
+package enum Sabotage: String, CaseIterable, Hashable, Sendable {
+    /// Effects are released before the commit. Carried out by the shell of the simulator.
+    case acknowledgeBeforeCommit
+    /// A result is stored but owed to nobody.
+    case dropOutbox
+    /// A late result of an older epoch is taken for the current one.
+    case ignoreEpoch
+    /// A dead thief's lease is kept for ever.
+    case keepLeaseOfDead
+    /// A lease never expires.
+    case keepLeaseForever
+    /// Records of a shard that is not this node's any more are dropped before all replicas have them.
+    case dropShardEarly
+    /// A receipt removes whatever is owed for that job, though it has changed since.
+    case acknowledgeNewer
+    /// A copy that arrives replaces what is here instead of being merged. Carried out by the simulator's ledger.
+    case overwriteInsteadOfMerge
+    /// A drained node says that it is safe without having compared.
+    case drainWithoutProof
+    /// A submission is confirmed when only this node has it.
+    case confirmWithoutCopies
+    /// A new primary claims at once what another node may be running.
+    case claimWithoutGrace
+    /// Anti-entropy sends nothing.
+    case compareOnly
+    /// A thief throws the results of jobs away whose lease was lost.
+    case dropLateResults
+    /// The core hears that a sink has something before it is durable there. Carried out by the shell of the simulator.
+    case sinkBeforeDurable
+    /// A tombstone does not keep copies of the batch's records out.
+    case forgetTombstones
+    /// Whatever a second pass gives replaces the first result.
+    case keepWorseResult
+    /// A second pass ends without waiting for the primary of the first job.
+    case forgetBetterResult
+    /// A better result raises the epoch by one, however good it is.
+    case ignoreQuality
+    /// A node takes jobs whose language it cannot read.
+    case takeWhatCannotBeRead
+    /// Slots get jobs whose files are not here yet.
+    case waitForFilesInSlots
+    /// A member's absence is counted from this node's own start.
+    case forgetAbsence
+    /// What a node knew earlier counts as a proof that its records are elsewhere.
+    case proveFromMemory
+    /// A raised boot makes the node give up its ledger. Carried out by the shell of the simulator.
+    case renewOnRaisedBoot
+    /// A node returns as soon as its disk takes a small write. Carried out by the shell of the simulator.
+    case returnAfterProbe
+    /// Accepted jobs are not recorded in the inventory: the cluster only counts the records that it has.
+    case admitWithoutMarks
+    /// All jobs of a cell are counted together, so that later ones can stand in for lost ones.
+    case admitWithoutCohorts
+    /// A removal applies to every batch of that name and generation. Carried out by the simulator's ledger.
+    case removeByName
+    /// All clusters have one lineage, so the later pause or resume wins when they merge.
+    case shareLineage
+    /// A node is primary for as long as it gossips. Carried out by the shell of the simulator.
+    case keepSickPrimaries
+    /// A node steps aside whenever a peer is silent. Carried out by the shell of the simulator.
+    case blameOwnLinks
+    /// A node advertises the address with which it started. Carried out by the shell of the simulator.
+    case keepOldAddress
+    /// A fault of the machine is reported as a failure of the job. Carried out by the shell of the simulator.
+    case blameJobs
+    /// One node can use all attempts of a job.
+    case retryAnywhere
+}

@@ -1,0 +1,88 @@
+// What running a job takes apart from a slot, and how a node says that it has not got it.
+
+import ClusterModel
+
+/// Something that a node may lack while others have it: it leaves such jobs to them.
+package enum JobNeed: Hashable, Comparable, Sendable {
+    /// Models of a language as it is specified ("deu+eng"), of one of the two sets; or `orientationModel` or `documentFont`.
+    case language(String, Profile.ModelSet)
+    /// A second reader, by its name.
+    case reader(String)
+    /// A release that knows an option and its value.
+    case option(OptionPair)
+    /// An answer of the place from which the file comes.
+    case place(SourcePlace)
+
+    package static let orientationModel: String = "osd"
+    package static let documentFont: String = "pdf.ttf"
+
+    /// The files and options that jobs of a profile need besides the models of their language.
+    package static func support(for profile: Profile) -> [JobNeed] {
+        var needs: [JobNeed] = profile.laterPairs.map { .option($0) }
+        if profile.needsDetector { needs.append(.language(orientationModel, .fast)) }
+        if profile.pageSegmentationMode == 1 || profile.pageSegmentationMode == 12 {
+            needs.append(.language(orientationModel, profile.models))
+        }
+        if profile.outputs.contains(.pdf) { needs.append(.language(documentFont, .fast)) }
+        return needs
+    }
+
+    /// How a thief names it: the same text at every node, at most `Limits.stealNeedByteCount` bytes.
+    package var text: String {
+        switch self {
+        case .language(let specification, let models): "language \(models.rawValue) \(specification)"
+        case .reader(let name): "reader \(name)"
+        case .option(let pair): "option \(pair.name)=\(pair.value)"
+        case .place(.host(let name)): "host \(name)"
+        case .place(.node(let id)): "node \(id)"
+        }
+    }
+
+    var isPlace: Bool { if case .place = self { true } else { false } }
+
+    private var order: (Int, String) {
+        switch self {
+        case .language: (0, text)
+        case .place: (1, text)
+        case .reader: (2, text)
+        case .option: (3, text)
+        }
+    }
+
+    package static func < (left: JobNeed, right: JobNeed) -> Bool { left.order < right.order }
+}
+
+extension QueueEntry {
+    var needs: [JobNeed] {
+        var needs: [JobNeed] = [.language(language, models)] + support
+        if let place { needs.append(.place(place)) }
+        if let reader { needs.append(.reader(reader)) }
+        return needs
+    }
+
+    func has(_ need: JobNeed) -> Bool {
+        if case .place(let place) = need, place.isFolder(of: source) { return true }
+        return needs.contains(need)
+    }
+
+    /// Whether a node that lacks these can run the job.
+    func suits(lacking needs: Set<String>) -> Bool {
+        guard !needs.isEmpty else { return true }
+        if self.needs.contains(where: { needs.contains($0.text) }) { return false }
+        let prefix = JobNeed.place(.host("")).text
+        return !needs.contains { text in
+            text.hasPrefix(prefix) && SourcePlace.host(String(text.dropFirst(prefix.count))).isFolder(of: source)
+        }
+    }
+}
+
+// A folder whose files have vanished is treated like a host that does not answer. Its name is its path.
+extension SourcePlace {
+    var isFolder: Bool { if case .host(let name) = self { name.utf8.first == UInt8(ascii: "/") } else { false } }
+
+    /// Whether this is a folder and the source is below it.
+    func isFolder(of source: SourceReference?) -> Bool {
+        guard isFolder, case .host(let path) = self, let bytes = source?.bytes else { return false }
+        return bytes.starts(with: path.utf8) && bytes.dropFirst(path.utf8.count).first == UInt8(ascii: "/")
+    }
+}

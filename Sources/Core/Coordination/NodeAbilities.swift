@@ -1,0 +1,29 @@
+// What a node can run now. Its shell finds that out from disks, workers and readers, and tells the core of every change.
+
+import ClusterModel
+
+/// The models, slots and second readers that work on a node.
+package struct NodeAbilities: Hashable, Sendable {
+    /// Names of the usable files of each set, with "auto" where languages can be detected; nil: all are usable.
+    package var models: [Profile.ModelSet: Set<String>]?
+    /// Specifications that cannot be run, whatever `models` has.
+    package var lacked: [Profile.ModelSet: Set<String>] = [:]
+    /// Slots whose workers cannot start: they get no jobs.
+    package var closedSlots: Set<SlotIndex> = []
+    /// Pages that each working second reader takes at the same time; nil: every reader takes any number.
+    package var readerTurns: [String: Int]?
+
+    package init() {}
+
+    /// Whether jobs of a language specification can run.
+    package func canRead(_ language: String, _ set: Profile.ModelSet) -> Bool {
+        guard lacked[set]?.contains(language) != true else { return false }
+        guard let models else { return true }
+        guard let usable = models[set] else { return false }
+        return usable.contains(language)
+            || LanguageSpecification.names(in: language)?.allSatisfy(usable.contains) == true
+    }
+
+    /// 0 while no page can be given to the reader.
+    package func turns(at reader: String) -> Int { readerTurns.map { $0[reader] ?? 0 } ?? .max }
+}

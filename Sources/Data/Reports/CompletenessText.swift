@@ -1,0 +1,108 @@
+// Completeness for people and for scripts: the same words in `status`, `wait`, `export` and the dashboard.
+
+import ClusterModel
+import Results
+import Wire
+
+extension Ocr_V1_CompletenessStatus {
+    /// Commands that one message has room for.
+    private static let commandCount: Int = 2
+
+    package var json: JSONValue {
+        guard !state.isEmpty else { return .null }
+        let submissions = unfinished.map { submission in
+            JSONValue.object([
+                ("command", .text(submission.command)), ("active", .bool(submission.active)),
+                ("repair", .bool(submission.repair)), ("inputs", .unsigned(submission.count)),
+            ])
+        }
+        return .object([
+            ("state", .text(state)), ("reason", .known(!reason.isEmpty, reason)), ("missing", .unsigned(missing)),
+            ("unfinished", .array(submissions)), ("repair", .known(!repair.isEmpty, repair)),
+            ("repair_problem", .known(!repairProblem.isEmpty, repairProblem)),
+            ("commands", .array(commands.map { .text($0) })),
+        ])
+    }
+
+    /// Whether the cluster is listing sources again to restore lost jobs, or is about to.
+    package var isRepairing: Bool { repair == "due" || unfinished.contains { $0.repair && $0.active } }
+
+    /// How far the repair has come and what hinders it, in parentheses; empty if there is nothing to say.
+    private var repairNote: String {
+        let restored = unfinished.filter(\.repair).reduce(UInt64(0)) { $0 + $1.count }
+        var notes: [String] = []
+        if restored > 0 {
+            notes.append("\(HumanText.count(restored)) resubmitted so far")
+        } else if unproven > 0 {
+            notes.append(
+                "including \(HumanText.count(unproven)) that were resubmitted to shards that still lack others")
+        }
+        if !repairProblem.isEmpty { notes.append(HumanText.printable(repairProblem)) }
+        return notes.isEmpty ? "" : " (\(notes.joined(separator: "; ")))"
+    }
+
+    /// Why the answer may lack jobs, as a clause; nil if it is complete.
+    package var problem: String? {
+        switch value {
+        case nil, .complete: nil
+        case .short(let count):
+            "\(HumanText.count(UInt64(count))) \(count == 1 ? "job is" : "jobs are") lost"
+                + (isRepairing ? " and being restored" : "") + repairNote
+        case .unknown(.shardsUnavailable): "some shards do not respond"
+        case .unknown(.dataMoving): "some jobs are on nodes that are down or still handing them over"
+        case .unknown(.inventoryStale): "the nodes are still comparing what was submitted"
+        case .unknown(.submissionInProgress):
+            isRepairing ? "lost jobs are being restored" : "a submission is in progress"
+        case .unknown(.submissionInterrupted): "a submission was interrupted"
+        }
+    }
+
+    /// What to do about `problem`.
+    ///
+    /// - Parameter batch: as a command names it; nil if several are meant.
+    package func remedy(batch: String?) -> String {
+        let name = batch.map { HumanText.printable($0) } ?? "NAME"
+        switch value {
+        case .short where !isRepairing:
+            return "restore them with \(Self.list(commands)), or accept the loss with `node batch accept \(name)`"
+        case .unknown(.submissionInterrupted):
+            let interrupted = unfinished.filter { !$0.active }.map(\.command)
+            return "resume it with \(Self.list(interrupted)), or accept it as it is with `node batch accept \(name)`"
+        default: return "`node wait` waits for this; if it persists, see `node status`"
+        }
+    }
+
+    private static func list(_ commands: [String]) -> String {
+        let known = commands.filter { !$0.isEmpty }
+        guard !known.isEmpty else { return "the same `node submit` command" }
+        let rest = known.count > commandCount ? " and the other submissions of the batch" : ""
+        return known.prefix(commandCount).map { "`\(HumanText.printable($0))`" }.joined(separator: ", ") + rest
+    }
+}
+
+extension Ocr_V1_BatchStatus {
+    /// How a command names this batch.
+    package var label: String { selector.isEmpty ? name : selector }
+}
+
+extension StatusReport {
+    /// Batches that are short or have an interrupted submission, and batches that share a name.
+    var batchTroubles: [Trouble] {
+        let incomplete = response.batches.compactMap { batch -> Trouble? in
+            guard batch.completeness.value?.isFinal == true, let problem = batch.completeness.problem else {
+                return nil
+            }
+            return Trouble(
+                text: "batch \(HumanText.printable(batch.label)): \(problem)",
+                cure: batch.completeness.remedy(batch: batch.label))
+        }
+        let twins = Dictionary(grouping: response.batches.filter { !$0.selector.isEmpty }, by: \.name)
+        return incomplete
+            + twins.sorted { $0.key < $1.key }.map { name, batches in
+                let labels = batches.map { HumanText.printable($0.selector) }.joined(separator: " and ")
+                return Trouble(
+                    text: "\(batches.count) batches are named \(HumanText.printable(name)), since clusters have merged",
+                    cure: "name them as \(labels); `node batches --json` shows their options")
+            }
+    }
+}

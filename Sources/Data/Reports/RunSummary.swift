@@ -1,0 +1,112 @@
+// What `node run` came to: what failed with what helps, and the pages that a person should look at.
+
+import ClusterModel
+import Results
+
+/// Gathers the rows of a batch. Memory does not grow with their number.
+package struct RunSummary: Sendable {
+    /// Failures of one reason.
+    private struct Group {
+        var count: UInt64 = 0
+        var sources: [String] = []
+        var areRejected = true
+    }
+
+    package private(set) var done: UInt64 = 0
+    package private(set) var failed: UInt64 = 0
+    package private(set) var cancelled: UInt64 = 0
+    /// Jobs that have not ended.
+    package private(set) var pending: UInt64 = 0
+    package private(set) var poorPages: UInt64 = 0
+    package private(set) var damage = DamageTally()
+    private var failures: [String: Group] = [:]
+    /// The worst, in order.
+    private var worst: [(confidence: Float, source: String, page: Int)] = []
+    private static let namedSourceCount = 3
+    private static let namedPageCount = 10
+
+    package init() {}
+
+    /// Counts jobs that have not ended and have no record, as in a sink.
+    package mutating func addPending(_ count: UInt64) { pending += count }
+
+    package mutating func add(_ record: ExportRecord) {
+        switch record.outcome {
+        case "done": done += 1
+        case "cancelled": cancelled += 1
+        case "failed":
+            failed += 1
+            let reason = record.reason ?? ""
+            var group = failures[Self.code(reason)] ?? Group()
+            group.count += 1
+            group.areRejected = group.areRejected && record.isRejected
+            if group.sources.count < Self.namedSourceCount {
+                let source = HumanText.printable(record.source.text)
+                let detail = HumanText.printable(String(reason.drop { $0 != ":" }.dropFirst(2)))
+                // Some reasons name the file themselves.
+                group.sources.append(
+                    detail.isEmpty ? source : detail.contains(source) ? detail : "\(source) (\(detail))")
+            }
+            failures[Self.code(reason)] = group
+        default: pending += 1
+        }
+        damage.add(record)
+        for page in record.result?.poorPages(below: Limits.poorConfidence) ?? [] {
+            poorPages += 1
+            if worst.count == Self.namedPageCount, let last = worst.last, last.confidence <= page.confidence {
+                continue
+            }
+            let place = worst.firstIndex { $0.confidence > page.confidence } ?? worst.count
+            worst.insert((page.confidence, record.source.text, (record.page ?? 1) + page.index), at: place)
+            if worst.count > Self.namedPageCount { worst.removeLast() }
+        }
+    }
+
+    private static func code(_ reason: String) -> String { String(reason.prefix { $0 != ":" }) }
+
+    /// "71 done, 7 failed".
+    package var counts: String {
+        var parts = ["\(HumanText.count(done)) done", "\(HumanText.count(failed)) failed"]
+        if cancelled > 0 { parts.append("\(HumanText.count(cancelled)) cancelled") }
+        if pending > 0 { parts.append("\(HumanText.count(pending)) remaining") }
+        if let pages = damage.counts { parts.append(pages) }
+        return parts.joined(separator: ", ")
+    }
+
+    /// Lines for a person: each reason with its cure and some files, then the pages that are damaged or were read worst.
+    package var notes: [String] {
+        let groups = failures.sorted { ($1.value.count, $0.key) < ($0.value.count, $1.key) }
+        var lines = groups.flatMap { name, group in
+            let cure =
+                group.areRejected
+                ? "correct the input and rerun the command" : Failure.Code.allCases.first { $0.name == name }?.cure
+            let more = group.count - UInt64(group.sources.count)
+            return ["\(HumanText.count(group.count)) \(name)" + (cure.map { " → \($0)" } ?? "")]
+                + group.sources.map { "  \($0)" } + (more > 0 ? ["  … and \(HumanText.count(more)) more"] : [])
+        }
+        lines += damage.notes
+        if let note = PoorPages.note(poorPages, isListed: false) {
+            lines.append("to review: \(note)")
+            lines += worst.map { "  \(HumanText.printable($0.source)) page \($0.page): \(Int($0.confidence))" }
+            let more = poorPages - UInt64(worst.count)
+            if more > 0 { lines.append("  … and \(HumanText.count(more)) more") }
+        }
+        return lines
+    }
+
+    /// Members of the JSON document.
+    package var members: [(String, JSONValue)] {
+        [
+            ("done", .unsigned(done)), ("failed", .unsigned(failed)), ("cancelled", .unsigned(cancelled)),
+            ("pending", .unsigned(pending)),
+            (
+                "failures",
+                .array(
+                    failures.sorted { $0.key < $1.key }.map {
+                        .object([("reason", .text($0.key)), ("jobs", .unsigned($0.value.count))])
+                    })
+            ),
+            ("poor_pages", .unsigned(poorPages)),
+        ] + damage.members
+    }
+}

@@ -1,0 +1,278 @@
+// What an operator has to know before anything else: is something lost or waiting for him, which node is the cause, what does
+// he type.
+
+import Results
+import Wire
+
+/// One thing that somebody should see to.
+package struct Trouble: Hashable, Sendable {
+    /// What is so, with its cause.
+    package var text: String
+    /// What to do about it.
+    package var cure: String
+    /// Names of the nodes that are the cause; none where it is none of them.
+    package var nodes: [String] = []
+
+    var line: String { "! \(text) → \(cure)" }
+
+    var json: JSONValue {
+        .object([("text", .text(text)), ("cure", .text(cure)), ("nodes", .array(nodes.map { .text($0) }))])
+    }
+}
+
+extension StatusReport {
+    /// Names that a text has room for.
+    private static let nameCount = 3
+    /// A place that has not answered for less is not worth a word.
+    private static let shortWait = 10.0
+    /// Room for a hundred thousand pages at least.
+    private static let lowDiskBytes: UInt64 = 1 << 30
+
+    /// The worst first.
+    package var troubles: [Trouble] {
+        let groups: [[Trouble]] = [
+            batchTroubles, disks, healthTroubles, Self.machineTroubles(on: present), Self.failingMachines(on: present),
+            Self.mixedModels(on: present),
+            fillingDisks, absences, unanswered,
+            languages, options, readers, places, network, settings, failures,
+        ]
+        return groups.flatMap { $0 }
+    }
+
+    private var present: [Ocr_V1_NodeStatus] {
+        response.nodes.filter { $0.state != "dead" && $0.state != "left" }
+    }
+
+    static func names(_ nodes: [Ocr_V1_NodeStatus]) -> [String] {
+        nodes.map { HumanText.printable($0.name) }.sorted()
+    }
+
+    /// "a, b, c and 4 more"
+    static func listed(_ names: [String]) -> String {
+        let rest = names.count - nameCount
+        return names.prefix(nameCount).joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
+    }
+
+    private static func count(_ jobs: UInt64, hasMore: Bool = false) -> String {
+        "\(HumanText.count(jobs))\(hasMore ? " or more" : "") \(jobs == 1 && !hasMore ? "job waits" : "jobs wait")"
+    }
+
+    // MARK: Nodes
+
+    private var disks: [Trouble] {
+        present.filter { !$0.ledger.isEmpty }.map { node in
+            Trouble(
+                text: "\(HumanText.printable(node.name)) cannot write its ledger: \(HumanText.printable(node.ledger))",
+                cure: "free up disk space there: it resumes automatically, and other nodes do its work meanwhile",
+                nodes: Self.names([node]))
+        }
+    }
+
+    /// Unhealthy nodes, those with a symptom first. A node that says why it cannot write is among `disks`.
+    package var healthTroubles: [Trouble] {
+        let nodes = present.filter { $0.hasHealth && $0.ledger.isEmpty }.sorted { $0.name < $1.name }
+        let sick = nodes.filter { $0.health.passedOver || !$0.health.symptom.isEmpty }
+        // Silent peers explain nothing once the cause is known.
+        return (sick.isEmpty ? nodes : sick).compactMap { Trouble(health: $0) }
+    }
+
+    /// Those that are not full yet.
+    private var fillingDisks: [Trouble] {
+        present.filter { $0.ledger.isEmpty && $0.hasDiskFreeBytes && $0.diskFreeBytes < Self.lowDiskBytes }.map {
+            node in
+            let name = HumanText.printable(node.name)
+            return Trouble(
+                text: "\(name) is low on disk space: \(HumanText.bytes(node.diskFreeBytes)) free",
+                cure: "free up disk space there, or run `node drain \(name)`", nodes: [name])
+        }
+    }
+
+    private var absences: [Trouble] {
+        // A node that was stopped on purpose is a problem only while its data is needed.
+        let dead = Self.names(response.nodes.filter { $0.state == "dead" && !($0.stopped && response.work.complete) })
+        guard !dead.isEmpty else { return [] }
+        let isSafe = response.work.complete
+        return [
+            Trouble(
+                text: "\(Self.listed(dead)) \(dead.count == 1 ? "is" : "are") DEAD"
+                    + (isSafe ? ": nothing is lost, other nodes have taken over" : ""),
+                cure: isSafe
+                    ? "restart the node, or terminate the machine"
+                    : "restart the node: it may hold the only replica of some data", nodes: dead)
+        ]
+    }
+
+    private var unanswered: [Trouble] {
+        let work = response.work
+        guard !work.complete, work.unknownShards > 0, !response.nodes.contains(where: { $0.state == "dead" }) else {
+            return []
+        }
+        return [
+            Trouble(
+                text: "\(HumanText.count(work.unknownShards)) shards did not respond: their jobs are not counted",
+                cure: "wait for replicas to synchronise; if this persists, run `node doctor` on the nodes with notes")
+        ]
+    }
+
+    // MARK: What waits
+
+    private struct Wait: Hashable {
+        let what: String
+        let isBest: Bool
+    }
+
+    private func waits(_ kind: String) -> [(wait: Wait, jobs: UInt64, hasMore: Bool, longest: Ocr_V1_WaitingStatus)] {
+        var found: [Wait: (jobs: UInt64, hasMore: Bool, longest: Ocr_V1_WaitingStatus)] = [:]
+        for waiting in present.flatMap(\.waits) where waiting.kind == kind {
+            let wait = Wait(what: waiting.what, isBest: waiting.best)
+            let before = found[wait] ?? (0, false, waiting)
+            found[wait] = (
+                before.jobs.addingReportingOverflow(waiting.jobs).partialValue, before.hasMore || waiting.more,
+                before.longest.seconds >= waiting.seconds ? before.longest : waiting
+            )
+        }
+        return found.sorted { ($0.value.jobs, $1.key.what) > ($1.value.jobs, $0.key.what) }.map {
+            ($0.key, $0.value.jobs, $0.value.hasMore, $0.value.longest)
+        }
+    }
+
+    /// Languages that no node has. One that some have is no trouble: their jobs go there.
+    private var languages: [Trouble] {
+        waits("language").compactMap { found in
+            let names = found.wait.what.split(separator: "+").map(String.init).filter { $0 != "auto" }
+            let hasReader = present.contains { node in
+                !node.waits.contains {
+                    $0.kind == "language" && $0.what == found.wait.what && $0.best == found.wait.isBest
+                }
+                    && (found.wait.isBest || names.allSatisfy { node.languages.contains($0) })
+            }
+            let isSupport = names == ["osd"] || names == ["pdf.ttf"]
+            let lackingCount = present.count { node in node.waits.contains { $0.what == found.wait.what } }
+            // A broken model is a problem of its own, with another fix.
+            guard !hasReader, !isSupport || lackingCount == present.count, Self.machineObstacle(on: present) == nil
+            else { return nil }
+            let models = found.wait.isBest ? " (tessdata_best)" : ""
+            return Trouble(
+                text: "\(Self.count(found.jobs, hasMore: found.hasMore)): no node has the language "
+                    + "\(HumanText.printable(found.wait.what))\(models)",
+                cure: "install it on any node (`node doctor` shows the package): the jobs resume automatically")
+        }
+    }
+
+    /// Why a reader reads on none of some nodes; nil where it works on one.
+    package static func trouble(ofReader name: String, on nodes: [Ocr_V1_NodeStatus]) -> String? {
+        let troubles = nodes.flatMap(\.readers).filter { $0.name == name }.map(\.trouble)
+        return troubles.contains("") ? nil : HumanText.printable(troubles.min() ?? "no node has it")
+    }
+
+    /// Options of a later release that nodes do not know.
+    private var options: [Trouble] {
+        waits("option").map { found in
+            Trouble(
+                text: "\(Self.count(found.jobs, hasMore: found.hasMore)) for a node that knows the option "
+                    + HumanText.printable(found.wait.what),
+                cure: "newer nodes take them; upgrade the others (docs/operating/upgrades.md)")
+        }
+    }
+
+    /// Second readers that no node has, or that cannot read now.
+    private var readers: [Trouble] {
+        waits("reader").compactMap { found in
+            let known = present.flatMap(\.readers).filter { $0.name == found.wait.what }
+            guard let trouble = Self.trouble(ofReader: found.wait.what, on: present) else { return nil }
+            let name = HumanText.printable(found.wait.what)
+            return Trouble(
+                text: "\(Self.count(found.jobs, hasMore: found.hasMore)) for the reader \(name): \(trouble)",
+                cure: known.isEmpty
+                    ? "run `node readers install` or configure [readers.\(name)] on any node; Tesseract's text is available meanwhile"
+                    : "they resume when the reader recovers; `node cancel --batch NAME` cancels them")
+        }
+    }
+
+    private var places: [Trouble] {
+        waits("place").compactMap { found in
+            guard found.longest.seconds >= Self.shortWait else { return nil }
+            let reason =
+                found.longest.reason.isEmpty ? "it is not responding" : HumanText.printable(found.longest.reason)
+            return Trouble(
+                text: "\(Self.count(found.jobs, hasMore: found.hasMore)) for files from "
+                    + "\(HumanText.printable(found.wait.what)): \(reason)",
+                cure: (found.wait.what.hasPrefix("/") ? "mount or restore the folder" : "they resume when it responds")
+                    + "; `node cancel --batch NAME` cancels them")
+        }
+    }
+
+    // MARK: Between nodes
+
+    private var network: [Trouble] {
+        present.flatMap { node -> [Trouble] in
+            let name = HumanText.printable(node.name)
+            var troubles: [Trouble] = []
+            if !node.joinTrouble.isEmpty {
+                troubles.append(
+                    Trouble(
+                        text: "\(name) has not joined its cluster: "
+                            + HumanText.printable(node.joinTrouble),
+                        cure: "run `node doctor` there; until it joins, that node processes its submissions alone",
+                        nodes: [name]))
+            }
+            if !node.addressTrouble.isEmpty {
+                troubles.append(
+                    Trouble(
+                        text: "\(name): \(HumanText.printable(node.addressTrouble))",
+                        cure: "start it with --advertise HOST:PORT, an address that other nodes can reach",
+                        nodes: [name]))
+            }
+            if !node.keylessMembers.isEmpty {
+                let others = node.keylessMembers.map { HumanText.printable($0) }
+                troubles.append(
+                    Trouble(
+                        text: "\(name) and \(Self.listed(others)) have no key in common",
+                        cure: "copy the other nodes' key file to that node and restart it",
+                        nodes: [name] + others))
+            }
+            return troubles
+        }
+    }
+
+    /// Nodes that would keep another number of copies than most.
+    private var settings: [Trouble] {
+        let known = present.filter(\.hasReplicas)
+        var counts: [UInt64: Int] = [:]
+        for node in known { counts[node.replicas, default: 0] += 1 }
+        guard counts.count > 1, let usual = counts.max(by: { ($0.value, $0.key) < ($1.value, $1.key) })?.key else {
+            return []
+        }
+        let others = known.filter { $0.replicas != usual }
+        return [
+            Trouble(
+                text:
+                    "\(Self.listed(Self.names(others))) \(others.count == 1 ? "keeps" : "keep") a different number of replicas "
+                    + "than the other nodes (\(usual))",
+                cure: "set [cluster] replicas to the same value on all nodes, and restart these",
+                nodes: Self.names(others))
+        ]
+    }
+
+    private var failures: [Trouble] {
+        guard response.work.hasFailed, response.work.failed > 0 else { return [] }
+        let count = response.work.failed
+        return [
+            Trouble(
+                text: "\(HumanText.count(count)) \(count == 1 ? "job has" : "jobs have") failed permanently",
+                cure: "`node jobs --outcome failed` shows why; `node retry` requeues them")
+        ]
+    }
+
+    // MARK: Screen
+
+    /// Lines of a screen that troubles may take.
+    private static let lineCount = 5
+
+    package var troubleLines: [String] {
+        let all = troubles
+        let more =
+            all.count > Self.lineCount ? ["! and \(all.count - Self.lineCount + 1) more: node status --json"] : []
+        return all.prefix(more.isEmpty ? Self.lineCount : Self.lineCount - 1).map(\.line) + more
+    }
+}

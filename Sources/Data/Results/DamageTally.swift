@@ -1,0 +1,112 @@
+// What is said of pages of done jobs whose text is missing, or may be: nobody would look for them among the failures.
+
+import ClusterModel
+
+/// Counts such pages and names the first of each kind. Memory does not grow with their number.
+package struct DamageTally: Sendable {
+    private struct Group {
+        var count = 0
+        var names: [String] = []
+
+        mutating func add(_ name: String) {
+            count += 1
+            if names.count < DamageTally.namedCount { names.append("  " + HumanText.printable(name)) }
+        }
+
+        func lines(_ what: String) -> [String] {
+            guard count > 0 else { return [] }
+            let more = count > names.count ? ["  … and \(HumanText.count(UInt64(count - names.count))) more"] : []
+            return ["\(DamageTally.pages(count)) \(what)"] + names + more
+        }
+    }
+
+    private static let namedCount = 10
+    private var unread = Group()
+    private var readInPart = Group()
+    private var wordless = Group()
+    private var cures: Set<String> = []
+
+    package init() {}
+
+    /// Pages that could not be read at all.
+    package var unreadCount: Int { unread.count }
+
+    package mutating func add(_ record: ExportRecord) {
+        for (index, page) in (record.result?.pages ?? []).enumerated() {
+            guard page.notes.damage != nil || page.notes.hasUnreadInk else { continue }
+            let name = "\(record.source.text) page \((record.page ?? 1) + index)"
+            if page.notes.hasUnreadInk { wordless.add(name) }
+            guard let damage = page.notes.damage else { continue }
+            if page.notes.isUnread {
+                unread.add("\(name): \(damage.trimmingPrefix(PageNotes.unreadMark))")
+                cures.formUnion(Failure.Code.ofUnreadPages(in: damage).map(\.cure))
+            } else {
+                readInPart.add("\(name): \(damage)")
+            }
+        }
+    }
+
+    /// Lines for a person, the worst first.
+    package var notes: [String] {
+        let cure = cures.isEmpty ? "" : " → " + cures.sorted().joined(separator: "; ")
+        return unread.lines("not read\(cure)") + readInPart.lines("damaged: text may be missing")
+            + wordless.lines("with ink but no words (a picture? handwriting?)")
+    }
+
+    /// Members of a JSON document. As in the manifest of an export, unread pages are among the damaged ones.
+    package var members: [(String, JSONValue)] {
+        [
+            ("damaged_pages", JSONValue(unread.count + readInPart.count)), ("unread_pages", JSONValue(unread.count)),
+            ("unread_ink_pages", JSONValue(wordless.count)),
+        ]
+    }
+
+    package var counts: String? { Self.counts(unread: unread.count, readInPart: readInPart.count) }
+
+    /// "1 page not read, 2 pages damaged"; nil where there are none.
+    static func counts(unread: Int, readInPart: Int) -> String? {
+        let parts = [(unread, "not read"), (readInPart, "damaged")].filter { $0.0 > 0 }
+        return parts.isEmpty ? nil : parts.map { "\(pages($0.0)) \($0.1)" }.joined(separator: ", ")
+    }
+
+    private static func pages(_ count: Int) -> String {
+        "\(HumanText.count(UInt64(count))) page\(count == 1 ? "" : "s")"
+    }
+}
+
+extension Failure.Code {
+    /// Whether the same file fails again whatever else is changed.
+    package var isOfTheFile: Bool {
+        switch self {
+        case .undecodable, .unsupportedFormat, .emptyFile, .notARegularFile, .objectMissing, .objectChanged: true
+        default: false
+        }
+    }
+
+    /// What helps, as docs/reference/failures.md#failure-codes has it, for somebody who has the file and repeats the
+    /// command.
+    package var cure: String {
+        switch self {
+        case .undecodable: "scan or copy the file again"
+        case .unsupportedFormat: "convert it to PNG, TIFF, JPEG or PDF"
+        case .tooManyPixels: "raise [limits] max_pixels, or scale it down"
+        case .tooManyBytes: "raise [limits] max_bytes, or split the file"
+        case .tooManyPages: "raise [limits] max_pages, or split the file"
+        case .emptyFile: "copy it again: the file is empty"
+        case .notARegularFile: "specify a regular file"
+        case .languageUnavailable: "install the missing model"
+        case .objectMissing: "upload it again"
+        case .objectChanged, .sourceChanged: "rerun the command: the file changed during processing"
+        case .sourceMissing: "mount it or move it back"
+        case .sourceUnreadable: "check its permissions and the disk"
+        case .sourceUnreachable: "check that its object store, server or machine is reachable"
+        case .timeout: "raise [limits] page_timeout; a very noisy page may never finish"
+        case .cpuLimit: "raise [worker] cpu_seconds_per_page"
+        case .outOfMemory: "raise [worker] memory, or use fewer --workers"
+        case .workerKilled: "use fewer --workers: the machine may be out of memory"
+        case .workerCrashed, .workerProtocol: "this is a bug: please report it with the file"
+        case .engineError: "check --psm, --dpi and the language models"
+        case .interrupted: "rerun the command, and check what is killing the node"
+        }
+    }
+}

@@ -1,0 +1,157 @@
+// One job as exports write it: the columns of docs/reference/json.md#jobs, whatever the format.
+
+import ClusterModel
+package import Wire
+
+/// A job and, when it is done, its result.
+package struct ExportRecord: Hashable, Sendable {
+    package var job: String
+    package var source: SourceReference
+    package var batch: String
+    /// First page of the job's range; nil when it covers the whole file.
+    package var page: Int?
+    /// Last page of the job's range; nil when it covers the whole file.
+    package var lastPage: Int?
+    package var outcome: String
+    /// That of the job, or what was found in its pages where the job leaves that to them.
+    package var language: String
+    package var attempts: Int
+    /// "undecodable: …" of a failed job, or of the latest attempt of a pending one.
+    package var reason: String?
+    /// Name of the node that recognised it.
+    package var node: String?
+    package var result: JobResult?
+
+    package init(
+        job: String, source: SourceReference, batch: String, page: Int? = nil, lastPage: Int? = nil, outcome: String,
+        language: String, attempts: Int, reason: String? = nil, node: String? = nil, result: JobResult? = nil
+    ) {
+        self.job = job
+        self.source = source
+        self.batch = batch
+        self.page = page
+        self.lastPage = lastPage
+        self.outcome = outcome
+        self.language = language
+        self.attempts = attempts
+        self.reason = reason
+        self.node = node
+        self.result = result
+    }
+
+    /// Reads what the node sent. Throws when the result's bytes are damaged.
+    package init(_ row: Ocr_V1_ExportRow) throws(ResultCodecError) {
+        let result = row.hasResult ? try ResultCodec.decode(Array(row.result)) : nil
+        self.init(
+            job: row.job, source: SourceReference(bytes: Array(row.source)), batch: row.batch,
+            page: row.hasFirstPage ? Int(row.firstPage) : nil, lastPage: row.hasLastPage ? Int(row.lastPage) : nil,
+            outcome: row.outcome, language: result?.foundLanguage ?? row.language,
+            attempts: Int(row.attempts),
+            reason: row.hasFailure ? "\(row.failure.code): \(row.failure.detail)" : nil,
+            node: row.hasNode ? row.node : nil,
+            result: result)
+    }
+
+    /// The columns of docs/reference/json.md#jobs in their order. A figure of a job without a result is null; width,
+    /// height, dpi
+    /// and rotation are those of its first page.
+    package var columns: [(String, JSONValue)] {
+        let first = result?.pages.first
+        return [
+            ("job", .text(job)), ("source", .text(source.text)), ("batch", .text(batch)),
+            ("page", JSONValue(page ?? (result == nil ? nil : 1))),
+            ("pages", JSONValue(result.map { $0.filePageCount ?? $0.pages.count })),
+            ("outcome", .text(outcome)), ("language", .text(language)),
+            ("text", JSONValue(result.flatMap { $0.isWhole ? $0.text : nil })),
+            ("confidence", result?.confidence.map { .float($0) } ?? .null), ("words", JSONValue(result?.wordCount)),
+            ("width", JSONValue(first?.width)), ("height", JSONValue(first?.height)), ("dpi", JSONValue(first?.dpi)),
+            ("rotation", JSONValue(first?.rotationDegrees)),
+            ("sha256", JSONValue(result.map { HexText.text($0.sourceSHA256) })),
+            ("engine", JSONValue(result?.engine)),
+            ("models", JSONValue(result?.models)), ("profile", JSONValue(result?.profileDigest)),
+            ("node", JSONValue(node ?? result?.node.description)), ("attempts", JSONValue(attempts)),
+            ("milliseconds", JSONValue(result?.milliseconds)), ("reason", JSONValue(reason)),
+        ]
+    }
+
+    /// "damaged: page 2: not read: …": the `reason` of a done job in formats that have no other place for its damage.
+    var damageReason: String? { result?.damage(firstPage: page ?? 1).map { "damaged: \($0)" } }
+
+    /// The names of `columns`.
+    package static let columnNames = ExportRecord(
+        job: "", source: SourceReference(bytes: []), batch: "", outcome: "", language: "", attempts: 0
+    ).columns.map(\.0)
+
+    /// What JSON Lines adds to the columns: the job whose recognition the result repeats, whether the job is blank, what was
+    /// found out about its first page where that was asked for, what of its pages is damaged, and its pages one by one.
+    package var details: [(String, JSONValue)] {
+        let reused = ("reused", JSONValue(result?.reused?.description))
+        guard let result else { return [reused] }
+        let pages = result.pages.enumerated().map { index, page in
+            let figures: [(String, JSONValue)] = [
+                ("page", JSONValue((self.page ?? 1) + index)), ("text", result.isWhole ? .text(page.text) : .null),
+                ("confidence", page.confidence.map { .float($0) } ?? .null), ("words", JSONValue(page.wordCount)),
+                ("width", JSONValue(page.width)), ("height", JSONValue(page.height)), ("dpi", JSONValue(page.dpi)),
+                ("rotation", JSONValue(page.rotationDegrees)), ("blank", .bool(page.isEmpty)),
+            ]
+            return JSONValue.object(figures + Self.members(page.findings) + Self.members(page.notes))
+        }
+        let notes = PageNotes(
+            damage: result.damage(firstPage: page ?? 1), isUnread: false,
+            hasUnreadInk: result.pages.contains { $0.notes.hasUnreadInk },
+            care: result.pages.count == 1 ? result.pages[0].notes.care : nil,
+            secondReading: result.pages.count == 1 ? result.pages[0].notes.secondReading : nil,
+            otherReadings: result.pages.count == 1 ? result.pages[0].notes.otherReadings : [])
+        return [reused, ("blank", .bool(result.isEmpty))] + Self.members(result.pages.first?.findings)
+            + Self.members(notes) + (pages.count > 1 ? Self.spent(result.pages.flatMap(\.notes.readings)) : [])
+            + (result.unreadPageCount > 0 ? [("unread_pages", JSONValue(result.unreadPageCount))] : [])
+            + (pages.count > 1 ? [("page_results", .array(pages))] : [])
+    }
+
+    /// Nothing where there is nothing to say.
+    static func members(_ notes: PageNotes) -> [(String, JSONValue)] {
+        var members: [(String, JSONValue)] = []
+        if let damage = notes.damage { members.append(("damage", .text(damage))) }
+        if notes.isUnread { members.append(("unread", .bool(true))) }
+        if notes.hasUnreadInk { members.append(("unread_ink", .bool(true))) }
+        if let care = notes.care { members += Self.members(care) }
+        return members + Self.readings(of: notes)
+    }
+
+    /// Who has read a page besides Tesseract, and what that cost; nothing where nobody has.
+    static func readings(of notes: PageNotes) -> [(String, JSONValue)] {
+        guard let first = notes.readings.first else { return [] }
+        let others = notes.readings.dropFirst().map { JSONValue.object(members($0)) }
+        return members(first) + (others.isEmpty ? [] : [("other_readers", .array(others))]) + spent(notes.readings)
+    }
+
+    private static func spent(_ readings: [SecondReading]) -> [(String, JSONValue)] {
+        readings.isEmpty ? [] : [("spent", .double(Double(readings.costMicros) / 1e6))]
+    }
+
+    private static func members(_ reading: SecondReading) -> [(String, JSONValue)] {
+        [
+            ("reader", .text(reading.reader)), ("reader_kept", .bool(reading.isKept)),
+            ("reader_cost", .double(Double(reading.costMicros) / 1e6)),
+            ("reader_milliseconds", JSONValue(reading.milliseconds)), ("reader_trouble", JSONValue(reading.trouble)),
+        ]
+    }
+
+    private static func members(_ care: PageCare) -> [(String, JSONValue)] {
+        [
+            ("read_scale", .float(care.scale)), ("readings", JSONValue(care.readings)),
+            ("dropped_lines", JSONValue(care.droppedLines)),
+        ]
+    }
+
+    /// Nothing where nothing was to be found out.
+    private static func members(_ findings: PageFindings?) -> [(String, JSONValue)] {
+        guard let findings else { return [] }
+        return [
+            ("found_language", JSONValue(findings.language)), ("script", JSONValue(findings.script)),
+            ("script_confidence", .float(findings.scriptConfidence)),
+            ("orientation_confidence", .float(findings.orientationConfidence)),
+            ("skew", .float(findings.skewDegrees)),
+        ]
+    }
+}

@@ -1,0 +1,135 @@
+// A file that appears under its name when it is complete.
+
+import ClusterModel
+internal import Glibc
+import SystemPackage
+import SystemSupport
+
+/// Buffered output to PATH.partial, which becomes PATH when it is complete, or to standard output.
+package final class OutputFile: ByteOutput {
+    private let path: [UInt8]?
+    /// Nil for standard output, and after the end.
+    private var file: AtomicFile?
+    private var descriptor: CInt { file?.descriptor.rawValue ?? (path == nil ? STDOUT_FILENO : -1) }
+    private var buffer: [UInt8] = []
+    package private(set) var digest = StreamDigest()
+    private static let bufferByteCount = 256 << 10
+
+    /// - Parameters:
+    ///   - path: nil is standard output.
+    ///   - kept: bytes of an earlier PATH.partial that stay; what is behind them goes.
+    ///
+    /// Throws when another export writes to the same path, and when fewer bytes than `kept` are there.
+    package init(path: [UInt8]?, keeping kept: Int = 0) throws(ExportError) {
+        self.path = path
+        guard let path else { return }
+        let name = SourceReference(bytes: path).text
+        do throws(Errno) {
+            file = try AtomicFile(path, temporary: Self.partialName(for: path), options: [], permissions: 0o666)
+        } catch {
+            throw .system("\(name) cannot be written", error.rawValue)
+        }
+        do throws(ExportError) {
+            guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else {
+                throw ExportError(
+                    "\(name) is locked by another export", hint: "wait for it to finish, or choose another path")
+            }
+            try readKept(kept, name)
+            guard ftruncate(descriptor, off_t(kept)) == 0 else { throw .system("\(name) cannot be written") }
+        } catch {
+            close(descriptor)
+            throw error
+        }
+    }
+
+    /// PATH.partial
+    static func partialName(for path: [UInt8]) -> [UInt8] { path + Array(".partial".utf8) }
+
+    private func readKept(_ count: Int, _ name: String) throws(ExportError) {
+        while digest.byteCount < count {
+            let piece = try? file?.descriptor.readSome(upTo: min(Self.bufferByteCount, count - digest.byteCount))
+            guard let piece, !piece.isEmpty else { throw ExportError("\(name): the partial output no longer exists") }
+            digest.update(piece)
+        }
+    }
+
+    package func write(_ bytes: [UInt8]) throws(ExportError) {
+        digest.update(bytes)
+        buffer += bytes
+        if buffer.count >= Self.bufferByteCount { try flush() }
+    }
+
+    private func flush() throws(ExportError) {
+        try Self.writeAll(buffer, to: descriptor, name: path)
+        buffer.removeAll(keepingCapacity: true)
+    }
+
+    package func synchronise() throws(ExportError) {
+        try flush()
+        guard let path else { return }
+        guard fdatasync(descriptor) == 0 else {
+            throw .system("\(SourceReference(bytes: path).text) cannot be written")
+        }
+    }
+
+    static func writeAll(_ bytes: [UInt8], to descriptor: CInt, name: [UInt8]?) throws(ExportError) {
+        do throws(Errno) {
+            try FileDescriptor(rawValue: descriptor).write(all: bytes)
+        } catch {
+            throw .system(
+                "\(name.map { SourceReference(bytes: $0).text } ?? "standard output") cannot be written", error.rawValue
+            )
+        }
+    }
+
+    package func finish() throws(ExportError) {
+        try flush()
+        guard let path else { return }
+        do throws(Errno) {
+            try file?.commit()
+        } catch {
+            throw .system("\(SourceReference(bytes: path).text) cannot be written", error.rawValue)
+        }
+        file = nil
+    }
+
+    package func abandon() {
+        guard let path else { return }
+        CPath.with(Self.partialName(for: path)) { _ = unlink($0) }
+        suspend()
+    }
+
+    package func suspend() {
+        if let file { Self.release(file.descriptor.rawValue) }
+        file = nil
+    }
+
+    /// Closes a file or folder and lets the next export have it at once: a child that was just forked holds the descriptor,
+    /// and with it the lock, until it runs its own program.
+    static func release(_ descriptor: CInt) {
+        _ = flock(descriptor, LOCK_UN)
+        close(descriptor)
+    }
+
+    /// Writes a small file: it appears under its name when it is complete, synced.
+    static func replace(_ path: [UInt8], with bytes: [UInt8]) throws(ExportError) {
+        let file = try OutputFile(path: path)
+        do throws(ExportError) {
+            try file.write(bytes)
+            try file.finish()
+        } catch {
+            file.abandon()
+            throw error
+        }
+    }
+}
+
+extension CPath {
+
+    /// The whole of a small file; nil where it is not there, cannot be read or is larger than `limit`.
+    static func contents(of path: [UInt8], limit: Int) -> [UInt8]? {
+        guard let file = try? FileDescriptor.open(bytes: path) else { return nil }
+        defer { file.release() }
+        return (try? file.read(upTo: limit + 1)).flatMap { $0.count <= limit ? $0 : nil }
+    }
+}

@@ -1,0 +1,73 @@
+// What second readers made of a job, and cost, after its text had gone to the sink: a line that adds to the one with the text.
+//
+// Earlier versions rank it below every line with a text, and pass it over.
+
+import ClusterModel
+
+/// What a line says of second readers: of a page, or of one reading.
+struct ReadingFields: Decodable {
+    let reader: String?
+    let kept: Bool?
+    let cost: Double?
+    let milliseconds: Int?
+    let trouble: String?
+    let others: [ReadingFields]?
+
+    enum CodingKeys: String, CodingKey {
+        case reader
+        case kept = "reader_kept"
+        case cost = "reader_cost"
+        case milliseconds = "reader_milliseconds"
+        case trouble = "reader_trouble"
+        case others = "other_readers"
+    }
+
+    /// Their texts, and Tesseract's where it was not kept, are gone.
+    var readings: [SecondReading] {
+        guard let reader else { return [] }
+        let first = SecondReading(
+            reader: reader, isKept: kept ?? false, trouble: trouble,
+            costMicros: Int((min(max(cost ?? 0, 0), 1e9) * 1e6).rounded()), milliseconds: milliseconds ?? 0)
+        return [first] + (others ?? []).prefix(Limits.pageReadingCount).flatMap(\.readings)
+    }
+}
+
+extension PageNotes {
+    mutating func take(_ readings: [SecondReading]) {
+        secondReading = readings.first
+        otherReadings = Array(readings.dropFirst())
+    }
+}
+
+/// A line without a text.
+struct ReadingsLine: Decodable {
+    /// That of the record that has them: a line with the text of a later one has them, too.
+    let epoch: UInt32
+    private let pages: [ReadingFields]
+
+    enum CodingKeys: String, CodingKey {
+        case epoch = "readings_epoch"
+        case pages = "page_results"
+    }
+
+    /// Nil where second readers had no page.
+    static func line(of record: ExportRecord, epoch: UInt32) -> [UInt8]? {
+        let pages = record.result?.pages ?? []
+        guard pages.contains(where: { !$0.notes.readings.isEmpty }) else { return nil }
+        var bytes: [UInt8] = []
+        JSONValue.object([
+            ("job", .text(record.job)), ("source", .text(record.source.text)), ("batch", .text(record.batch)),
+            ("outcome", .text(record.outcome)), ("first_page", JSONValue(record.page)),
+            ("last_page", JSONValue(record.lastPage)), ("epoch", .unsigned(0)), ("digest", .null),
+            ("readings_epoch", .unsigned(UInt64(epoch))),
+            ("page_results", .array(pages.map { .object(ExportRecord.readings(of: $0.notes)) })),
+        ]).write(to: &bytes)
+        return bytes + [0x0A]
+    }
+
+    /// Adds to what the line with the text says.
+    func add(to record: inout SegmentRecord) {
+        guard epoch > record.epoch, record.record.result?.pages.count == pages.count else { return }
+        for (index, page) in pages.enumerated() { record.record.result?.pages[index].notes.take(page.readings) }
+    }
+}

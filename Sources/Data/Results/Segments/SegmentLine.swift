@@ -1,0 +1,260 @@
+// A job as a line of a segment: what `node export --format jsonl` writes of it, and what is needed to find the newest line of
+// a job and to make every other format of it.
+
+import ClusterModel
+internal import FoundationEssentials
+
+/// A job as it stood when it was written to a sink.
+package struct SegmentRecord: Hashable, Sendable {
+    package var record: ExportRecord
+    /// With the outcome and the digest of the result it tells which of two lines of one job counts: the greater.
+    package var epoch: UInt32
+    package var digest: Bits128?
+
+    package init(record: ExportRecord, epoch: UInt32, digest: Bits128?) {
+        self.record = record
+        self.epoch = epoch
+        self.digest = digest
+    }
+
+    /// As a ledger has it.
+    package init(_ record: Record, _ result: JobResult?, node: String?) {
+        var exported = ExportRecord(
+            job: record.key.description, source: record.specification.source,
+            batch: record.specification.batch.name, outcome: record.outcome.name,
+            language: result?.foundLanguage ?? record.specification.language, attempts: Int(record.attempts),
+            reason: record.reason?.text, node: node, result: result)
+        if case .pages(let first, let last) = record.specification.pages {
+            (exported.page, exported.lastPage) = (first, last)
+        }
+        self.init(record: exported, epoch: record.epoch, digest: record.resultDigest)
+    }
+
+    /// The line, with its end. Of a remainder, whose text an earlier one has: what second readers made of its pages since, or
+    /// nothing.
+    package var line: [UInt8] {
+        guard record.result?.isWhole ?? true else { return ReadingsLine.line(of: record, epoch: epoch) ?? [] }
+        let outputs = (record.result?.outputs ?? []).map { output in
+            (output.kind.rawValue, JSONValue.text(Data(output.bytes).base64EncodedString()))
+        }
+        var bytes: [UInt8] = []
+        JSONValue.object(
+            record.columns + record.details + [
+                ("epoch", .unsigned(UInt64(epoch))), ("digest", JSONValue(digest?.hex)),
+                ("first_page", JSONValue(record.page)), ("last_page", JSONValue(record.lastPage)),
+                ("outputs", .object(outputs)),
+            ]
+        ).write(to: &bytes)
+        bytes.append(0x0A)
+        return bytes
+    }
+
+    /// Reads what `line` wrote; its end may be missing. Throws for anything else.
+    package init(line: [UInt8]) throws(ExportError) {
+        let fields = try SegmentFields(line)
+        let result = fields.outcome == Outcome.done.name ? try fields.result : nil
+        self.init(
+            record: ExportRecord(
+                job: fields.job, source: SourceReference(text: fields.source), batch: fields.batch,
+                page: fields.firstPage, lastPage: fields.lastPage, outcome: fields.outcome, language: fields.language,
+                attempts: fields.attempts, reason: fields.reason, node: fields.node, result: result),
+            epoch: fields.epoch, digest: fields.digest.flatMap(Bits128.init(hex:)))
+    }
+}
+
+/// Where a line belongs, and whether it counts; read without the text.
+struct SegmentPlace: Decodable {
+    let job: String
+    let source: String
+    let outcome: String
+    let epoch: UInt32
+    let digest: String?
+    let firstPage: Int?
+    let lastPage: Int?
+    /// Of the whole file, where the job is done.
+    let pages: Int?
+    /// Only of a `ReadingsLine`.
+    let readingsEpoch: UInt32?
+
+    enum CodingKeys: String, CodingKey {
+        case job, source, outcome, epoch, digest, pages
+        case firstPage = "first_page"
+        case lastPage = "last_page"
+        case readingsEpoch = "readings_epoch"
+    }
+
+    init(_ line: [UInt8]) throws(ExportError) { self = try SegmentFields.decode(line) }
+
+    /// Of two lines of a job the one with the greater rank counts, as `Record.merge` has it: by epoch, outcome, digest.
+    /// Nil for what no line has.
+    var rank: [UInt8]? {
+        guard let outcome = Outcome(name: outcome), digest.map({ Bits128(hex: $0) != nil }) ?? true else { return nil }
+        let digest = digest.flatMap(Bits128.init(hex:))?.bytes ?? []
+        return withUnsafeBytes(of: epoch.bigEndian) { Array($0) } + [outcome.rawValue] + digest
+    }
+}
+
+/// A line as it is decoded.
+struct SegmentFields: Decodable {
+    struct Page: Decodable {
+        let text: String
+        let confidence: Float?
+        let words: Int
+        let width: Int
+        let height: Int
+        let dpi: Int
+        let rotation: Int
+        let blank: Bool
+        /// Findings: all of them, or none.
+        let foundLanguage: String?
+        let script: String?
+        let scriptConfidence: Float?
+        let orientationConfidence: Float?
+        let skew: Float?
+        /// Where there is something to say.
+        let damage: String?
+        let unread: Bool?
+        let unreadInk: Bool?
+        /// What was done to read the page better: all of them, or none.
+        let readScale: Float?
+        let readings: Int?
+        let droppedLines: Int?
+
+        enum CodingKeys: String, CodingKey {
+            case text, confidence, words, width, height, dpi, rotation, blank, script, skew, damage, unread
+            case foundLanguage = "found_language"
+            case scriptConfidence = "script_confidence"
+            case orientationConfidence = "orientation_confidence"
+            case unreadInk = "unread_ink"
+            case readScale = "read_scale"
+            case readings
+            case droppedLines = "dropped_lines"
+        }
+
+        var care: PageCare? {
+            guard let readScale, let readings, let droppedLines else { return nil }
+            return PageCare(scale: readScale, readings: readings, droppedLines: droppedLines)
+        }
+
+        var findings: PageFindings? {
+            guard let scriptConfidence, let orientationConfidence, let skew else { return nil }
+            return PageFindings(
+                script: script, scriptConfidence: scriptConfidence, orientationConfidence: orientationConfidence,
+                skewDegrees: skew, language: foundLanguage)
+        }
+    }
+
+    /// A page, and what second readers made of it.
+    struct ReadPage: Decodable {
+        let page: Page
+        let readings: [SecondReading]
+
+        init(from decoder: any Decoder) throws {
+            page = try Page(from: decoder)
+            readings = try ReadingFields(from: decoder).readings
+        }
+    }
+
+    let job: String
+    let source: String
+    let batch: String
+    let outcome: String
+    let language: String
+    let attempts: Int
+    let reason: String?
+    let node: String?
+    let pages: Int?
+    let sha256: String?
+    let engine: String?
+    let models: String?
+    let profile: String?
+    let milliseconds: Int?
+    let reused: String?
+    let epoch: UInt32
+    let digest: String?
+    let firstPage: Int?
+    let lastPage: Int?
+    let outputs: [String: String]
+    /// Where there is more than one; else the line itself is the page.
+    let pageResults: [ReadPage]?
+    let onlyPage: ReadPage?
+
+    enum CodingKeys: String, CodingKey {
+        case job, source, batch, outcome, language, attempts, reason, node, pages, sha256, engine, models, profile,
+            milliseconds, reused, epoch, digest, outputs
+        case firstPage = "first_page"
+        case lastPage = "last_page"
+        case pageResults = "page_results"
+    }
+
+    init(from decoder: any Decoder) throws {
+        let values = try decoder.container(keyedBy: CodingKeys.self)
+        job = try values.decode(String.self, forKey: .job)
+        source = try values.decode(String.self, forKey: .source)
+        batch = try values.decode(String.self, forKey: .batch)
+        outcome = try values.decode(String.self, forKey: .outcome)
+        language = try values.decode(String.self, forKey: .language)
+        attempts = try values.decode(Int.self, forKey: .attempts)
+        reason = try values.decodeIfPresent(String.self, forKey: .reason)
+        node = try values.decodeIfPresent(String.self, forKey: .node)
+        pages = try values.decodeIfPresent(Int.self, forKey: .pages)
+        sha256 = try values.decodeIfPresent(String.self, forKey: .sha256)
+        engine = try values.decodeIfPresent(String.self, forKey: .engine)
+        models = try values.decodeIfPresent(String.self, forKey: .models)
+        profile = try values.decodeIfPresent(String.self, forKey: .profile)
+        milliseconds = try values.decodeIfPresent(Int.self, forKey: .milliseconds)
+        reused = try values.decodeIfPresent(String.self, forKey: .reused)
+        epoch = try values.decode(UInt32.self, forKey: .epoch)
+        digest = try values.decodeIfPresent(String.self, forKey: .digest)
+        firstPage = try values.decodeIfPresent(Int.self, forKey: .firstPage)
+        lastPage = try values.decodeIfPresent(Int.self, forKey: .lastPage)
+        outputs = try values.decodeIfPresent([String: String].self, forKey: .outputs) ?? [:]
+        pageResults = try values.decodeIfPresent([ReadPage].self, forKey: .pageResults)
+        onlyPage = outcome == Outcome.done.name && pageResults == nil ? try ReadPage(from: decoder) : nil
+    }
+
+    init(_ line: [UInt8]) throws(ExportError) { self = try Self.decode(line) }
+
+    static func decode<Value: Decodable>(_ line: [UInt8]) throws(ExportError) -> Value {
+        do {
+            return try JSONDecoder().decode(Value.self, from: Data(line))
+        } catch {
+            throw ExportError("a line of the sink is damaged: \(error)")
+        }
+    }
+
+    /// Of a done job.
+    var result: JobResult {
+        get throws(ExportError) {
+            guard let sha256, let source = HexText.bytes(sha256), let engine, let models, let profile else {
+                throw ExportError("the line of job \(job) in the sink has no result")
+            }
+            let results = (pageResults ?? [onlyPage].compactMap(\.self)).map { read in
+                let page = read.page
+                var notes = PageNotes(
+                    damage: page.damage, isUnread: page.unread == true, hasUnreadInk: page.unreadInk == true,
+                    care: page.care)
+                notes.take(read.readings)
+                return PageResult(
+                    text: page.text, confidence: page.confidence, wordCount: page.words, width: page.width,
+                    height: page.height, dpi: page.dpi, rotationDegrees: page.rotation,
+                    isBlank: page.blank || page.unread == true || page.unreadInk == true, findings: page.findings,
+                    notes: notes)
+            }
+            var bodies: [OutputBody] = []
+            for kind in Profile.Output.allCases {
+                guard let text = outputs[kind.rawValue] else { continue }
+                guard let data = Data(base64Encoded: text) else {
+                    throw ExportError("the output \(kind.rawValue) of job \(job) in the sink is damaged")
+                }
+                bodies.append(OutputBody(kind: kind, bytes: Array(data)))
+            }
+            return JobResult(
+                pages: results, sourceSHA256: source, engine: engine, models: models, profileDigest: profile,
+                // The line has its name, which `ExportRecord.node` keeps.
+                node: NodeID(Bits128(high: 0, low: 0)), milliseconds: milliseconds ?? 0,
+                filePageCount: pages == results.count ? nil : pages,
+                reused: reused.flatMap(Bits128.init(hex:)).map(JobKey.init), outputs: bodies)
+        }
+    }
+}

@@ -1,0 +1,146 @@
+// The summary of a segment: its records without texts and outputs, with the version of each source. A cluster that resumes
+// from a sink reads summaries instead of segments, which can be a thousand times larger (docs/reference/formats.md#sink-layout).
+//
+// Format: one Zstandard frame of entries. An entry is its length (4 bytes, big-endian), a `SunkJob.Kind` and a `CopyMessage`.
+//
+// Invariant: a summary is written before its segment and counts only where the segment exists.
+
+internal import CCompression
+import ClusterModel
+internal import Wire
+
+/// A job as a sink has it.
+package struct SunkJob: Hashable, Sendable {
+    /// What the segment holds of the job. Raw values are stored in sinks.
+    package enum Kind: UInt8, Sendable {
+        /// The job's whole line.
+        case whole = 0
+        /// Only what fallback engines added to a text that an earlier segment has.
+        case readings = 1
+        /// The whole line, in a segment without a summary: the version of the source is not known.
+        case unversioned = 2
+    }
+
+    package var kind: Kind
+    package var record: Record
+    /// Set exactly when the job is done.
+    package var remainder: StoredResult?
+
+    package init(kind: Kind, record: Record, remainder: StoredResult?) {
+        self.kind = kind
+        self.record = record
+        self.remainder = remainder
+    }
+
+    /// The entry, without its length.
+    package var bytes: [UInt8] {
+        get throws(ExportError) {
+            do throws(PacketError) {
+                let copy = RecordCopy(sequence: 0, record: record, result: remainder)
+                return [kind.rawValue] + (try CoordinationCodec.bytes(of: copy))
+            } catch {
+                throw ExportError("job \(record.key) cannot be encoded: \(error)")
+            }
+        }
+    }
+
+    /// Reads what `bytes` wrote.
+    init(bytes: ArraySlice<UInt8>) throws(ExportError) {
+        guard let kind = bytes.first.flatMap(Kind.init(rawValue:)) else { throw ExportError("an entry is damaged") }
+        do throws(PacketError) {
+            let copy = try CoordinationCodec.copy(from: Array(bytes.dropFirst()))
+            self.init(kind: kind, record: copy.record, remainder: copy.result)
+        } catch {
+            throw ExportError("an entry is damaged: \(error)")
+        }
+    }
+
+    /// The job of a line whose segment has no summary. Nil for a line without a text of its own.
+    init?(line: [UInt8]) throws(ExportError) {
+        guard try SegmentPlace(line).readingsEpoch == nil else { return nil }
+        let read = try SegmentRecord(line: line)
+        let job = read.record
+        let damaged = ExportError("the line of job \(job.job) is damaged")
+        guard let outcome = Outcome(name: job.outcome), outcome != .pending else { throw damaged }
+        let specification = JobSpecification(
+            batch: BatchID(name: job.batch), source: job.source, pages: job.pageRange, language: job.language)
+        var record = Record(
+            key: JobKeys.key(batch: specification.batch, source: job.source, pages: job.pageRange),
+            specification: specification, epoch: read.epoch, outcome: outcome, attempts: UInt32(clamping: job.attempts))
+        var remainder: StoredResult?
+        if var result = job.result {
+            result.outputs = []
+            guard let digest = read.digest, let body = try? ResultCodec.encode(result).body else { throw damaged }
+            remainder = ResultCodec.remainder(of: StoredResult(digest: digest, body: body))
+            record.resultDigest = digest
+        } else if let reason = job.reason {
+            let code = Failure.Code.allCases.first { reason.hasPrefix($0.name + ": ") }
+            let detail = code.map { String(reason.dropFirst($0.name.count + 2)) } ?? reason
+            record.lastFailure = AttemptFailure(
+                attempt: outcome == .failed ? record.attempts : 0, failure: Failure(code ?? .engineError, detail))
+        }
+        guard record.isConsistent, (outcome == .done) == (remainder != nil) else { throw damaged }
+        self.init(kind: .unversioned, record: record, remainder: remainder)
+    }
+}
+
+/// Makes the summary of one segment in memory, and reads one.
+package struct SegmentSummary: Sendable {
+    package static let nameEnding = ".summary"
+    /// Bytes of entries after which a segment ends.
+    package static let fullByteCount = 16 << 20
+    /// The largest summary that is read: a full one, and the records that were read together with its last one.
+    package static let byteLimit = 64 << 20
+
+    private var entries: [UInt8] = []
+
+    package init() {}
+
+    /// The name of the summary of a segment.
+    package static func name(ofSegment name: String) -> String {
+        name.dropLast(SegmentWriter.nameEnding.count) + nameEnding
+    }
+
+    package var isFull: Bool { entries.count >= Self.fullByteCount }
+
+    package mutating func add(_ job: SunkJob) throws(ExportError) {
+        let bytes = try job.bytes
+        withUnsafeBytes(of: UInt32(bytes.count).bigEndian) { entries += $0 }
+        entries += bytes
+    }
+
+    /// The bytes of the file.
+    package func finish() throws(ExportError) -> [UInt8] {
+        let packed = [UInt8](unsafeUninitializedCapacity: zstandard_bound(entries.count)) { buffer, count in
+            count = zstandard_pack(entries, entries.count, buffer.baseAddress, buffer.count)
+        }
+        guard !packed.isEmpty else { throw ExportError("there is no memory to compress the summary of a segment") }
+        return packed
+    }
+
+    /// Gives each job of a file with the bytes of its entry. Throws for a damaged file, possibly after some of its jobs.
+    static func read(_ packed: [UInt8], _ body: (SunkJob, ArraySlice<UInt8>) throws -> Void) throws {
+        let size = Int(zstandard_declared_size(packed, packed.count))
+        guard (1...byteLimit).contains(size) else { throw ExportError("it is damaged") }
+        let entries = [UInt8](unsafeUninitializedCapacity: size) { buffer, count in
+            count = zstandard_unpack(packed, packed.count, buffer.baseAddress, size) == 0 ? size : 0
+        }
+        guard !entries.isEmpty else { throw ExportError("it is damaged") }
+        var rest = entries[...]
+        while !rest.isEmpty {
+            let length = rest.prefix(4).reduce(0) { $0 << 8 | Int($1) }
+            guard rest.count >= 4 + length else { throw ExportError("it ends too early") }
+            let entry = rest.dropFirst(4).prefix(length)
+            try body(try SunkJob(bytes: entry), entry)
+            rest = rest.dropFirst(4 + length)
+        }
+    }
+}
+
+extension ExportRecord {
+    /// The pages of the job.
+    package var pageRange: PageRange {
+        guard let page, let lastPage else { return .all }
+        return .pages(first: page, last: lastPage)
+    }
+}

@@ -1,0 +1,130 @@
+// What a sink records of the jobs that its batch must contain (docs/reference/formats.md#sink-layout).
+//
+//     open ──the batch is complete, has ended and is in the sink──▶ closed ──a submission begins──▶ open
+//
+// A submission writes a new random token to `opened.json` before any of its jobs is admitted. The node that closes the sink
+// reads the token first, then checks the cluster, then writes the totals with that token to `inventory.json`. The sink is
+// closed only while both tokens are equal, so totals that are written late never cover a newer submission.
+
+import ClusterModel
+internal import FoundationEssentials
+
+/// One of the small JSON files of a sink.
+package protocol SinkFile: Codable, Sendable {
+    static var name: String { get }
+}
+
+extension SinkFile {
+    /// Room for all submissions that a batch remembers.
+    package static var byteLimit: Int { 4 << 20 }
+
+    package var json: [UInt8] {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        // Nothing in it cannot be encoded.
+        return ((try? encoder.encode(self)).map(Array.init) ?? []) + [0x0A]
+    }
+
+    /// Nil for a damaged file.
+    package static func decoded(_ json: [UInt8]) -> Self? { try? JSONDecoder().decode(Self.self, from: Data(json)) }
+}
+
+/// One run of a submission.
+package struct SinkSubmission: Codable, Hashable, Sendable {
+    /// `SubmissionRecord.id`, hexadecimal: the same for the same sources in every cluster.
+    package let id: String
+    /// With the node it tells this run from those of other clusters.
+    package let run: UInt32
+    package let node: String
+    package let command: String
+
+    package init(_ record: SubmissionRecord) {
+        id = String(record.id, radix: 16)
+        run = record.run
+        node = record.owner.description
+        command = record.command
+    }
+}
+
+/// Written before a submission or watch admits a job.
+package struct SinkOpening: SinkFile, Hashable {
+    package static let name: String = "opened.json"
+
+    package let token: String
+    package let submissions: [SinkSubmission]
+
+    package init(token: String, submissions: [SinkSubmission]) {
+        self.token = token
+        self.submissions = submissions
+    }
+}
+
+/// The jobs of a batch when all its submissions had finished and every job was in the sink.
+package struct SinkInventory: SinkFile, Hashable {
+    package static let name: String = "inventory.json"
+
+    /// That of the opening which it closes; empty where there was none.
+    package let token: String
+    /// Of the batch whose job keys `checksum` covers.
+    package let generation: UInt32
+    package let jobs: Int
+    /// `KeyTally.checksum`, hexadecimal; nil where a node of an earlier release answered for some jobs.
+    package let checksum: String?
+    package let submissions: [SinkSubmission]
+
+    package init(token: String, generation: UInt32, jobs: Int, checksum: UInt64?, submissions: [SinkSubmission]) {
+        self.token = token
+        self.generation = generation
+        self.jobs = jobs
+        self.checksum = checksum.map { String($0, radix: 16) }
+        self.submissions = submissions
+    }
+}
+
+/// What the segments of a sink hold.
+package struct SinkHoldings: Hashable, Sendable {
+    package var keys: KeyTally
+    /// Further parts that are absent although the first part of their file is done.
+    package var lackingPartCount: Int
+
+    package init(keys: KeyTally, lackingPartCount: Int = 0) {
+        self.keys = keys
+        self.lackingPartCount = lackingPartCount
+    }
+}
+
+/// Both files of a sink; each is nil where it is absent or damaged.
+package struct SinkProof: Hashable, Sendable {
+    package let opening: SinkOpening?
+    package let inventory: SinkInventory?
+
+    package init(opening: SinkOpening?, inventory: SinkInventory?) {
+        self.opening = opening
+        self.inventory = inventory
+    }
+
+    /// The token that an inventory needs to close the sink.
+    package var token: String { opening?.token ?? "" }
+
+    /// The submissions whose jobs may not all be in the sink.
+    package var unfinished: [SinkSubmission] {
+        guard let opening, inventory?.token != token else { return [] }
+        let covered = Set(inventory?.submissions ?? [])
+        return opening.submissions.filter { !covered.contains($0) }
+    }
+
+    /// Whether the segments are all of the batch.
+    package func completeness(of held: SinkHoldings) -> Completeness {
+        var evidence = Completeness.Evidence()
+        guard let inventory, inventory.token == token else {
+            evidence.interruptedSubmissions = max(1, unfinished.count)
+            return Completeness(evidence)
+        }
+        let isOtherSet = inventory.checksum.map { $0 != String(held.keys.checksum, radix: 16) } ?? false
+        let shortfall = max(inventory.jobs, 0) - held.keys.count
+        // Two different sets of equal size cannot contain each other.
+        evidence.missing = max(shortfall, held.lackingPartCount, shortfall == 0 && isOtherSet ? 1 : 0)
+        evidence.isCurrent = shortfall >= 0
+        return Completeness(evidence)
+    }
+}

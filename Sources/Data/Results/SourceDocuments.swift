@@ -1,0 +1,134 @@
+// The documents of one source after the other, made from the rows of a batch: what `node run` writes, in a folder or to
+// standard output.
+
+import ClusterModel
+internal import Glibc
+import SystemPackage
+
+/// Puts the rows of each source together into one document of each kind, and hands these over.
+final class SourceDocuments {
+    /// A finished document: the file `DocumentFile.name` of an open folder. Whoever gets it takes it away, or leaves it.
+    struct Finished {
+        let source: SourceReference
+        /// The job of the source's first row.
+        let job: String
+        let kind: TreeKind
+        let folder: CInt
+        let digest: StreamDigest
+    }
+
+    private let parts: [(kind: TreeKind, folder: CInt, document: DocumentFile)]
+    private var rows: [ExportRecord] = []
+
+    /// - Parameters:
+    ///   - kinds: each once.
+    ///   - work: an open folder for files that are not finished; it gets a folder for each kind.
+    init(_ kinds: [TreeKind], work: CInt) throws(ExportError) {
+        var parts: [(TreeKind, CInt, DocumentFile)] = []
+        for kind in kinds {
+            let folder = kind.rawValue.withCString { name in
+                _ = mkdirat(work, name, 0o700)
+                return openat(work, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+            }
+            guard folder >= 0 else {
+                let code = errno
+                for part in parts { close(part.1) }
+                throw .system("documents cannot be written", code)
+            }
+            parts.append((kind, folder, DocumentFile(kind: kind, folder: folder, hasParagraphs: false)))
+        }
+        self.parts = parts
+    }
+
+    deinit {
+        for part in parts {
+            part.document.close()
+            close(part.folder)
+        }
+    }
+
+    /// Takes the next row, those of a source one after the other.
+    ///
+    /// - Parameter deliver: gets the documents of the source before, if all of its pages have ended.
+    func add(
+        _ record: ExportRecord, _ deliver: (Finished) throws(ExportError) -> Void
+    ) throws(ExportError) {
+        if let last = rows.last, last.source != record.source { try end(deliver) }
+        if let result = record.result {
+            for part in parts { try part.document.append(record, result) }
+        }
+        rows.append(record.withoutBodies)
+    }
+
+    /// Hands over the documents of the source whose rows came last.
+    func end(_ deliver: (Finished) throws(ExportError) -> Void) throws(ExportError) {
+        guard let first = rows.first else { return }
+        let isWhole = Self.isWhole(rows)
+        rows = []
+        for part in parts where part.document.isOpen {
+            let digest = try part.document.end()
+            guard isWhole else { continue }
+            try deliver(
+                Finished(source: first.source, job: first.job, kind: part.kind, folder: part.folder, digest: digest))
+        }
+    }
+
+    /// Forgets the source whose rows came last.
+    func drop() {
+        rows = []
+        for part in parts { part.document.drop() }
+    }
+
+    /// Whether every page of a file has ended. Rows are read while jobs end: the later parts of a file may be missing.
+    static func isWhole(_ rows: [ExportRecord]) -> Bool {
+        guard rows.allSatisfy({ ["done", "failed", "cancelled"].contains($0.outcome) }) else { return false }
+        guard let count = rows.compactMap({ $0.result?.filePageCount }).max() else { return true }
+        return rows.contains { ($0.lastPage ?? $0.result?.pages.count ?? 0) >= count }
+    }
+}
+
+/// Documents on standard output, in the order of their sources.
+package final class DocumentStream {
+    private let scratch: ScratchFolder
+    private let documents: SourceDocuments
+    private let kind: TreeKind
+    private let output: any ByteOutput
+    private var count = 0
+
+    package init(_ kind: TreeKind, to output: any ByteOutput) throws(ExportError) {
+        self.output = output
+        scratch = try ScratchFolder()
+        let work = CPath.with(scratch.path) { open($0, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
+        guard work >= 0 else { throw .system("documents cannot be written") }
+        defer { close(work) }
+        documents = try SourceDocuments([kind], work: work)
+        self.kind = kind
+    }
+
+    /// Takes the next row of the batch.
+    package func write(_ record: ExportRecord) throws(ExportError) { try documents.add(record, copy) }
+
+    /// Writes what is left, behind the last row.
+    package func finish() throws(ExportError) {
+        try documents.end(copy)
+        try output.finish()
+    }
+
+    private func copy(_ finished: SourceDocuments.Finished) throws(ExportError) {
+        if count > 0 {
+            // Texts follow each other as pages do; of the others two in one stream are none.
+            guard kind == .text else {
+                try output.synchronise()
+                throw ExportError(
+                    "standard output takes one \(kind.rawValue) document, and there are more",
+                    hint: "specify a folder: --to DIR")
+            }
+            try output.write(kind.separator)
+        }
+        count += 1
+        let file = DocumentFile.name.withCString { openat(finished.folder, $0, O_RDONLY | O_NOFOLLOW | O_CLOEXEC) }
+        guard file >= 0 else { throw .system("a document cannot be read") }
+        defer { close(file) }
+        try FileDescriptor.readPieces(of: file, "a document") { piece throws(ExportError) in try output.write(piece) }
+    }
+}

@@ -1,0 +1,187 @@
+// All that a submission names (arguments, standard input, a manifest) as one stream of entries.
+
+package import ClusterModel
+internal import Glibc
+
+/// A file to submit.
+package struct SourceEntry: Hashable, Sendable {
+    /// An absolute path, or a URL that every node reads.
+    package let source: SourceReference
+    package let language: String?
+    package let priority: Int?
+    /// Nil where the source was not looked at.
+    package let fingerprint: SourceFingerprint?
+
+    package init(source: SourceReference, language: String?, priority: Int?, fingerprint: SourceFingerprint?) {
+        self.source = source
+        self.language = language
+        self.priority = priority
+        self.fingerprint = fingerprint
+    }
+}
+
+/// What a feed gives out.
+package enum FeedItem: Hashable, Sendable {
+    case entry(SourceEntry)
+    /// A file below a folder or prefix that is not an input, such as a text file beside the scans.
+    case skipped(source: SourceReference, reason: String)
+    /// An input that cannot be processed. `source` is a location ("/data/list.csv line 7") when the input itself is unknown.
+    case failed(source: SourceReference, Failure)
+    /// A problem that does not prevent an input from being processed.
+    case note(String)
+}
+
+/// Where the entries of a submission come from. Memory does not grow with their number.
+package struct SourceFeed: Sendable {
+    /// Sources as bytes; "-" is standard input.
+    package var sources: [[UInt8]]
+    /// Path or URL of the manifest.
+    package var manifest: [UInt8]?
+    /// Whether names on standard input end with NUL rather than with a line end.
+    package var isNullSeparated: Bool
+    package var rules: LanguageRules
+    let remotes: any RemoteListing
+    /// Absolute folder that relative sources start from.
+    let base: [UInt8]
+
+    /// - Throws: when the current directory is unknown, or a source is of a kind that this version does not read.
+    package init(
+        sources: [[UInt8]], manifest: [UInt8]?, isNullSeparated: Bool, rules: LanguageRules,
+        remotes: any RemoteListing = NoRemoteListing(), base: [UInt8]? = nil
+    ) throws(SubmissionError) {
+        guard let folder = base ?? FileSystem.currentDirectory() else {
+            throw SubmissionError("the current directory cannot be found", hint: "change to one that exists")
+        }
+        self.sources = sources
+        self.manifest = manifest
+        self.isNullSeparated = isNullSeparated
+        self.rules = rules
+        self.remotes = remotes
+        self.base = folder
+        for source in sources {
+            if source.isEmpty { throw SubmissionError("an empty SOURCE") }
+            if let complaint = Self.complaint(aboutURL: SourceReference(bytes: source)) {
+                throw SubmissionError("\(SourceReference(bytes: source).text): \(complaint)")
+            }
+        }
+    }
+
+    /// Whether reading this needs stores or web servers, as far as the command line tells.
+    package static func isRemote(_ source: [UInt8]) -> Bool { SourceReference(bytes: source).remoteScheme != nil }
+
+    /// Checks the manifest's beginning, so that a wrong one is refused before anything is submitted.
+    ///
+    /// - Returns: what a person should know about it and is no error.
+    @discardableResult
+    package func checkManifest() throws(SubmissionError) -> [String] {
+        guard let manifest else { return [] }
+        var notes: [String] = []
+        try withManifest(manifest) { (source, name) throws(SubmissionError) in
+            if try Manifest.inventory(&source, name: name) != nil { return }
+            try Manifest.read(source, name: name, note: { notes.append($0) }) { _ in false }
+        }
+        return notes
+    }
+
+    /// A source as a command line names it, as the cluster knows it: an absolute path, or a URL as it is.
+    package static func absolute(_ given: [UInt8]) throws(SubmissionError) -> [UInt8] {
+        if isRemote(given) { return given }
+        if given.starts(with: Array("file:///".utf8)) {
+            return SourceReference(text: String(decoding: given, as: UTF8.self)).bytes
+        }
+        guard let base = FileSystem.currentDirectory() else {
+            throw SubmissionError("the current directory cannot be found", hint: "change to one that exists")
+        }
+        return RawPath.absolute(given, base: base)
+    }
+
+    /// Calls `body` with everything that is found, in order; it returns false to end.
+    package func read(_ body: (FeedItem) -> Bool) throws(SubmissionError) {
+        var rest = sources[...]
+        while let source = rest.first {
+            let goesOn: Bool
+            let prefixes = rest.prefix { SourceReference(bytes: $0).remoteScheme == .s3 }
+            if !prefixes.isEmpty {
+                rest = rest.dropFirst(prefixes.count)
+                if try !list(prefixes.map { SourceReference(bytes: $0) }, body) { return }
+                continue
+            }
+            rest = rest.dropFirst()
+            if source == [UInt8(ascii: "-")] {
+                goesOn = try readStandardInput(body)
+            } else {
+                goesOn = give(source, base: base, body)
+            }
+            if !goesOn { return }
+        }
+        if let manifest { try readManifest(manifest, body) }
+    }
+
+    /// Gives out one named source, or what is below it.
+    ///
+    /// - Parameter listed: what a list says of it; nil for one that was named by itself.
+    func give(
+        _ given: [UInt8], base: [UInt8], listed: ListedSource? = nil, walksDirectories: Bool = true,
+        _ body: (FeedItem) -> Bool
+    ) -> Bool {
+        let (language, priority) = (listed?.language, listed?.priority)
+        func fail(_ path: [UInt8], _ code: Failure.Code, _ reason: String) -> Bool {
+            body(.failed(source: SourceReference(bytes: path), Failure(code, reason)))
+        }
+        if Self.isRemote(given) {
+            return giveRemote(SourceReference(bytes: given), language: language, priority: priority, body)
+        }
+        // The text form of a name that is not UTF-8, as every command prints it.
+        let isTextForm = given.starts(with: Array("file:///".utf8))
+        let named = isTextForm ? SourceReference(text: String(decoding: given, as: UTF8.self)).bytes : given
+        if named.contains(0) { return fail(given, .sourceMissing, "a name cannot contain a NUL byte") }
+        var path = RawPath.absolute(named, base: base)
+        var found = path.count > DirectoryWalk.pathByteLimit ? nil : FileFacts.look(at: path, followLinks: true)
+        let failure = path.count > DirectoryWalk.pathByteLimit ? ENAMETOOLONG : errno
+        if found == nil, let listed {
+            for form in WrittenName.otherForms(of: named, wholeLine: listed.wholeLine) {
+                let other = RawPath.absolute(form, base: base)
+                guard other.count <= DirectoryWalk.pathByteLimit else { continue }
+                found = FileFacts.look(at: other, followLinks: true)
+                if found == nil { continue }
+                path = other
+                break
+            }
+        }
+        guard let facts = found else {
+            let explanation = listed.flatMap { _ in failure == ENOENT ? WrittenName.explanation(for: named) : nil }
+            return fail(
+                path, [ENOENT, ENOTDIR].contains(failure) ? .sourceMissing : .sourceUnreadable,
+                FileSystem.reason(failure) + (explanation.map { " (\($0))" } ?? ""))
+        }
+        switch facts.kind {
+        case .directory where walksDirectories:
+            return DirectoryWalk.walk(path) { found in
+                switch found {
+                case .skipped(let path, let reason):
+                    body(.skipped(source: SourceReference(bytes: path), reason: reason))
+                case .unreadable(let path, let reason, _): fail(path, .sourceUnreadable, reason)
+                case .file(let path, let fingerprint):
+                    body(.entry(entry(path, fingerprint, language: language, priority: priority)))
+                }
+            }
+        case .directory:
+            return fail(path, .notARegularFile, "is a directory")
+        case .symbolicLink, .other:
+            return fail(path, .notARegularFile, "not a regular file")
+        case .regular:
+            guard facts.isReadableByAll || CPath.with(path, { access($0, R_OK) }) == 0 else {
+                return fail(path, .sourceUnreadable, FileSystem.reason(errno))
+            }
+            return body(.entry(entry(path, facts.fingerprint, language: language, priority: priority)))
+        }
+    }
+
+    func entry(
+        _ path: [UInt8], _ fingerprint: SourceFingerprint?, language: String?, priority: Int?
+    ) -> SourceEntry {
+        SourceEntry(
+            source: SourceReference(bytes: path), language: language ?? rules.language(for: path), priority: priority,
+            fingerprint: fingerprint)
+    }
+}

@@ -1,0 +1,76 @@
+// What the web page asks, and what it is told: values that know nothing of how a node comes by them.
+
+import ClusterModel
+
+/// Gives what the pages show. Every call may take as long as the cluster needs to answer, and throws `OperationError`.
+package protocol Answers: Sendable {
+    func overview() async throws(OperationError) -> Overview
+    /// What this node alone counts, for `/metrics`.
+    func figures() async throws(OperationError) -> NodeFigures
+    func batch(_ name: String) async throws(OperationError) -> BatchAnswer
+    /// Refuses a download that would not account for every job, unless `isPartial` allows that.
+    func download(_ batch: String, as format: Download.Format, isPartial: Bool) async throws(OperationError) -> Download
+    /// Jobs of which a page was read with less confidence, the worst first.
+    func review(_ question: ReviewQuestion) async throws(OperationError) -> ReviewAnswer
+    func page(_ question: PageQuestion) async throws(OperationError) -> PageAnswer
+    func picture(_ question: PageQuestion) async throws(OperationError) -> Picture
+    func search(_ question: SearchQuestion) async throws(OperationError) -> SearchAnswer
+    func node(_ name: String) async throws(OperationError) -> NodeAnswer
+    func change(_ change: Change) async throws(OperationError) -> ChangeAnswer
+}
+
+/// A value that is written as null where it is not known; left to itself, Swift leaves its key out.
+@propertyWrapper
+package struct Known<Value: Encodable & Hashable & Sendable>: Encodable, Hashable, Sendable {
+    package var wrappedValue: Value?
+
+    package init(wrappedValue: Value?) { self.wrappedValue = wrappedValue }
+
+    package func encode(to encoder: any Encoder) throws {
+        var container = encoder.singleValueContainer()
+        if let wrappedValue { try container.encode(wrappedValue) } else { try container.encodeNil() }
+    }
+}
+
+/// One page of one job.
+package struct PageQuestion: Hashable, Sendable {
+    /// 32 hexadecimal digits.
+    package let job: String
+    /// As in the whole file, from 1; nil: the first of the job.
+    package let page: Int?
+
+    package init(job: String, page: Int?) {
+        self.job = job
+        self.page = page
+    }
+}
+
+package struct SearchQuestion: Hashable, Sendable {
+    package let query: String
+    /// All when nil.
+    package let batch: String?
+    package let limit: Int
+
+    package init(query: String, batch: String?, limit: Int) {
+        self.query = query
+        self.batch = batch
+        self.limit = limit
+    }
+}
+
+package struct ReviewQuestion: Hashable, Sendable {
+    /// All when nil.
+    package let batch: String?
+    /// 0...100.
+    package let below: Float
+    /// How many of the least certain are left out, and how many are wanted then.
+    package let offset: Int
+    package let limit: Int
+
+    package init(batch: String?, below: Float, offset: Int = 0, limit: Int) {
+        self.batch = batch
+        self.below = below
+        self.offset = offset
+        self.limit = limit
+    }
+}

@@ -1,0 +1,132 @@
+// The web page of a node and its `/metrics`: an HTTP server that shows answers (docs/guides/dashboard.md).
+
+import ClusterModel
+import Hummingbird
+import HummingbirdCore
+import HummingbirdTLS
+package import Logging
+import NIOCore
+import NIOSSL
+import ServiceLifecycle
+
+/// Where to serve, and whom.
+package struct DashboardSettings: Sendable {
+    package var host: String
+    /// What others write for `host` where that means all addresses of the machine; nil: the same.
+    package var shownHost: String?
+    /// 0 lets the system choose.
+    package var port: Int
+    package var rules: AccessRules
+    /// PEM files; plain HTTP when nil.
+    package var certificate: (chain: String, key: String)?
+    /// What this program is called on its machine, in the commands that pages show.
+    package var program = "node"
+    /// Where the curve of the overview is kept for the next start; nil keeps nothing.
+    package var curveFile: String?
+    /// Between two looks at the cluster while a page is open.
+    /// What open pages cost grows with the number of looks (docs/guides/dashboard.md#pages).
+    package var interval = Duration.seconds(4)
+
+    package init(host: String, port: Int, rules: AccessRules, certificate: (chain: String, key: String)? = nil) {
+        self.host = host
+        self.port = port
+        self.rules = rules
+        self.certificate = certificate
+    }
+
+    /// "http://127.0.0.1:7480".
+    package var address: String { address(port: port) }
+
+    func address(port: Int) -> String {
+        let host = shownHost ?? host
+        return "\(certificate == nil ? "http" : "https")://\(host.contains(":") ? "[\(host)]" : host):\(port)"
+    }
+}
+
+/// The running server.
+package final class DashboardServer: Sendable {
+    /// "http://127.0.0.1:7480".
+    package let address: String
+    private let services: ServiceGroup
+    private let serving: Task<Void, any Error>
+
+    /// Connections at once; others wait.
+    private static let connectionCount = 256
+    private static let idleSeconds: Int64 = 120
+    /// Open pages and downloads have so long to end.
+    private static let patience = Duration.seconds(2)
+
+    /// Returns when the port is open.
+    package static func start(
+        _ settings: DashboardSettings, _ answers: any Answers, logger: Logger
+    ) async throws(OperationError) -> DashboardServer {
+        // What the server says of itself is for its authors.
+        var logger = logger
+        logger.logLevel = max(logger.logLevel, .warning)
+        let file = settings.curveFile.map { RateFile(path: $0) }
+        let feed = OverviewFeed(
+            answers, interval: settings.interval, file: file, history: await file?.read() ?? RateHistory())
+        let (ports, opened) = AsyncThrowingStream.makeStream(of: Int.self)
+        let application = Application(
+            router: Routes(
+                answers: answers, feed: feed, rules: settings.rules, isSecure: settings.certificate != nil,
+                program: settings.program
+            ).router(),
+            server: try server(settings),
+            configuration: ApplicationConfiguration(
+                address: .hostname(settings.host, port: settings.port),
+                availableConnectionsDelegate: .maximum(connectionCount, logger: logger)),
+            services: [feed], onServerRunning: { opened.yield($0.localAddress?.port ?? settings.port) }, logger: logger)
+        var configuration = ServiceGroupConfiguration(services: [application], logger: logger)
+        configuration.maximumGracefulShutdownDuration = patience
+        let services = ServiceGroup(configuration: configuration)
+        let serving = Task {
+            do {
+                try await services.run()
+                opened.finish()
+            } catch {
+                opened.finish(throwing: error)
+                throw error
+            }
+        }
+        do {
+            for try await port in ports {
+                return DashboardServer(address: settings.address(port: port), services, serving)
+            }
+        } catch {
+            throw OperationError(
+                "the dashboard cannot be served at \(settings.host):\(settings.port): \(error)",
+                hint: "choose another address or port with --http", kind: .configuration)
+        }
+        throw OperationError("the dashboard stopped during startup", kind: .configuration)
+    }
+
+    private init(address: String, _ services: ServiceGroup, _ serving: Task<Void, any Error>) {
+        self.address = address
+        self.services = services
+        self.serving = serving
+    }
+
+    /// Closes the port and ends what is open. Returns when nothing asks any more.
+    package func stop() async {
+        await services.triggerGracefulShutdown()
+        _ = await serving.result
+    }
+
+    private static func server(_ settings: DashboardSettings) throws(OperationError) -> HTTPServerBuilder {
+        let plain = HTTPServerBuilder.http1(configuration: .init(idleTimeout: .seconds(idleSeconds)))
+        guard let certificate = settings.certificate else { return plain }
+        do {
+            let chain = try NIOSSLCertificate.fromPEMFile(certificate.chain).map(NIOSSLCertificateSource.certificate)
+            let key = try NIOSSLPrivateKey(file: certificate.key, format: .pem)
+            return try .tls(
+                plain, tlsConfiguration: .makeServerConfiguration(certificateChain: chain, privateKey: .privateKey(key))
+            )
+        } catch {
+            throw OperationError(
+                "the dashboard's certificate cannot be used: \(error)",
+                hint: "[http] certificate and key must be PEM files: \(certificate.chain), \(certificate.key)",
+                kind: .configuration)
+        }
+    }
+}

@@ -1,0 +1,170 @@
+// Stands before every address: whom it lets in is decided by `AccessRules`, what browsers may do with the answer by headers.
+
+import ClusterModel
+import HTTPTypes
+import Hummingbird
+import NIOCore
+
+/// A request on its way, with what its sender may do.
+struct VisitContext: RequestContext {
+    var coreContext: CoreRequestContextStorage
+    var role = Role.reading
+    /// Over which the answer goes.
+    let connection: any Channel
+
+    init(source: Source) {
+        coreContext = CoreRequestContextStorage(source: source)
+        connection = source.channel
+    }
+}
+
+struct Gate: RouterMiddleware {
+    let rules: AccessRules
+    let isSecure: Bool
+
+    private static let cookieSeconds = 90 * 86_400
+    private static let formByteCount = 1_024
+    private static let stylePath = "/assets/style.css"
+    /// Ends the address of a page to which the node itself has sent a browser (`form`). The page takes it away (main.js).
+    private static let secondVisit = "visit=2"
+
+    /// Scripts, styles, images and questions of this node only; nobody may frame its pages.
+    private static let policy =
+        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
+        + "form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
+
+    func handle(
+        _ request: Request, context: VisitContext, next: (Request, VisitContext) async throws -> Response
+    ) async throws -> Response {
+        var response = try await answer(request, context, next)
+        response.headers[.contentSecurityPolicy] = Self.policy
+        response.headers[.xContentTypeOptions] = "nosniff"
+        response.headers[.cacheControl] = "no-store"
+        for (name, value) in [
+            // With "no-referrer" browsers do not say either from where the form with the token comes.
+            ("Referrer-Policy", "same-origin"), ("Cross-Origin-Resource-Policy", "same-origin"),
+            ("Cross-Origin-Opener-Policy", "same-origin"),
+        ] {
+            Self.set(name, value, in: &response)
+        }
+        return response
+    }
+
+    private static func set(_ name: String, _ value: String, in response: inout Response) {
+        if let name = HTTPField.Name(name) { response.headers[name] = value }
+    }
+
+    private static func header(_ name: String, of request: Request) -> String? {
+        HTTPField.Name(name).flatMap { request.headers[$0] }
+    }
+
+    private func answer(
+        _ request: Request, _ context: VisitContext, _ next: (Request, VisitContext) async throws -> Response
+    ) async throws -> Response {
+        let isChange = request.method != .get && request.method != .head
+        // The form is sent to the page that somebody wanted to see.
+        if isChange, request.uri.path != Routes.changePath { return await logIn(request) }
+        let visit = AccessRules.Visit(
+            isChange: isChange, host: request.head.authority, origin: request.headers[.origin],
+            token: Self.token(of: request), pageToken: Self.header("X-Page-Token", of: request),
+            isFromElsewhere: Self.isFromElsewhere(request))
+        let verdict = rules.judge(visit)
+        if case .refused(let message, let hint) = verdict {
+            return Routes.failure(OperationError(message, hint: hint, kind: .refused), status: .forbidden)
+        }
+        // The link that `node http-token` prints. It counts for those, too, who have come with another token before.
+        let linked = isChange ? nil : request.uri.queryParameters.get("token")
+        if let linked, rules.tokens?.role(of: linked) != nil {
+            return welcome(linked, request)
+        }
+        if case .allowed(let role) = verdict {
+            var context = context
+            context.role = role
+            return try await next(request, context)
+        }
+        // What the page looks like that asks for a token.
+        if request.uri.path == Self.stylePath, !isChange { return try await next(request, context) }
+        guard !isChange, request.headers[.accept]?.contains("text/html") == true else {
+            let failure = OperationError("a token is required", hint: "`node http-token` prints it", kind: .refused)
+            return Routes.failure(failure, status: .unauthorized)
+        }
+        return form(for: request, isWrong: (linked ?? visit.token) != nil)
+    }
+
+    /// Whether a page of another site asks, and not somebody who has followed a link. To browsers the other ports of a machine
+    /// are the same site.
+    private static func isFromElsewhere(_ request: Request) -> Bool {
+        guard let site = header("Sec-Fetch-Site", of: request), site == "cross-site" || site == "same-site" else {
+            return false
+        }
+        return header("Sec-Fetch-Mode", of: request) != "navigate"
+            || header("Sec-Fetch-Dest", of: request) != "document"
+    }
+
+    private static func token(of request: Request) -> String? {
+        if let header = request.headers[.authorization], header.hasPrefix("Bearer ") {
+            return String(header.dropFirst("Bearer ".count))
+        }
+        return request.cookies[cookieName(for: request)]?.value
+    }
+
+    /// Browsers give the cookies of a host to all of its ports: the nodes there would take each other's for their own.
+    private static func cookieName(for request: Request) -> String {
+        let port = request.head.authority?.split(separator: ":").last.flatMap { UInt16($0) }
+        return port.map { "ocr_token_\($0)" } ?? "ocr_token"
+    }
+
+    /// Asks for a token.
+    ///
+    /// - Parameter isWrong: the visitor has one that opens nothing.
+    private func form(for request: Request, isWrong: Bool) -> Response {
+        var response = Routes.file(isWrong ? .loginAgain : .login, status: .unauthorized)
+        let isSecond = request.uri.query?.split(separator: "&").contains { $0 == Self.secondVisit } ?? false
+        if !isWrong, !isSecond {
+            // Browsers keep the cookie back where a link of another site leads here. Sent on by this node they bring it.
+            let address = Self.destination(of: request)
+            let mark = address.contains("?") ? "&" : "?"
+            Self.set("Refresh", "0; url=\(address)\(mark)\(Self.secondVisit)", in: &response)
+        }
+        return response
+    }
+
+    /// Takes the token of the form.
+    private func logIn(_ request: Request) async -> Response {
+        guard rules.isOwnForm(host: request.head.authority, origin: request.headers[.origin]),
+            let body = try? await request.body.collect(upTo: Self.formByteCount)
+        else {
+            return Routes.failure(
+                OperationError("the token comes from another page", kind: .refused), status: .forbidden)
+        }
+        // A token has no letter that forms write differently. Some paste the whole link, or a space behind it.
+        let form = String(buffer: body).replacing("+", with: "")
+        guard form.hasPrefix("token="),
+            let token = form.dropFirst("token=".count).split(separator: "token%3D").last.map({ String($0) }),
+            rules.tokens?.role(of: token) != nil
+        else { return Routes.file(.loginAgain, status: .unauthorized) }
+        return welcome(token, request)
+    }
+
+    /// The page that was asked for, without what is meant for this gate; the overview where it was none.
+    private static func destination(of request: Request) -> String {
+        let path = request.uri.path
+        guard Routes.pages.contains(path) else { return "/" }
+        let questions = (request.uri.query ?? "").split(separator: "&").filter {
+            !$0.hasPrefix("token=") && $0 != secondVisit
+        }
+        return questions.isEmpty ? path : path + "?" + questions.joined(separator: "&")
+    }
+
+    /// Keeps the token in the browser and leads to the page that was asked for. Not by a redirect: a browser that comes from
+    /// another site would follow it without the cookie.
+    private func welcome(_ token: String, _ request: Request) -> Response {
+        var response = Response(status: .ok, headers: [.contentType: "text/html; charset=utf-8"])
+        response.setCookie(
+            Cookie(
+                name: Self.cookieName(for: request), value: token, maxAge: Self.cookieSeconds, path: "/",
+                secure: isSecure, httpOnly: true, sameSite: .strict))
+        Self.set("Refresh", "0; url=\(Self.destination(of: request))", in: &response)
+        return response
+    }
+}

@@ -1,0 +1,163 @@
+// One look at the cluster for all pages that are open.
+
+import ClusterModel
+import FoundationEssentials
+import NIOCore
+import ServiceLifecycle
+import Synchronization
+
+/// Asks for the overview now and then, and tells its followers when something has changed, and now and then when not. Without
+/// followers it asks once a minute, for the curve.
+final class OverviewFeed: Service {
+    /// An overview with the curve, as pages get it.
+    private struct Document: Encodable, Equatable {
+        let overview: Overview
+        let rate: [RateHistory.Point]
+    }
+
+    private struct State {
+        var followers: [UInt64: AsyncStream<ByteBuffer>.Continuation] = [:]
+        var nextFollower: UInt64 = 0
+        var history: RateHistory
+        var lookedAt: ContinuousClock.Instant?
+        /// The one that is under way for pages that have come.
+        var look: Task<Result<ByteBuffer, OperationError>, Never>?
+        var newest: (document: Document, json: ByteBuffer)?
+        var toldAt: ContinuousClock.Instant?
+        var keptAt: ContinuousClock.Instant
+    }
+
+    private static let quietInterval = Duration.seconds(60)
+    /// So often followers are told though nothing is new: one who has gone away is noticed by that only.
+    private static let signInterval = Duration.seconds(20)
+    /// Between two writes of the curve: what a node that dies forgets of it.
+    private static let keepInterval = Duration.seconds(600)
+    /// Followers at once; more are refused.
+    private static let followerCount = 200
+
+    private let answers: any Answers
+    private let interval: Duration
+    private let file: RateFile?
+    private let state: Mutex<State>
+
+    /// - Parameters:
+    ///   - interval: between two looks while a page is open.
+    ///   - file: where the curve is kept; nil keeps nothing.
+    ///   - history: what was kept there.
+    init(_ answers: any Answers, interval: Duration, file: RateFile? = nil, history: RateHistory = RateHistory()) {
+        self.answers = answers
+        self.interval = interval
+        self.file = file
+        state = Mutex(State(history: history, keptAt: .now))
+    }
+
+    func run() async throws {
+        // Ends with the server, in the middle of a pause as well.
+        try? await cancelWhenGracefulShutdown { [self] in
+            while !Task.isCancelled {
+                if isDue(at: .now) { _ = try? await look() }
+                await keepWhenDue(at: .now)
+                try await Task.sleep(for: interval)
+            }
+        }
+        let (followers, history) = state.withLock { state in
+            defer { state.followers = [:] }
+            return (state.followers.values, state.history)
+        }
+        for follower in followers { follower.finish() }
+        await file?.write(history)
+    }
+
+    private func isDue(at now: ContinuousClock.Instant) -> Bool {
+        state.withLock { state in
+            !state.followers.isEmpty || state.lookedAt.map { now - $0 >= Self.quietInterval } ?? true
+        }
+    }
+
+    private func keepWhenDue(at now: ContinuousClock.Instant) async {
+        let history = state.withLock { state -> RateHistory? in
+            guard now - state.keptAt >= Self.keepInterval else { return nil }
+            state.keptAt = now
+            return state.history
+        }
+        if let history { await file?.write(history) }
+    }
+
+    /// The overview as JSON, an interval old at most: however many pages come at once, the cluster is asked once.
+    func recent() async throws(OperationError) -> ByteBuffer {
+        let look = state.withLock { state in
+            if let look = state.look { return look }
+            let look = Task { [self] in await lookWhenDue() }
+            state.look = look
+            return look
+        }
+        return try await look.value.get()
+    }
+
+    private func lookWhenDue() async -> Result<ByteBuffer, OperationError> {
+        defer { state.withLock { $0.look = nil } }
+        let now = ContinuousClock.now
+        let known = state.withLock { state in
+            state.lookedAt.flatMap { now - $0 < interval ? state.newest?.json : nil }
+        }
+        if let known { return .success(known) }
+        do throws(OperationError) { return .success(try await look()) } catch { return .failure(error) }
+    }
+
+    /// Asks now, tells the followers what is new, and returns it as JSON.
+    func look() async throws(OperationError) -> ByteBuffer {
+        let overview = try await answers.overview()
+        let now = ContinuousClock.now
+        let (document, known) = state.withLock { state in
+            state.lookedAt = now
+            if overview.work.unknownShards == 0 {
+                state.history.note(done: overview.work.jobs.done, at: Int64(Date().timeIntervalSince1970))
+            }
+            return (Document(overview: overview, rate: state.history.points), state.newest)
+        }
+        let isNew = document != known?.document
+        // While nothing changes it is not written again: that costs more than all the rest.
+        let json = if let known, !isNew { known.json } else { ByteBuffer(bytes: try JSONText.data(document)) }
+        let followers = state.withLock { state -> [AsyncStream<ByteBuffer>.Continuation] in
+            let isDue = state.toldAt.map { now - $0 >= Self.signInterval } ?? true
+            guard isNew || isDue else { return [] }
+            state.newest = (document, json)
+            state.toldAt = now
+            return Array(state.followers.values)
+        }
+        for follower in followers { follower.yield(json) }
+        return json
+    }
+
+    /// Every overview from now on in which something is new, as JSON; of those that nobody has taken yet only the newest. Nil
+    /// when there are too many followers.
+    func follow() -> AsyncStream<ByteBuffer>? {
+        let (stream, continuation) = AsyncStream.makeStream(of: ByteBuffer.self, bufferingPolicy: .bufferingNewest(1))
+        let isTaken = state.withLock { state in
+            guard state.followers.count < Self.followerCount else { return false }
+            let id = state.nextFollower
+            state.nextFollower += 1
+            state.followers[id] = continuation
+            continuation.onTermination = { [weak self] _ in
+                // It ends outside of the lock.
+                _ = self?.state.withLock { $0.followers.removeValue(forKey: id) }
+            }
+            return true
+        }
+        return isTaken ? stream : nil
+    }
+}
+
+/// JSON with the keys of the commands: snake_case, in a fixed order.
+enum JSONText {
+    static func data(_ value: some Encodable) throws(OperationError) -> Data {
+        let encoder = JSONEncoder()
+        encoder.keyEncodingStrategy = .convertToSnakeCase
+        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        encoder.nonConformingFloatEncodingStrategy = .convertToString(
+            positiveInfinity: "inf", negativeInfinity: "-inf", nan: "nan")
+        do { return try encoder.encode(value) } catch {
+            throw OperationError("the answer cannot be written as JSON: \(error)", kind: .unavailable)
+        }
+    }
+}

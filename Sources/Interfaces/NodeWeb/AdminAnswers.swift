@@ -1,0 +1,247 @@
+// The answers that the web page shows: those of the commands, asked over the same socket.
+
+import ClusterModel
+import Dashboard
+import FoundationEssentials
+import GRPCCore
+import GRPCNIOTransportHTTP2
+import NodeEngine
+import Operations
+import Reports
+import Synchronization
+import Wire
+
+/// Asks this node as a command does.
+struct AdminAnswers: Answers {
+    typealias Client = Ocr_V1_Admin.Client<HTTP2ClientTransport.Posix>
+
+    let client: Client
+    let machine: MachineGauges
+    let pictures: PictureSource
+    /// The absolute path that `--config` named.
+    let configurationFile: String?
+    /// This node alone, without its jobs in the ledger: asks nobody else.
+    let own: @Sendable () async throws -> Ocr_V1_NodeStatus
+    let downloads = DownloadSeats()
+    private let failures = AnswerMemory<FailureSummary>(lasting: .seconds(300))
+    private let distributions = AnswerMemory<[UInt64]>(lasting: .seconds(60))
+    private let clusterFigures = ClusterFigures()
+
+    /// Jobs that are listed to find the worst among them: those of one step of confidence may be many.
+    private static let reviewedCount = 10_000
+    /// Longer nobody looks at a page that is empty.
+    private static let timeout = Duration.seconds(60)
+
+    init(
+        client: Client, machine: MachineGauges, pictures: PictureSource, configurationFile: String?,
+        own: @escaping @Sendable () async throws -> Ocr_V1_NodeStatus
+    ) {
+        self.client = client
+        self.machine = machine
+        self.pictures = pictures
+        self.configurationFile = configurationFile
+        self.own = own
+    }
+
+    static var options: CallOptions {
+        var options = CallOptions.defaults
+        options.timeout = timeout
+        return options
+    }
+
+    /// Says of an error what a page can show.
+    static func asking<Answer>(_ ask: () async throws -> Answer) async throws(OperationError) -> Answer {
+        do {
+            return try await ask()
+        } catch {
+            throw OperationError(from: error)
+        }
+    }
+
+    // MARK: The run
+
+    func overview() async throws(OperationError) -> Overview {
+        try await Self.asking {
+            let status = try await client.status(.init(), options: Self.options)
+            return Overview(status, failures: try await failures(status.work.failed))
+        }
+    }
+
+    func figures() async throws(OperationError) -> NodeFigures {
+        try await Self.asking {
+            if let recent = clusterFigures.recent(at: .now) {
+                let node = try await own()
+                var status = recent.status
+                status.nodes = status.nodes.map { $0.id == node.id ? node : $0 }
+                return NodeFigures(status, failures: recent.failures, machine)
+            }
+            let status = try await client.status(.init(), options: Self.options)
+            let summary = try await failures(status.work.failed)
+            clusterFigures.keep(status, summary, at: .now)
+            return NodeFigures(status, failures: summary, machine)
+        }
+    }
+
+    func node(_ name: String) async throws(OperationError) -> NodeAnswer {
+        try await Self.asking {
+            var request = Ocr_V1_StatusRequest()
+            request.node = name
+            guard let node = try await client.status(request, options: Self.options).nodes.first else {
+                throw OperationError("there is no node \(name)", kind: .notFound)
+            }
+            return NodeAnswer(node)
+        }
+    }
+
+    /// Failures of a batch, or of all. They are listed again only when there are others, and not at every look.
+    private func failures(_ total: UInt64, in batch: String? = nil) async throws -> FailureSummary {
+        if var known = failures.value(of: batch, with: total, at: .now) {
+            known.total = total
+            return known
+        }
+        let summary = total == 0 ? FailureSummary() : FailureSummary(try await failedJobs(in: batch), total: total)
+        failures.keep(summary, of: batch, with: total, at: .now)
+        return summary
+    }
+
+    /// What was changed shows at the next look.
+    func forget() {
+        failures.forget()
+        distributions.forget()
+    }
+
+    func failedJobs(in batch: String?) async throws -> [JobRow] {
+        var request = Ocr_V1_JobsRequest()
+        if let batch { request.batch = batch }
+        request.outcome = Outcome.failed.name
+        request.limit = UInt64(FailureSummary.countedLimit)
+        return try await jobs(request)
+    }
+
+    private func jobs(_ request: Ocr_V1_JobsRequest) async throws -> [JobRow] {
+        try await client.jobs(request, options: Self.options) { response in
+            var rows: [JobRow] = []
+            for try await line in response.messages { rows.append(JobRow(line)) }
+            return rows
+        }
+    }
+
+    // MARK: Batches and pages
+
+    func batch(_ name: String) async throws(OperationError) -> BatchAnswer {
+        try await Self.asking {
+            let batches = try await client.batches(.init(), options: Self.options).batches
+            guard let found = batches.first(where: { $0.counts.label == name }) else {
+                throw OperationError("there is no batch \(name)", hint: "see the overview", kind: .notFound)
+            }
+            return BatchAnswer(
+                batch: BatchRow(found.counts), language: found.language, outputs: found.outputs,
+                createdSeconds: found.createdSeconds, sink: found.hasSink ? found.sink : nil,
+                failures: try await failures(found.counts.failed, in: name),
+                confidences: try await confidences(found.counts.done, in: name))
+        }
+    }
+
+    func review(_ question: ReviewQuestion) async throws(OperationError) -> ReviewAnswer {
+        try await Self.asking {
+            let confidences = try await distribution(of: question.batch)
+            // As low a limit as gives enough of them: what is found first is not the worst.
+            let wanted = question.offset + question.limit
+            var (enough, limit) = (UInt64(0), question.below)
+            for (step, count) in confidences.enumerated() where enough < wanted {
+                enough += count
+                if enough >= wanted { limit = min(limit, Float(step + 1)) }
+            }
+            var request = Ocr_V1_JobsRequest()
+            if let batch = question.batch { request.batch = batch }
+            request.belowConfidence = limit
+            request.limit = UInt64(Self.reviewedCount)
+            let found = try await jobs(request).sorted {
+                ($0.confidence ?? 0, $0.source, $0.job) < ($1.confidence ?? 0, $1.source, $1.job)
+            }
+            let worst = Array(found.dropFirst(question.offset).prefix(question.limit))
+            let seen = UInt64(min(question.offset, found.count) + worst.count)
+            let total = confidences.prefix(Int(question.below.rounded(.up))).reduce(0, +)
+            return ReviewAnswer(
+                jobs: worst, moreCount: max(total, UInt64(found.count)) - seen, confidences: confidences)
+        }
+    }
+
+    /// The distribution of a batch, asked for again when other jobs are done, and not at every look.
+    private func confidences(_ done: UInt64, in batch: String) async throws -> [UInt64] {
+        if let known = distributions.value(of: batch, with: done, at: .now) { return known }
+        let counts = try await distribution(of: batch)
+        distributions.keep(counts, of: batch, with: done, at: .now)
+        return counts
+    }
+
+    /// Done jobs by the confidence of their worst page.
+    private func distribution(of batch: String?) async throws -> [UInt64] {
+        var request = Ocr_V1_JobsRequest()
+        if let batch { request.batch = batch }
+        request.distribution = true
+        return try await client.jobs(request, options: Self.options) { response in
+            var counts: [UInt64] = []
+            for try await line in response.messages where !line.distribution.isEmpty { counts = line.distribution }
+            return counts
+        }
+    }
+
+    func page(_ question: PageQuestion) async throws(OperationError) -> PageAnswer {
+        try await Self.asking {
+            let job = try await job(question, withResult: true)
+            var answer = try PageAnswer(job, page: question.page)
+            // Without a result a job knows its own pages only.
+            let others = answer.pageCount == nil ? await parts(of: job) : FileParts()
+            answer.findNeighbours(of: job, in: try await pictures.batch(job.line.batch), others: others)
+            return answer
+        }
+    }
+
+    /// How long the file of a job is, as far as its other parts tell.
+    private func parts(of job: Ocr_V1_JobDetail) async -> FileParts {
+        var request = Ocr_V1_ShowRequest()
+        request.source = job.line.source
+        request.batch = job.line.batch
+        guard let jobs = try? await client.show(request, options: Self.options).jobs else { return FileParts() }
+        var parts = FileParts()
+        parts.lastPage = jobs.filter(\.line.hasLastPage).map { Int($0.line.lastPage) }.max()
+        if let done = jobs.first(where: { $0.line.outcome == Outcome.done.name }),
+            let detail = try? await self.job(PageQuestion(job: done.line.job, page: nil), withResult: true)
+        {
+            parts.pageCount = (try? ResultCodec.decode(Array(detail.result), withOutputs: false))?.filePageCount
+        }
+        return parts
+    }
+
+    private func job(_ question: PageQuestion, withResult: Bool) async throws -> Ocr_V1_JobDetail {
+        var request = Ocr_V1_ShowRequest()
+        request.job = question.job
+        request.withResult = withResult
+        guard let job = try await client.show(request, options: Self.options).jobs.first else {
+            throw OperationError("there is no job \(question.job)", kind: .notFound)
+        }
+        return job
+    }
+
+    func picture(_ question: PageQuestion) async throws(OperationError) -> Picture {
+        try await Self.asking {
+            try await pictures.picture(of: try await job(question, withResult: false), page: question.page)
+        }
+    }
+
+    func search(_ question: SearchQuestion) async throws(OperationError) -> SearchAnswer {
+        try await Self.asking {
+            var request = Ocr_V1_SearchRequest()
+            request.query = question.query
+            if let batch = question.batch { request.batch = batch }
+            request.limit = UInt32(clamping: question.limit)
+            return try await client.search(request, options: Self.options) { response in
+                var hits: [FoundPage] = []
+                // The others only say that the answer takes its time.
+                for try await hit in response.messages where !hit.hasIndexing { hits.append(.init(hit)) }
+                return SearchAnswer(hits: hits)
+            }
+        }
+    }
+}

@@ -1,0 +1,43 @@
+// What open pages need not ask anew: there are many of them, and each would ask the whole cluster.
+
+import ClusterModel
+import Synchronization
+
+/// Answers about batches, each with a count of theirs that tells whether something has changed.
+final class AnswerMemory<Value: Sendable>: Sendable {
+    private struct Entry {
+        let count: UInt64
+        let at: ContinuousClock.Instant
+        let value: Value
+    }
+
+    /// While the count moves, an answer may be so old.
+    private static var patience: Duration { .seconds(15) }
+    /// Answers at once; with one more all are forgotten.
+    private static var capacity: Int { 100 }
+
+    /// While the count stays the same, an answer may be so old: as many may have come as went.
+    private let age: Duration
+    private let entries = Mutex<[String?: Entry]>([:])
+
+    init(lasting age: Duration) { self.age = age }
+
+    /// - Parameter batch: nil: all of them.
+    func value(of batch: String?, with count: UInt64, at now: ContinuousClock.Instant) -> Value? {
+        entries.withLock { entries in
+            guard let entry = entries[batch], now - entry.at < (entry.count == count ? age : Self.patience) else {
+                return nil
+            }
+            return entry.value
+        }
+    }
+
+    func keep(_ value: Value, of batch: String?, with count: UInt64, at now: ContinuousClock.Instant) {
+        entries.withLock { entries in
+            if entries.count >= Self.capacity { entries = [:] }
+            entries[batch] = Entry(count: count, at: now, value: value)
+        }
+    }
+
+    func forget() { entries.withLock { $0 = [:] } }
+}

@@ -1,0 +1,97 @@
+// An export for a browser runs in a child process: merging PDFs parses what workers made of untrusted images, and a large
+// export must not take the node's memory. The request and the error cross as JSON, the file on standard output.
+
+import ClusterModel
+import FoundationEssentials
+import Glibc
+import Operations
+import Results
+import SystemPackage
+import SystemSupport
+import WorkerPool
+
+/// A running download. Killed with the last reference to it.
+package final class DownloadProcess: Sendable {
+    /// What the child exports.
+    struct Request: Codable, Sendable {
+        let batch: String
+        let format: String
+        let isPartial: Bool
+        let dataDirectory: String
+        let configurationFile: String?
+    }
+
+    /// The first argument of the child; not for people.
+    package static let command: String = "download-worker"
+    /// As much as a pipe holds.
+    private static let pieceByteCount: Int = 64 << 10
+
+    private let process: SpawnedProcess
+    private let output: FileDescriptor
+    private let errors: FileDescriptor
+    private let seat: DownloadSeats.Seat
+    private let reads = BlockingQueue("download")
+
+    init(_ request: Request, _ seat: DownloadSeats.Seat) throws {
+        let json = String(decoding: try JSONEncoder().encode(request), as: UTF8.self)
+        let ends = try SpawnedProcess.pipe()
+        defer { ends.write.release() }
+        do {
+            let program: String = WorkerPoolConfiguration.ownExecutable
+            (process, output) = try SpawnedProcess.piping(
+                program, arguments: [program, Self.command, json], errors: ends.write)
+        } catch {
+            ends.read.release()
+            throw OperationError("the export could not be started: \(error)", kind: .unavailable)
+        }
+        errors = ends.read
+        self.seat = seat
+    }
+
+    deinit {
+        output.release()
+        errors.release()
+        process.killAll()
+        Task { [process, reads] in await reads.run { process.wait() } }
+    }
+
+    /// The next bytes; nil after the last. Throws what the export has failed with.
+    func next() async throws -> [UInt8]? {
+        try await reads.run { [self] in
+            let piece: [UInt8] = try output.readSome(upTo: Self.pieceByteCount)
+            guard piece.isEmpty else { return piece }
+            let said: [UInt8] = try errors.read(upTo: Self.pieceByteCount)
+            let status: Int32 = process.wait()
+            guard status != 0 else { return nil }
+            throw (try? JSONDecoder().decode(OperationError.self, from: Data(said.split(separator: 0x0A).last ?? [])))
+                ?? OperationError("the export failed (exit \(status))", kind: .unavailable)
+        }
+    }
+
+    /// The child's side. Returns its exit status.
+    package static func serve(_ json: String) async -> Int32 {
+        signal(SIGPIPE, SIG_IGN)
+        do {
+            let request = try JSONDecoder().decode(Request.self, from: Data(json.utf8))
+            guard let format = ExportFormat(rawValue: request.format) else {
+                throw OperationError.badUsage("no such format")
+            }
+            var plan = ExportPlan(format: format, path: nil)
+            plan.isPacked = format.tree != nil
+            plan.isForExcel = format == .csv
+            let context = OperationContext(
+                dataDirectory: .success(Array(request.dataDirectory.utf8)),
+                configurationFile: request.configurationFile,
+                environment: ProcessInfo.processInfo.environment, program: command, report: { _ in })
+            _ = try await context.export(
+                ExportRequest(batch: request.batch, plan: plan, acceptsPartial: request.isPartial),
+                stream: try OutputFile(path: nil))
+            return 0
+        } catch {
+            // On a line of its own: a library may have written warnings before.
+            try? FileDescriptor.standardError.write(
+                all: [0x0A] + ((try? JSONEncoder().encode(OperationError(from: error))) ?? Data()))
+            return 1
+        }
+    }
+}

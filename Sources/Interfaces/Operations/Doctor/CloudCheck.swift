@@ -1,0 +1,45 @@
+// `node doctor`: which cloud the machine is on, whence that is known, and whether its notices would be heard.
+
+import CloudMetadata
+import ClusterConfiguration
+import ClusterModel
+import NodeSupport
+
+enum CloudCheck {
+    /// Asks the metadata service only where a node would: on a recognised cloud, or at a configured address.
+    static func finding(
+        _ settings: NodeConfiguration.CloudService, environment: [String: String], machine: MachineIdentity
+    ) async -> Finding {
+        let place: CloudPlace
+        do {
+            guard let found = try NodeSettings.cloud(settings, environment: environment, machine: machine)?.place else {
+                let why =
+                    settings.provider == .none || environment["NODE_CLOUD_PROVIDER"] == "none"
+                    ? "interruption notices are disabled"
+                    : "no known cloud provider detected: the metadata service is not polled"
+                return Finding("cloud", .ok, why)
+            }
+            place = found
+        } catch let failure as OperationError {
+            return Finding("cloud", .fail, failure.message, cure: failure.hint)
+        } catch {
+            return Finding("cloud", .fail, "\(error)")
+        }
+        let name = "\(place.cloud.title) (\(place.evidence)), \(place.endpoint)"
+        var reader = NoticeReader(cloud: place.cloud, interval: settings.poll)
+        let (changes, _) = await NoticeWatch.round(&reader, MetadataService(place), NoticeWatch.systemTime())
+        for change in changes {
+            switch change {
+            case .unanswered(let why):
+                return Finding(
+                    "cloud", .warn, "\(name): interruption notices would be missed: \(why)",
+                    cure: "enable the metadata service for this machine (EC2: HttpEndpoint enabled, hop limit 2 in "
+                        + "containers), or set [cloud] provider = \"none\"")
+            case .ends(let notice): return Finding("cloud", .warn, "\(name): \(notice.reason)")
+            case .caution(let text): return Finding("cloud", .warn, "\(name): \(text)")
+            case .cautionWithdrawn, .answeredAgain: continue
+            }
+        }
+        return Finding("cloud", .ok, "\(name) is reachable; no interruption notice")
+    }
+}

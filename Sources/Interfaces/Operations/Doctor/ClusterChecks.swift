@@ -1,0 +1,283 @@
+// What `node doctor` checks of the way to other nodes: key, port, seeds, datagrams. Nothing here is changed.
+
+import ClusterModel
+import ClusterConfiguration
+import FoundationEssentials
+import Glibc
+import Reports
+import Results
+import SystemPackage
+import SystemSupport
+import Transport
+import Wire
+
+/// How a seed answered one question.
+enum ProbeAnswer: Hashable, Sendable {
+    case answered(Duration)
+    /// Nothing came back in time.
+    case silent
+    /// Something is there and wants no node of this cluster, or nothing listens: why.
+    case refused(String)
+}
+
+/// Asks seeds for a sign of life. The doctor has no sockets of its own.
+protocol SeedProbe: Sendable {
+    /// All addresses of "HOST[:PORT]". Throws what is to be said when there are none.
+    func addresses(of seed: String) async throws -> [Endpoint]
+    /// One sealed ping over UDP.
+    func datagram(to endpoint: Endpoint) async -> ProbeAnswer
+    /// One call over TCP, with mutual TLS.
+    func stream(to endpoint: Endpoint) async -> ProbeAnswer
+}
+
+/// Whether a node could listen at an address now.
+enum PortState: Hashable, Sendable {
+    case free
+    /// "TCP" or "UDP", that somebody listens at already.
+    case taken(String)
+    case unusable(String)
+}
+
+enum ClusterChecks {
+    private static let keyModes: mode_t = 0o077
+    private static let defaultPort: UInt16 = 7_400
+
+    // MARK: Key
+
+    /// The key file: there, a secret, readable, a key.
+    static func key(_ configuration: NodeConfiguration, directory: String) -> Finding {
+        let named = configuration.cluster.keyFile
+        let path = named.isEmpty ? directory + "/cluster.key" : named
+        let keygen = "copy it from another node, or create one with `node keygen \(path)`"
+        guard let status = FileStatus(path) else {
+            guard errno == ENOENT || errno == ENOTDIR else {
+                return Finding(
+                    "key", .fail, "\(path): \(Errno.latest)", cure: "run as the node's user")
+            }
+            if !named.isEmpty { return Finding("key", .fail, "\(path) does not exist", cure: keygen) }
+            if hasKeyring(directory) { return Finding("key", .ok, "the keyring of the data directory") }
+            let address = configuration.listen.address
+            let needsKey =
+                address.isEmpty ? !configuration.cluster.seeds.isEmpty : !AddressText.isLoopback(address)
+            return needsKey
+                ? Finding("key", .fail, "\(path) does not exist, and is required to reach other nodes", cure: keygen)
+                : Finding("key", .ok, "not required: the node listens on loopback only")
+        }
+        guard status.isFile else {
+            return Finding("key", .fail, "\(path) is not a file", cure: keygen)
+        }
+        do {
+            let key = try KeyFile.read(path)
+            guard status.permissions & keyModes == 0 else {
+                return Finding(
+                    "key", .warn,
+                    "\(path) has mode \(String(status.permissions, radix: 8)): other users can read or write it",
+                    cure:
+                        "chmod 600 \(path); if it may have leaked, rotate it with `node keys` (docs/operating/security.md)"
+                )
+            }
+            return Finding("key", .ok, "\(path), digest \(key.digest)")
+        } catch {
+            let failure = OperationError(from: error)
+            return Finding("key", .fail, failure.message, cure: failure.hint)
+        }
+    }
+
+    private static func hasKeyring(_ directory: String) -> Bool { access(directory + "/cluster.keys", F_OK) == 0 }
+
+    // MARK: Port
+
+    /// The address that a node would listen at, free or held by the node that runs here.
+    static func listen(
+        _ configuration: NodeConfiguration, directory: String, running: Ocr_V1_NodeStatus?,
+        probe: (String) -> PortState
+    ) -> Finding {
+        if let running {
+            guard running.addressTrouble.isEmpty else {
+                // Without datagrams a node is slower to notice failures, but works.
+                return Finding(
+                    "listen", running.addressLacksOnlyDatagrams ? .warn : .fail,
+                    HumanText.printable(running.addressTrouble),
+                    cure: "compare [listen] address and advertise with `ip -brief address`, and check the firewall")
+            }
+            return Finding("listen", .ok, "held by the running node: \(HumanText.printable(running.address))")
+        }
+        let hasKey =
+            !configuration.cluster.keyFile.isEmpty || access(directory + "/cluster.key", F_OK) == 0
+            || hasKeyring(directory)
+        let configured = configuration.listen.address
+        let everywhere = HostAddress.everyInterface(port: defaultPort, seeds: [])
+        let address = configured.isEmpty ? (hasKey ? everywhere.description : "127.0.0.1:\(defaultPort)") : configured
+        switch probe(address) {
+        case .free where address.hasPrefix("0.0.0.0") && !everywhere.isIPv4:
+            return Finding(
+                "listen", .warn, "\(address) is IPv4, but this machine has only IPv6 addresses",
+                cure: "set [listen] address or --listen to \(everywhere)")
+        case .free: return Finding("listen", .ok, "\(address) is free, TCP and UDP")
+        case .taken(let kind):
+            return Finding(
+                "listen", .fail, "\(address): another program is using the \(kind) port",
+                cure: "stop it (`ss -lntup` shows it), or choose another port with [listen] address or --listen")
+        case .unusable(let why):
+            return Finding(
+                "listen", .fail, "\(address): \(why)", cure: "use an address of this machine; see `ip -brief address`")
+        }
+    }
+
+    /// Tries both ports and gives them back.
+    static func portState(_ address: String) -> PortState {
+        guard let colon = address.lastIndex(of: ":") else { return .unusable("no port") }
+        var host = address[..<colon]
+        if host.hasPrefix("["), host.hasSuffix("]") { host = host.dropFirst().dropLast() }
+        let port = String(address[address.index(after: colon)...])
+        for (kind, type) in [("TCP", SOCK_STREAM), ("UDP", SOCK_DGRAM)] {
+            var hints = addrinfo()
+            hints.ai_flags = AI_PASSIVE
+            hints.ai_socktype = CInt(type.rawValue)
+            var found: UnsafeMutablePointer<addrinfo>?
+            let code = getaddrinfo(String(host), port, &hints, &found)
+            guard code == 0, let first = found else { return .unusable(String(cString: gai_strerror(code))) }
+            defer { freeaddrinfo(found) }
+            let descriptor = socket(first.pointee.ai_family, CInt(type.rawValue) | CInt(SOCK_CLOEXEC.rawValue), 0)
+            guard descriptor >= 0 else { return .unusable(Errno.latest.description) }
+            defer { close(descriptor) }
+            // Connections of an ended node that still linger do not hold the port.
+            var isReused: CInt = 1
+            if type == SOCK_STREAM {
+                setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &isReused, socklen_t(MemoryLayout<CInt>.size))
+            }
+            if bind(descriptor, first.pointee.ai_addr, first.pointee.ai_addrlen) != 0 {
+                return errno == EADDRINUSE ? .taken(kind) : .unusable(Errno.latest.description)
+            }
+        }
+        return .free
+    }
+
+    // MARK: Seeds
+
+    /// Each seed at all its addresses, UDP and TCP apart. Nothing is found where there is nothing to ask with.
+    static func seeds(_ seeds: [String], probe: (any SeedProbe)?) async -> [Finding] {
+        guard let probe else { return [] }
+        var findings: [Finding] = []
+        for seed in seeds {
+            do {
+                let addresses = try await probe.addresses(of: seed)
+                for address in addresses {
+                    async let stream = probe.stream(to: address)
+                    async let datagram = probe.datagram(to: address)
+                    findings.append(
+                        self.seed(
+                            seed, address, stream: await stream, datagram: await datagram,
+                            isOnly: addresses.count == 1))
+                }
+                if addresses.isEmpty { findings.append(Finding("seed", .fail, "\(seed) cannot be resolved")) }
+            } catch {
+                findings.append(
+                    Finding(
+                        "seed", .fail, "\(seed): \(OperationError(from: error).message)",
+                        cure: "check the host name and DNS, or use an IP address"))
+            }
+        }
+        return findings
+    }
+
+    private static func seed(
+        _ seed: String, _ address: Endpoint, stream: ProbeAnswer, datagram: ProbeAnswer, isOnly: Bool
+    ) -> Finding {
+        let shown = address.description == seed ? seed : "\(seed) (\(address))"
+        // Where a name has other addresses, one that is silent may be of a network that this machine is not in.
+        let bad = isOnly ? Finding.Verdict.fail : .warn
+        switch (stream, datagram) {
+        case (.answered(let tcp), .answered(let udp)):
+            return Finding("seed", .ok, "\(shown) is reachable: TCP in \(text(tcp)), UDP in \(text(udp))")
+        case (.answered, .silent), (.answered, .refused):
+            return Finding(
+                "seed", .warn, "\(shown): reachable over TCP but not UDP\(reason(datagram))",
+                cure: "allow UDP port \(address.port) in the firewall or security group, in both directions")
+        case (.silent, .answered), (.refused, .answered):
+            return Finding(
+                "seed", bad, "\(shown): reachable over UDP but not TCP\(reason(stream))",
+                cure: "allow TCP port \(address.port) in the firewall or security group")
+        case (.refused(let why), _):
+            return Finding(
+                "seed", bad, "\(shown): \(why)",
+                cure: "check that a node is running there (`node status`) with the same key (`node keys list`)")
+        case (.silent, _):
+            return Finding(
+                "seed", bad, "\(shown): unreachable over both TCP and UDP",
+                cure: "check that the machine and its node are running, then allow port \(address.port), TCP and UDP")
+        }
+    }
+
+    private static func reason(_ answer: ProbeAnswer) -> String {
+        if case .refused(let why) = answer { " (\(why))" } else { "" }
+    }
+
+    private static func text(_ duration: Duration) -> String {
+        "\(max(1, Int((duration.inSeconds * 1_000).rounded()))) ms"
+    }
+
+    // MARK: Health
+
+    /// Unhealthy members. The check fails on the node that is passed over, and warns on the others.
+    static func health(_ status: Ocr_V1_StatusResponse) -> [Finding] {
+        status.nodes.flatMap { node -> [Finding] in
+            let isOwn = node.id == status.answeredBy && node.health.passedOver
+            let troubles = [Trouble(health: node)].compactMap(\.self) + StatusReport.failingMachines(on: [node])
+            return troubles.map { Finding("health", isOwn ? .fail : .warn, $0.text, cure: $0.cure) }
+        }
+    }
+
+    // MARK: Datagrams
+
+    /// What the running node dropped, and the members that datagrams do not reach.
+    static func datagrams(_ status: Ocr_V1_StatusResponse) -> [Finding] {
+        var findings: [Finding] = []
+        if let own = status.nodes.first(where: { $0.id == status.answeredBy }) {
+            if let dropped = StatusReport.droppedText(own) {
+                findings.append(Finding("datagrams", .warn, "dropped since startup: \(dropped)", cure: cure(own)))
+            } else {
+                findings.append(Finding("datagrams", .ok, "none dropped"))
+            }
+        }
+        if let own = status.nodes.first(where: { $0.id == status.answeredBy }) {
+            if let refused = StatusReport.refusedText(own) {
+                findings.append(
+                    Finding(
+                        "connections", .warn, "refused or failed since startup: \(refused)",
+                        cure:
+                            "wrong key: compare `node keys list` on both sides; otherwise check what connects to this port"
+                    ))
+            }
+            if own.hasMalformedRequests, own.malformedRequests > 0 {
+                findings.append(
+                    Finding(
+                        "connections", .warn,
+                        "\(own.malformedRequests) malformed requests from other nodes",
+                        cure: "compare the versions of all nodes: `node status`"))
+            }
+        }
+        for node in status.nodes where node.hasDatagramsBlocked && node.datagramsBlocked {
+            findings.append(
+                Finding(
+                    "datagrams", .warn,
+                    "\(HumanText.printable(node.name)) (\(HumanText.printable(node.address))): reachable over TCP but not UDP",
+                    cure: "allow its UDP port in the firewall or security group, in both directions"))
+        }
+        return findings
+    }
+
+    /// What to do about the most frequent reason. The names of the reasons are those of
+    /// docs/operating/troubleshooting.md#dropped-datagrams.
+    private static func cure(_ node: Ocr_V1_NodeStatus) -> String {
+        let most = node.droppedDatagrams.max { ($0.value, $1.key) < ($1.value, $0.key) }?.key
+        return switch most {
+        case "wrong-key", "forged":
+            "a node with a different key is sending to this one: compare `node keys list` on both, then copy the key"
+        case "wrong-cluster": "a node in another cluster has the same key: give each cluster its own"
+        case "protocol": "a node with a different version is sending to this one: compare `node --version`"
+        case "replay": "a few duplicates are normal; many may indicate a replay attack or a copied data directory"
+        default: "another program is sending to this port, or the network corrupts datagrams"
+        }
+    }
+}

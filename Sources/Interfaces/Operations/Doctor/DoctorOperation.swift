@@ -1,0 +1,357 @@
+// Is everything there that a node needs? Each finding is ok, a warning or a failure, with its fix.
+
+import CloudMetadata
+import ClusterConfiguration
+import ClusterModel
+import Dashboard
+import FoundationEssentials
+import GRPCCore
+import Glibc
+import NodeCluster
+import NodeEngine
+import NodeSupport
+import OCR
+import Results
+import SystemSupport
+import Wire
+import WorkerPool
+
+/// What to check besides this machine.
+package struct DoctorRequest: Sendable {
+    package let seeds: [String]
+    package let sources: [String]
+    package let dataDirectory: String?
+
+    /// - Parameters:
+    ///   - seeds: nodes to probe; empty for the configured ones.
+    ///   - sources: URLs that must be readable.
+    ///   - dataDirectory: nil for the configured one.
+    package init(seeds: [String], sources: [String], dataDirectory: String?) {
+        self.seeds = seeds
+        self.sources = sources
+        self.dataDirectory = dataDirectory
+    }
+}
+
+/// The result of one check.
+package struct Finding: Encodable, Sendable {
+    package enum Verdict: String, Encodable, Sendable { case ok, warn, fail }
+    package let check: String
+    package let verdict: Verdict
+    package let message: String
+    /// What to do; empty where nothing is to be done.
+    package let cure: String
+
+    init(_ check: String, _ verdict: Verdict, _ message: String, cure: String = "") {
+        self.check = check
+        self.verdict = verdict
+        self.message = message
+        self.cure = cure
+    }
+}
+
+/// The results of all checks.
+package struct DoctorReport: Encodable, Sendable {
+    package let findings: [Finding]
+    /// Whether no check failed.
+    package let healthy: Bool
+}
+
+extension OperationContext {
+    /// Checks this machine. Changes nothing; a broken configuration is a finding.
+    package func doctor(_ request: DoctorRequest) async -> DoctorReport {
+        let findings: [Finding] = await Doctor(request: request, context: self).findings()
+        return DoctorReport(findings: findings, healthy: !findings.contains { $0.verdict == .fail })
+    }
+}
+
+/// Runs the checks in the order of the report.
+struct Doctor {
+    let request: DoctorRequest
+    let context: OperationContext
+
+    /// Below this a ledger soon has no room.
+    private static let lowDiskBytes: Int = 1 << 30
+
+    func findings() async -> [Finding] {
+        let environment = context.environment
+        var findings: [Finding] = []
+        let path = NodeConfiguration.locate(flag: context.configurationFile, environment: environment)
+        var configuration = NodeConfiguration()
+        do throws(ConfigurationError) {
+            configuration = try .load(path: path)
+            findings.append(Finding("configuration", .ok, path ?? "no file; using the defaults"))
+        } catch {
+            findings.append(Finding("configuration", .fail, error.message, cure: error.hint))
+        }
+        let named = configuration.dataDirectory(flag: request.dataDirectory, environment: environment)
+        let directory = DataDirectories.absolute(
+            String(decoding: DataDirectories.orService(Array(named.utf8)), as: UTF8.self))
+        findings.append(disk(directory))
+        findings.append(await node(directory))
+        let running = await Self.status(directory)
+        findings += await cluster(configuration, directory, running)
+        findings.append(Self.webPage(configuration, directory, running?.own))
+        findings.append(
+            await CloudCheck.finding(configuration.cloud, environment: environment, machine: MachineIdentity()))
+        findings += await StoreChecks.findings(configuration, environment: environment, sources: request.sources)
+        findings.append(clock())
+        let share = MachineShare.current()
+        let slots = configuration.workerCount(cores: share.workerCount)
+        findings.append(Self.cores(share, slots))
+        findings.append(Self.memory(share, slots))
+        findings.append(files(slots))
+        findings += await recognition(configuration)
+        findings += await ReaderChecks.findings(
+            ReaderSettings.definitions(configuration, dataDirectory: directory, slots: slots, share: share),
+            environment: environment)
+        return findings
+    }
+
+    // MARK: Checks
+
+    /// Where the web page is, and whether its tokens can be used.
+    private static func webPage(
+        _ configuration: NodeConfiguration, _ directory: String, _ running: Ocr_V1_NodeStatus?
+    ) -> Finding {
+        if let running, running.hasWebAddress {
+            return Finding("web page", .ok, "the running node serves it at \(HumanText.printable(running.webAddress))")
+        }
+        do {
+            guard let settings = try WebAccess.settings(flag: nil, configuration, directory: directory) else {
+                return Finding("web page", .ok, "not enabled; use `node start --http`")
+            }
+            return Finding("web page", .ok, settings.address)
+        } catch {
+            let failure = OperationError(from: error)
+            return Finding("web page", .fail, failure.message, cure: failure.hint)
+        }
+    }
+
+    /// Whether the data directory, or the nearest directory above it that exists, can be written and has room.
+    private func disk(_ directory: String) -> Finding {
+        var existing = directory
+        while access(existing, F_OK) != 0, existing != "/" {
+            existing = URL(fileURLWithPath: existing).deletingLastPathComponent().path
+        }
+        guard access(existing, W_OK) == 0 else {
+            return Finding(
+                "disk", .fail, "\(existing) is not writable by this user",
+                cure: "chown it, or choose another --data-dir")
+        }
+        if let warning = NetworkFileSystem.warning(about: existing) {
+            return Finding("disk", .warn, warning, cure: NetworkFileSystem.advice)
+        }
+        guard let space = DiskSpace(below: existing) else {
+            return Finding("disk", .warn, "cannot determine the free space in \(existing)")
+        }
+        let text = "\(space.free >> 20) MiB free in \(existing)"
+        return space.free < Self.lowDiskBytes
+            ? Finding("disk", .warn, text, cure: "free up disk space: each page needs 2 to 10 KiB")
+            : Finding("disk", .ok, text)
+    }
+
+    /// Those that are named, else those of the file, else those that the node was last told to join.
+    private func chosenSeeds(_ configuration: NodeConfiguration, _ directory: String) -> [String] {
+        if !request.seeds.isEmpty { return request.seeds }
+        return configuration.cluster.seeds.isEmpty
+            ? ClusterFiles.seeds(directory: directory) : configuration.cluster.seeds
+    }
+
+    private func files(_ slots: Int) -> Finding {
+        if let complaint = FileLimit.complaint(slots: slots) {
+            return Finding("files", .fail, complaint.message, cure: complaint.hint)
+        }
+        return Finding("files", .ok, "up to \(FileLimit.raise()) open files")
+    }
+
+    /// Asks seeds; nil where there is no key to ask with, which is a finding of its own.
+    private func seedProbe(_ configuration: NodeConfiguration, _ directory: String) -> (any SeedProbe)? {
+        let file = configuration.cluster.keyFile
+        let probe = try? ClusterProbe(
+            dataDirectory: directory, keyFile: file.isEmpty ? nil : file, clusterName: configuration.cluster.name,
+            shardCount: configuration.cluster.shardCount)
+        return probe.map(KeyedSeedProbe.init)
+    }
+
+    /// What the node of the directory says; nil where none answers, which the check of the node itself tells.
+    private static func status(_ directory: String) async -> Ocr_V1_StatusResponse? {
+        try? await NodeClient.with(dataDirectory: Array(directory.utf8)) { admin in
+            try await admin.status(Ocr_V1_StatusRequest(), options: callOptions)
+        }
+    }
+
+    /// Key, port, seeds, and what the running node says of its network.
+    private func cluster(
+        _ configuration: NodeConfiguration, _ directory: String, _ status: Ocr_V1_StatusResponse?
+    ) async -> [Finding] {
+        let (seeds, probe) = (chosenSeeds(configuration, directory), seedProbe(configuration, directory))
+        let hosts = await ClusterChecks.seeds(seeds.filter { !SeedRegistries.isRegistry($0) }, probe: probe)
+        let registries = await RegistryChecks.findings(
+            seeds.filter(SeedRegistries.isRegistry), configuration, directory: directory,
+            environment: context.environment, probe: probe)
+        return [
+            ClusterChecks.key(configuration, directory: directory),
+            ClusterChecks.listen(
+                configuration, directory: directory, running: status?.own, probe: ClusterChecks.portState),
+        ] + hosts + registries + (status.map { ClusterChecks.datagrams($0) + ClusterChecks.health($0) } ?? [])
+    }
+
+    private static let callOptions: CallOptions = {
+        var options = CallOptions.defaults
+        options.timeout = .seconds(10)
+        return options
+    }()
+
+    private func node(_ directory: String) async -> Finding {
+        if let process = await AdminProbe.processID(dataDirectory: directory) {
+            return Finding("node", .ok, "a node is running at \(directory) (pid \(process))")
+        }
+        return Finding("node", .ok, "no node is running at \(directory)")
+    }
+
+    /// Certificates and reports need a clock that is not absurd; nothing else does.
+    private func clock() -> Finding {
+        let year = Calendar(identifier: .gregorian).component(.year, from: Date())
+        return year < 2025
+            ? Finding(
+                "clock", .warn, "the system clock is set to the year \(year)", cure: "enable time synchronisation (NTP)"
+            )
+            : Finding("clock", .ok, "\(Date().formatted(.iso8601))")
+    }
+
+    static func cores(_ share: MachineShare, _ slots: Int) -> Finding {
+        let limits = share.limits.isEmpty ? "" : " (\(share.limits.joined(separator: "; ")))"
+        func counted(_ count: Int, _ what: String) -> String { "\(count) \(what)\(count == 1 ? "" : "s")" }
+        let text = "\(counted(slots, "worker")) on \(counted(share.coreCount, "core"))\(limits)"
+        return slots > share.coreCount
+            ? Finding("cores", .warn, text, cure: "more workers than cores do not increase throughput: lower `workers`")
+            : Finding("cores", .ok, text)
+    }
+
+    static func memory(_ share: MachineShare, _ slots: Int) -> Finding {
+        guard let memory = share.memoryByteCount else {
+            return Finding("memory", .warn, "cannot determine this machine's memory")
+        }
+        let each = memory / slots
+        let text = "\(each >> 20) MiB of memory for each of \(slots) workers"
+        return each < MachineShare.workerByteCount
+            ? Finding("memory", .warn, text, cure: "start fewer workers (--workers)") : Finding("memory", .ok, text)
+    }
+
+    private func recognition(_ configuration: NodeConfiguration) async -> [Finding] {
+        let configured = configuration.ocr.tessdata
+        guard let tessdata = ModelDirectory.locate(configured: configured.isEmpty ? nil : configured) else {
+            return [
+                Finding(
+                    "languages", .fail, "no Tesseract models were found",
+                    cure: "on Debian: apt-get install tesseract-ocr-eng")
+            ]
+        }
+        var findings: [Finding] = []
+        let languages = InstalledLanguages(directory: tessdata)
+        if let complaint = languages.complaint(about: configuration.ocr.language, models: .fast) {
+            findings.append(Finding("languages", .fail, complaint.message, cure: complaint.hint))
+        } else {
+            findings.append(
+                Finding("languages", .ok, "\(languages.installed().joined(separator: " ")) in \(tessdata)"))
+        }
+        findings += betterModels(configuration, beside: tessdata)
+        findings.append(orientation(configuration, languages))
+        let workers = NodeSettings.workers(configuration, slotCount: 1, tessdata: tessdata)
+        let language = configuration.ocr.language
+        findings += await BlockingQueue("doctor").run { ModelChecks.findings(workers, language: language) }
+        findings += await worker(configuration, tessdata)
+        return findings
+    }
+
+    /// Nothing where nobody wants any.
+    private func betterModels(_ configuration: NodeConfiguration, beside tessdata: String) -> [Finding] {
+        let configured = configuration.ocr.bestTessdata
+        guard let best = ModelDirectory.locateBest(configured: configured.isEmpty ? nil : configured, beside: tessdata)
+        else {
+            guard !configured.isEmpty else { return [] }
+            return [
+                Finding(
+                    "best models", .warn, "none found in \(configured)",
+                    cure:
+                        "install models from github.com/tesseract-ocr/tessdata_best there, or remove [ocr] tessdata_best"
+                )
+            ]
+        }
+        let names = ModelDirectory.installed(in: best).sorted().joined(separator: " ")
+        return [Finding("best models", .ok, "\(names) in \(best)")]
+    }
+
+    /// Whether pages can be turned, and languages found out; a failure only where the configuration wants it.
+    private func orientation(_ configuration: NodeConfiguration, _ languages: InstalledLanguages) -> Finding {
+        var wanted = configuration.profile
+        if let complaint = languages.complaint(about: wanted) {
+            return Finding("orientation", .fail, complaint.message, cure: complaint.hint)
+        }
+        wanted.rotatesPages = true
+        guard let complaint = languages.complaint(about: wanted) else {
+            return Finding("orientation", .ok, "the osd model is installed: --rotate-pages and --language auto work")
+        }
+        return Finding(
+            "orientation", .warn, complaint.message + " (nor does --language auto work)", cure: complaint.hint)
+    }
+
+    /// Starts one worker and lets it say what confines it, and whose functions recognise.
+    private func worker(_ configuration: NodeConfiguration, _ tessdata: String) async -> [Finding] {
+        var workers = NodeSettings.workers(configuration, slotCount: 1, tessdata: tessdata)
+        workers.arguments = ["worker", Bits128(high: 0, low: 0).hex]
+        let (events, continuation) = AsyncStream.makeStream(of: WorkerEvent.self)
+        let pool = WorkerPool(
+            workers, openSource: { _ in .failure(Failure(.sourceMissing, "")) }, validate: { _ in true },
+            onOutcome: { _, _, _, _ in }, onEvent: { continuation.yield($0) })
+        pool.start()
+        let version = Recogniser.engineVersion
+        var findings = [Finding("engine", .ok, version), Finding("sandbox", .fail, "no worker could be started")]
+        for await event in events {
+            switch event {
+            case .started(_, _, let report, let engine):
+                findings = [
+                    // Pages are read all the same, and the same text comes out.
+                    Finding(
+                        "engine", engine.isFast || configuration.ocr.engine == .library ? .ok : .warn,
+                        "\(engine.text); \(version)"),
+                    report.isComplete
+                        ? Finding("sandbox", .ok, report.text)
+                        : Finding(
+                            "sandbox", .warn, "workers are not fully confined: \(report.text)",
+                            cure: report.cure),
+                ]
+            case .startFailed(_, let failure, _, _):
+                findings[1] = Finding("sandbox", .fail, "a worker cannot start: \(failure.detail)")
+            case .died, .recycled, .fastEngineTurnedOff: continue
+            }
+            break
+        }
+        continuation.finish()
+        await BlockingQueue("doctor").run { pool.stop(deadline: .zero) }
+        return findings
+    }
+}
+
+/// Asks with the key of the data directory.
+private struct KeyedSeedProbe: SeedProbe {
+    let probe: ClusterProbe
+
+    func addresses(of seed: String) async throws -> [Endpoint] { try await probe.addresses(of: seed) }
+    func datagram(to endpoint: Endpoint) async -> ProbeAnswer { Self.answer(await probe.datagram(to: endpoint)) }
+    func stream(to endpoint: Endpoint) async -> ProbeAnswer { Self.answer(await probe.stream(to: endpoint)) }
+
+    private static func answer(_ outcome: ProbeOutcome) -> ProbeAnswer {
+        switch outcome {
+        case .answered(let took): .answered(took)
+        case .silent: .silent
+        case .refused(let why): .refused(why)
+        }
+    }
+}
+
+extension Ocr_V1_StatusResponse {
+    /// The node that answered.
+    fileprivate var own: Ocr_V1_NodeStatus? { nodes.first { $0.id == answeredBy } }
+}

@@ -1,0 +1,26 @@
+// What `node doctor` checks of second readers. Only endpoints that cluster.conf names are asked.
+
+import Readers
+
+enum ReaderChecks {
+    static func findings(_ definitions: [ReaderDefinition], environment: [String: String]) async -> [Finding] {
+        var findings: [Finding] = []
+        for definition in definitions {
+            let check = "reader \(definition.name)"
+            do throws(ReaderFailure) {
+                try await SecondReader(definition, directory: nil, conditions: ReaderSettings.conditions(environment))
+                    .check()
+                let pages = definition.parallelCount == 1 ? "one page" : "\(definition.parallelCount) pages"
+                findings.append(Finding(check, .ok, "\(definition.place), \(pages) at a time"))
+            } catch {
+                findings.append(
+                    Finding(
+                        check, .warn, "\(definition.place): \(error.message)",
+                        cure:
+                            "pages wait for it or go to other nodes; test it: node readers test \(definition.name) PAGE.png"
+                    ))
+            }
+        }
+        return findings
+    }
+}

@@ -1,0 +1,43 @@
+// What `node doctor` checks of seeds that are a bucket prefix or a shared folder.
+
+import ClusterConfiguration
+import ClusterModel
+import NodeCluster
+
+enum RegistryChecks {
+    /// Registered nodes that are probed, of each registry.
+    private static let probedCount = 3
+
+    /// Lists each registry and probes the nodes that registered last.
+    static func findings(
+        _ seeds: [String], _ configuration: NodeConfiguration, directory: String, environment: [String: String],
+        probe: (any SeedProbe)?
+    ) async -> [Finding] {
+        var findings: [Finding] = []
+        let (name, keyFile) = (configuration.cluster.name, configuration.cluster.keyFile)
+        for seed in seeds {
+            do {
+                let (endpoints, otherKeyCount) = try await SeedRegistries.registered(
+                    at: seed, cluster: name, dataDirectory: directory, keyFile: keyFile.isEmpty ? nil : keyFile,
+                    stores: try StoreAccess.stores(configuration, environment: environment))
+                let count = endpoints.count == 1 ? "1 node" : "\(endpoints.count) nodes"
+                findings.append(Finding("seed", .ok, "\(seed): \(count) of cluster \(name) registered"))
+                if otherKeyCount > 0 {
+                    findings.append(
+                        Finding(
+                            "seed", .warn, "\(seed): \(otherKeyCount) more registered with a different cluster key",
+                            cure: "copy their key file here if this node should join them"))
+                }
+                let probed = await ClusterChecks.seeds(endpoints.prefix(probedCount).map(\.description), probe: probe)
+                // An entry outlives a machine that was terminated, until another node deletes it.
+                findings += probed.map { $0.verdict == .fail ? Finding("seed", .warn, $0.message, cure: $0.cure) : $0 }
+            } catch {
+                findings.append(
+                    Finding(
+                        "seed", .fail, "\(seed): \(OperationError(from: error).message)",
+                        cure: "the location must exist, and every node must be able to list, write and delete there"))
+            }
+        }
+        return findings
+    }
+}

@@ -1,0 +1,94 @@
+// What `node doctor` checks of object stores and web servers. Nothing is asked of a store that nobody named: neither in the
+// configuration nor on the command line.
+
+import ClusterConfiguration
+import ClusterModel
+import ObjectStorage
+
+enum StoreChecks {
+    /// - Parameter sources: `s3://bucket/prefix` and http(s) URLs that have to be readable.
+    static func findings(
+        _ configuration: NodeConfiguration, environment: [String: String], sources: [String]
+    ) async -> [Finding] {
+        let stores: RemoteStores
+        do {
+            stores = try StoreAccess.stores(configuration, environment: environment)
+        } catch {
+            let failure = OperationError(from: error)
+            return [Finding("s3", .fail, failure.message, cure: failure.hint)]
+        }
+        var findings = proxies(stores.client.options.proxies)
+        let asksS3 = sources.contains { SourceReference(path: $0).remoteScheme == .s3 }
+        if asksS3 || stores.s3.addressing.endpoint != nil { findings.append(await credentials(stores.s3)) }
+        if let endpoint = stores.s3.addressing.endpoint { findings.append(await reach(endpoint, stores.client)) }
+        for source in sources { findings.append(await read(source, stores)) }
+        return findings
+    }
+
+    /// Nothing where the environment names none.
+    private static func proxies(_ proxies: ProxySettings) -> [Finding] {
+        var findings: [Finding] = []
+        if let text = proxies.text { findings.append(Finding("proxy", .ok, "\(text), except for NO_PROXY")) }
+        for name in proxies.unusable {
+            findings.append(
+                Finding(
+                    "proxy", .warn, "\(name) is not a valid HTTP proxy and is ignored",
+                    cure: "expected http://[USER:PASSWORD@]HOST[:PORT]"))
+        }
+        return findings
+    }
+
+    private static func credentials(_ s3: S3Client) async -> Finding {
+        do throws(CredentialError) {
+            guard let credentials = try await s3.credentials() else {
+                return Finding("s3 credentials", .ok, "none: requests are unsigned (anonymous)")
+            }
+            return Finding("s3 credentials", .ok, "\(credentials), region \(await s3.firstRegion())")
+        } catch {
+            return Finding("s3 credentials", .fail, error.text, cure: "docs/guides/s3.md lists the credential sources")
+        }
+    }
+
+    private static func reach(_ endpoint: StoreURL, _ client: StoreClient) async -> Finding {
+        do throws(StoreError) {
+            let status = try await client.status(at: endpoint)
+            guard status != 401, status != 403 else {
+                return Finding(
+                    "s3 endpoint", .warn,
+                    "\(endpoint.origin) is reachable and rejects unsigned requests (status \(status))",
+                    cure: "test the credentials on your bucket: node doctor --source s3://BUCKET/PREFIX")
+            }
+            return Finding("s3 endpoint", .ok, "\(endpoint.origin) is reachable (status \(status))")
+        } catch {
+            return Finding(
+                "s3 endpoint", .fail, error.text, cure: "check [s3] endpoint or AWS_ENDPOINT_URL, and the network")
+        }
+    }
+
+    /// Lists one key, or opens one file.
+    private static func read(_ text: String, _ stores: RemoteStores) async -> Finding {
+        let source = SourceReference(path: text)
+        do throws(StoreError) {
+            switch source.remoteScheme {
+            case .s3:
+                guard let location = S3Location(source) else {
+                    return Finding("source", .fail, "\(text) is not an s3://bucket/prefix")
+                }
+                let page = try await stores.s3.page(location, limit: 1)
+                guard let first = page.objects.first else {
+                    return Finding("source", .warn, "\(text) can be listed; no object has this prefix")
+                }
+                _ = try await stores.s3.object(
+                    S3Location(bucket: location.bucket, key: first.key), expected: first.fingerprint
+                ).open()
+                return Finding("source", .ok, "\(text) can be listed and read")
+            case .http, .https:
+                _ = try await stores.client.file(source, expected: nil).open()
+                return Finding("source", .ok, "\(text) can be read")
+            case nil: return Finding("source", .fail, "\(text) is not an s3://, http:// or https:// URL")
+            }
+        } catch {
+            return Finding("source", .fail, error.text, cure: "docs/guides/s3.md explains what each error means")
+        }
+    }
+}

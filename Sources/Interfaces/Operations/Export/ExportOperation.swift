@@ -1,0 +1,59 @@
+// Exporting a batch to a file, a folder, a stream or an object store.
+
+import ClusterModel
+import Results
+import SystemPackage
+import SystemSupport
+
+/// What to export, and how.
+package struct ExportRequest: Sendable {
+    /// Nil for the only batch in `sink`.
+    package let batch: String?
+    package var plan: ExportPlan
+    /// Whether jobs may be missing or pending.
+    let acceptsPartial: Bool
+    /// A sink to read without asking a node.
+    package var sink: String?
+    /// The `s3://bucket/key` that takes the export, for a plan without a path.
+    package var object: SourceReference?
+
+    package init(batch: String?, plan: ExportPlan, acceptsPartial: Bool) {
+        self.batch = batch
+        self.plan = plan
+        self.plan.isResumable = !acceptsPartial
+        self.acceptsPartial = acceptsPartial
+    }
+}
+
+extension ExportTally {
+    /// Jobs and pages that are exported without their text.
+    package var lackingCount: Int { total - done - reused - withdrawnCount + unreadPageCount }
+
+    /// "71 of 78 done, 7 failed".
+    package var summary: String {
+        ExportSummary.text(
+            done: UInt64(done + reused), failed: UInt64(failed), cancelled: UInt64(cancelled), pending: UInt64(pending))
+    }
+}
+
+extension OperationContext {
+    /// Writes an export, and resumes one that was interrupted.
+    ///
+    /// - Parameter stream: takes an export that has neither a path nor an object.
+    package func export(_ request: ExportRequest, stream: any ByteOutput) async throws -> ExportTally {
+        if let object = request.object { return try await upload(request, to: object) }
+        guard request.plan.path == nil else { return try await transfer(request) }
+        guard request.plan.format == .sqlite else { return try await transfer(request, output: stream) }
+        // A database is not written from start to end.
+        let scratch = try ScratchFolder()
+        var request = request
+        let path: [UInt8] = scratch.path + Array("/database".utf8)
+        (request.plan.path, request.plan.isResumable) = (path, false)
+        let tally = try await transfer(request)
+        let file = try FileDescriptor.open(bytes: path)
+        defer { file.release() }
+        try file.readPieces(failure: { $0 as any Error }) { try stream.write($0) }
+        try stream.finish()
+        return withExtendedLifetime(scratch) { tally }
+    }
+}

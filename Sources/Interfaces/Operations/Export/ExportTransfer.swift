@@ -1,0 +1,222 @@
+// The rows of an export on their way from the nodes or a sink to their output.
+
+import ClusterModel
+import GRPCCore
+import Reports
+import Results
+import Wire
+
+/// What is there of an interrupted export is not of the batch as it is now.
+private struct StaleExport: Error {}
+
+extension OperationContext {
+    /// Writes the export, from where an earlier one was interrupted.
+    ///
+    /// - Parameters:
+    ///   - output: where the bytes go of an export without a path.
+    ///   - afterRow: is called after each row, to take bytes out of `output`.
+    func transfer(_ request: ExportRequest, output: (any ByteOutput)? = nil, afterRow: (() async throws -> Void)? = nil)
+        async throws -> ExportTally
+    {
+        func attempt(resuming state: ExportState?) async throws -> ExportTally {
+            try await ExportReception(request, self, resuming: state, output: output, afterRow: afterRow).receive()
+        }
+        var state: ExportState? = request.sink == nil ? ExportState.load(request.plan) : nil
+        if let found = state, found.identity != ExportIdentity(request.plan, found.identity.facts) {
+            report(.note("a different export to the same path was interrupted; starting over"))
+            state = nil
+        }
+        do {
+            return try await attempt(resuming: state)
+        } catch is StaleExport {
+            report(.note("the batch has changed since the export was interrupted; starting over"))
+            return try await attempt(resuming: nil)
+        }
+    }
+}
+
+/// One attempt at an export.
+///
+/// `@unchecked Sendable`: used by one task at a time.
+private final class ExportReception: RecordConsumer, @unchecked Sendable {
+    private let request: ExportRequest
+    private let context: OperationContext
+    private var plan: ExportPlan
+    private let resuming: ExportState?
+    private let output: (any ByteOutput)?
+    private let afterRow: (() async throws -> Void)?
+    private var run: ExportRun?
+    /// Nil where the records come from a sink.
+    private var counts: Ocr_V1_BatchStatus?
+    private var total: UInt64 = 0
+    private var reported: ContinuousClock.Instant = .now
+
+    private var acceptsPartial: Bool { request.acceptsPartial }
+
+    init(
+        _ request: ExportRequest, _ context: OperationContext, resuming: ExportState?, output: (any ByteOutput)?,
+        afterRow: (() async throws -> Void)?
+    ) {
+        self.request = request
+        self.context = context
+        plan = request.plan
+        self.resuming = resuming
+        self.output = output
+        self.afterRow = afterRow
+    }
+
+    func receive() async throws -> ExportTally {
+        do {
+            if let sink = request.sink {
+                try await context.readRecords(
+                    fromSink: sink, batch: request.batch, expected: nil, isNatural: plan.isNatural, into: self)
+            } else {
+                try await context.withNode { [question = question()] in
+                    try await context.readRecords(question, from: $0, into: self)
+                }
+            }
+            guard let run else { throw OperationError("the export did not begin") }
+            if let counts { try check(run.tally, against: counts) }
+            try run.finish()
+            try await afterRow?()
+            return run.tally
+        } catch  where error is StaleExport || counts == nil {
+            run?.abandon()
+            throw error
+        } catch {
+            // What a file system refuses is refused again; what is lost on the way comes when it is asked for again.
+            let isKept: Bool = run?.suspend() ?? (resuming != nil)
+            let failure = OperationError(from: error)
+            guard isKept, failure.kind != .incomplete else { throw error }
+            throw OperationError(failure.message, hint: "rerun the command to resume the export", kind: failure.kind)
+        }
+    }
+
+    private func question() -> Ocr_V1_ExportRequest {
+        var question = Ocr_V1_ExportRequest()
+        question.batch = request.batch ?? ""
+        question.partial = acceptsPartial
+        question.natural = plan.isNatural
+        if let state = resuming {
+            question.after.source = .init(state.source)
+            question.after.firstPage = UInt32(clamping: state.firstPage)
+            question.after.lastPage = UInt32(clamping: state.lastPage)
+            question.after.job = state.job
+            context.report(.note("the export resumes after \(HumanText.count(UInt64(state.tally.total))) jobs"))
+        }
+        return question
+    }
+
+    func begin(_ header: Ocr_V1_ExportHeader) throws {
+        let (batch, counts) = (request.batch ?? "", header.counts)
+        if header.unknownShards > 0 {
+            context.report(.note("\(header.unknownShards) shards are unavailable; their jobs are missing"))
+        } else if let problem = counts.completeness.problem {
+            context.report(.note("\(problem); the export may lack jobs"))
+        }
+        let pending: UInt64 = counts.pending + counts.running
+        guard pending == 0 || acceptsPartial else {
+            throw ExportSummary.pendingFailure(
+                done: counts.done, failed: counts.failed, cancelled: counts.cancelled, pending: pending)
+        }
+        try plan.checkOutputs(header.outputs, of: batch)
+        plan.lacksShards = header.unknownShards > 0 || counts.completeness.isIncomplete
+        if header.hasSink {
+            guard header.unsunk == 0 || acceptsPartial else {
+                throw OperationError(
+                    "\(HumanText.count(header.unsunk)) results are not in \(header.sink) yet: nothing was written",
+                    hint: "wait for them (node wait), or use --partial", kind: .incomplete)
+            }
+            if header.unsunk + pending > 0 { plan.lacksShards = true }
+            return context.report(.note("reading the results from \(header.sink)"))
+        }
+        let facts = ExportFacts(batch: batch, generation: header.generation, createdSeconds: header.createdSeconds)
+        if let resuming, resuming.identity.facts != facts { throw StaleExport() }
+        (self.counts, total) = (counts, counts.total)
+        run = try ExportRun(plan, facts, output: output, resuming: resuming)
+    }
+
+    func check(_ label: SinkLabel) throws { try plan.checkOutputs(label.outputs, of: label.batch) }
+
+    func begin(_ results: SinkResults) throws {
+        if let (problem, hint) = results.problem {
+            guard acceptsPartial else {
+                throw OperationError("\(problem): nothing was written", hint: hint, kind: .incomplete)
+            }
+            context.report(.note(problem))
+            plan.lacksShards = true
+        }
+        if !results.isChecked {
+            context.report(.note("an earlier release wrote this sink; it does not record whether jobs are missing"))
+        }
+        // The lines would have to be sorted again.
+        plan.isResumable = false
+        total = UInt64(results.count)
+        let facts = ExportFacts(batch: results.label.batch, generation: 0, createdSeconds: results.label.created)
+        run = try ExportRun(plan, facts, output: output)
+    }
+
+    func take(_ record: ExportRecord) async throws {
+        try run?.write(record)
+        try await afterRow?()
+        guard .now - reported > OperationContext.progressInterval, let run else { return }
+        reported = .now
+        context.report(.exporting(rows: UInt64(run.tally.total), total: total))
+    }
+
+    /// Whether what was written is what the batch is.
+    private func check(_ tally: ExportTally, against counts: Ocr_V1_BatchStatus) throws {
+        guard tally.pending == 0 || acceptsPartial else {
+            run?.abandon()
+            run = nil
+            throw ExportSummary.pendingFailure(
+                done: UInt64(tally.done + tally.reused), failed: UInt64(tally.failed),
+                cancelled: UInt64(tally.cancelled), pending: UInt64(tally.pending))
+        }
+        // A shard may be handed over, and dropped by the node that was asked, between the count and the rows.
+        guard resuming != nil || UInt64(tally.total) >= counts.total else {
+            run?.abandon()
+            run = nil
+            throw OperationError(
+                "only \(tally.total) of \(counts.total) jobs arrived, because shards moved: nothing was written",
+                hint: "run the export again", kind: .incomplete)
+        }
+        guard resuming != nil else { return }
+        // Rows from before and rows of now must be of the same state of the batch.
+        let isSame =
+            UInt64(tally.done + tally.reused) == counts.done && UInt64(tally.failed) == counts.failed
+            && UInt64(tally.cancelled) == counts.cancelled && UInt64(tally.total) == counts.total
+        if !isSame { throw StaleExport() }
+    }
+}
+
+extension ExportPlan {
+    /// Throws when the results of a batch do not have what the format is made of.
+    func checkOutputs(_ outputs: [String], of batch: String) throws {
+        guard let kind = format.tree?.output, kind != .text, !outputs.isEmpty, !outputs.contains(kind.rawValue) else {
+            return
+        }
+        let names = Set(outputs).union(["text"]).sorted().joined(separator: ", ")
+        throw OperationError(
+            "the batch \(batch) has no \(kind.rawValue): its results have \(names)",
+            hint: "submit with --outputs text,\(kind.rawValue) to produce it", kind: .refused)
+    }
+}
+
+/// The counts of an export in words.
+enum ExportSummary {
+    static func pendingFailure(done: UInt64, failed: UInt64, cancelled: UInt64, pending: UInt64) -> OperationError {
+        OperationError(
+            "\(text(done: done, failed: failed, cancelled: cancelled, pending: pending)): nothing was written",
+            hint: "wait for the rest (node wait), or use --partial", kind: .incomplete)
+    }
+
+    /// "71 of 78 done, 7 failed".
+    static func text(done: UInt64, failed: UInt64, cancelled: UInt64, pending: UInt64) -> String {
+        var text = "\(HumanText.count(done)) of \(HumanText.count(done + failed + cancelled + pending)) done"
+        for (name, count) in [("failed", failed), ("cancelled", cancelled), ("pending", pending)] where count > 0 {
+            text += ", \(HumanText.count(count)) \(name)"
+        }
+        return text
+    }
+}

@@ -1,0 +1,135 @@
+// An export that goes to a store: in parts, as its bytes come.
+
+import ClusterConfiguration
+import ClusterModel
+import ObjectStorage
+import Results
+import Submission
+import SystemPackage
+import SystemSupport
+
+extension OperationContext {
+    /// Writes the export as an object, manifest and failures as objects beside it.
+    func upload(_ asked: ExportRequest, to source: SourceReference) async throws -> ExportTally {
+        guard let location = S3Location(source), !location.key.isEmpty, location.key.last != UInt8(ascii: "/") else {
+            throw OperationError("\(source.text) has no object key", hint: "expected s3://bucket/key", kind: .badUsage)
+        }
+        let stores = try StoreAccess.stores(try configuration(), environment: environment, isPatient: true)
+        let scratch = try ScratchFolder()
+        var request = asked
+        request.plan.isResumable = false
+        request.plan.givenName = Array(location.key.split(separator: UInt8(ascii: "/")).last ?? [])
+        let tally: ExportTally
+        do {
+            if request.plan.format.tree != nil, !request.plan.isPacked {
+                request.plan.path = scratch.path + Array("/tree".utf8)
+                tally = try await transfer(request)
+                try await put(folder: request.plan.path ?? [], stores.s3, location)
+                return tally
+            }
+            try await removeLeftovers(stores.s3, location)
+            request.plan.manifestPath = scratch.path + Array("/manifest".utf8)
+            request.plan.failuresPath = scratch.path + Array("/failures".utf8)
+            if request.plan.format == .sqlite {
+                request.plan.path = scratch.path + Array("/database".utf8)
+                tally = try await transfer(request)
+                try await send(file: request.plan.path ?? [], GrowingObject(stores.s3, location))
+                request.plan.manifestPath = scratch.path + Array("/database.manifest.json".utf8)
+                request.plan.failuresPath = scratch.path + Array("/database.failures.jsonl".utf8)
+            } else {
+                tally = try await stream(request, GrowingObject(stores.s3, location))
+            }
+            for (ending, path) in [
+                (".failures.jsonl", request.plan.failuresPath), (".manifest.json", request.plan.manifestPath),
+            ] {
+                let beside = S3Location(bucket: location.bucket, key: location.key + Array(ending.utf8))
+                try await send(file: path ?? [], GrowingObject(stores.s3, beside))
+            }
+        } catch let error as StoreError {
+            throw OperationError(error.text, hint: "fix the problem and rerun the command; the export starts over")
+        }
+        return tally
+    }
+
+    /// Sends the bytes as they come: a part of them, and a row, are in memory.
+    private func stream(_ request: ExportRequest, _ object: GrowingObject) async throws -> ExportTally {
+        let buffer = BufferedOutput()
+        do {
+            let tally = try await transfer(request, output: buffer) {
+                while buffer.bytes.count >= object.partByteCount {
+                    try await object.append(buffer.take(object.partByteCount))
+                }
+            }
+            try await object.finish(buffer.take(buffer.bytes.count))
+            return tally
+        } catch {
+            await giveUp(object)
+            throw error
+        }
+    }
+
+    private func send(file path: [UInt8], _ object: GrowingObject) async throws {
+        let file = try FileDescriptor.open(bytes: path)
+        defer { file.release() }
+        do {
+            while true {
+                let size = object.partByteCount
+                let piece = try file.read(upTo: size)
+                guard piece.count == size else { return try await object.finish(piece) }
+                try await object.append(piece)
+            }
+        } catch {
+            await giveUp(object)
+            throw error
+        }
+    }
+
+    private func giveUp(_ object: GrowingObject) async {
+        do throws(StoreError) {
+            try await object.abandon()
+        } catch {
+            report(.note("uploaded parts remain in the bucket: \(error.text)"))
+        }
+    }
+
+    /// Parts of an earlier export that was killed cost money, and would stay for ever.
+    private func removeLeftovers(_ s3: S3Client, _ location: S3Location) async throws(StoreError) {
+        do throws(StoreError) {
+            for upload in try await s3.openUploads(location) {
+                try await s3.abortUpload(location, upload: upload)
+                report(.note("an interrupted upload to the same key was removed; the export starts over"))
+            }
+        } catch  where error.kind == .denied {
+            report(.note("cannot check for interrupted uploads to the same key (\(error.text))"))
+        }
+    }
+
+    /// Files that are sent at the same time.
+    private static let width = 8
+
+    /// Sends every file of a folder, its manifest last.
+    private func put(folder: [UInt8], _ s3: S3Client, _ location: S3Location) async throws {
+        let names = FolderFiles(folder)
+        let manifest = Array("manifest.json".utf8)
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            var running = 0
+            while let name = names.next() {
+                if name == manifest { continue }
+                if running == Self.width {
+                    try await group.next()
+                    running -= 1
+                }
+                running += 1
+                group.addTask {
+                    try await send(file: folder + [UInt8(ascii: "/")] + name, Self.object(s3, location, name))
+                }
+            }
+            try await group.waitForAll()
+        }
+        try await send(file: folder + [UInt8(ascii: "/")] + manifest, Self.object(s3, location, manifest))
+    }
+
+    private static func object(_ s3: S3Client, _ location: S3Location, _ name: [UInt8]) -> GrowingObject {
+        GrowingObject(s3, S3Location(bucket: location.bucket, key: location.key + [UInt8(ascii: "/")] + name))
+    }
+}

@@ -1,0 +1,129 @@
+// The results of one batch as a sink has them, for `export` and `run`.
+
+import ClusterConfiguration
+import ClusterModel
+import NodeServices
+import Results
+import Submission
+
+/// Every job that the segments of a batch have, by its newest line.
+struct SinkResults {
+    /// Batches that are named where one has to be chosen.
+    private static let namedBatchCount: Int = 20
+
+    let label: SinkLabel
+    /// Yields the jobs in order.
+    let merge: SegmentMerge
+    let count: Int
+    /// False for a sink of an earlier release, which does not record whether jobs are missing.
+    let isChecked: Bool
+    /// Why these are not known to be the whole batch, and what to do.
+    let problem: (text: String, hint: String)?
+
+    /// A sink as an absolute path, or its URL as it is.
+    static func absolute(_ text: String) throws -> String {
+        String(decoding: try SourceFeed.absolute(Array(text.utf8)), as: UTF8.self)
+    }
+
+    /// Reads all segments. Throws `OperationError`.
+    ///
+    /// - Parameters:
+    ///   - batch: nil for the only one in the sink.
+    ///   - expected: the number of jobs in the cluster; nil where only the sink can tell.
+    ///   - check: may refuse the batch before any segment is read.
+    init(
+        at text: String, batch: String?, context: OperationContext, expected: Int?, isNatural: Bool = false,
+        check: (SinkLabel) throws -> Void = { _ in }
+    ) async throws {
+        do {
+            guard let sink = Sink.normalised(try Self.absolute(text)) else {
+                throw SinkError("'\(text)' is not a sink", hint: "specify a folder or s3://bucket/prefix")
+            }
+            let stores = try StoreAccess.stores(try context.configuration(), environment: context.environment)
+            let (place, label) = try await Self.find(batch, in: try Sink.storage(sink, stores))
+            try check(label)
+            // Before the listing: every segment that the inventory covers exists by then.
+            let recorded = expected == nil && label.options != nil ? try await place.proof() : nil
+            let keys = recorded?.inventory.map { BatchID(name: label.batch, generation: $0.generation) }
+            let merge = try SegmentMerge(isNatural: isNatural, batch: keys)
+            try await place.names { names in
+                for name in names where name.hasSuffix(SegmentWriter.nameEnding) {
+                    try await Self.read(name, of: place, into: merge)
+                }
+            }
+            // The cluster's count stands for an inventory.
+            let counted = expected.map {
+                SinkInventory(token: "", generation: 0, jobs: $0, checksum: nil, submissions: [])
+            }
+            let proof = recorded ?? counted.map { SinkProof(opening: nil, inventory: $0) }
+            self.label = label
+            self.merge = merge
+            count = try merge.finish()
+            isChecked = proof != nil
+            problem = try proof.flatMap { Self.problem($0, try merge.holdings(), place.text) }
+        } catch let error as SinkError {
+            throw OperationError(error.message, hint: error.hint)
+        }
+    }
+
+    /// Why the segments cannot be called the whole batch, and what to do; nil where they can.
+    private static func problem(_ proof: SinkProof, _ held: SinkHoldings, _ place: String) -> (String, String)? {
+        let found = HumanText.count(UInt64(held.keys.count))
+        let accept = "use --partial to export what is there"
+        switch proof.completeness(of: held) {
+        case .complete:
+            return nil
+        case .short(let count):
+            return (
+                "\(place) is short by \(HumanText.count(UInt64(count))) \(count == 1 ? "job" : "jobs"); it has \(found)",
+                "restore the segments that were removed, or submit again on a new cluster; \(accept)"
+            )
+        case .unknown(.inventoryStale):
+            return (
+                "\(place) has \(found) jobs, more than were recorded for its batch, so others may be missing",
+                "run `node wait` on its cluster, or \(accept)"
+            )
+        case .unknown:
+            let command = proof.unfinished.map(\.command).first { !$0.isEmpty }
+            let again =
+                command.map { "`\(HumanText.printable($0))` and the same --sink and options" }
+                ?? "the same `node submit`"
+            return (
+                "\(place) has \(found) jobs, and its batch is not known to have finished",
+                "stop its watches and run `node wait`; if the cluster is gone, resume with \(again); or \(accept)"
+            )
+        }
+    }
+
+    private static func read(_ name: String, of place: any SinkStorage, into merge: SegmentMerge) async throws {
+        do {
+            try merge.beginSegment()
+            try await place.read(name) { try merge.add($0) }
+            try merge.endSegment()
+        } catch let error as ExportError {
+            throw SinkError("\(place.text)/\(name): \(error.message)", hint: error.hint)
+        }
+    }
+
+    /// The place of the batch that is meant, and its label.
+    private static func find(_ batch: String?, in root: any SinkStorage) async throws -> (any SinkStorage, SinkLabel) {
+        if let batch {
+            if let label = try await root.child(batch).label() { return (try root.child(batch), label) }
+            if let label = try await root.label(), label.batch == batch { return (root, label) }
+            throw SinkError("\(root.text) has no results for batch \(batch)")
+        }
+        if let label = try await root.label() { return (root, label) }
+        let names = try await root.children(limit: namedBatchCount)
+        guard let only = names.first else {
+            throw SinkError("\(root.text) is not a sink: it contains no output from `submit --sink`")
+        }
+        guard names.count == 1 else {
+            throw SinkError(
+                "\(root.text) has several batches", hint: "choose one with --batch: \(names.joined(separator: ", "))")
+        }
+        guard let label = try await root.child(only).label() else {
+            throw SinkError("\(root.text)/\(only) has no \(SinkLabel.name)")
+        }
+        return (try root.child(only), label)
+    }
+}

@@ -1,0 +1,86 @@
+// A connection to the node of a data directory.
+
+import ClusterModel
+import GRPCCore
+import GRPCNIOTransportHTTP2
+import Glibc
+import NodeSupport
+import SystemPackage
+import SystemSupport
+import Wire
+
+package typealias AdminClient = Ocr_V1_Admin.Client<HTTP2ClientTransport.Posix>
+
+/// Connects to `DATA_DIR/node.sock`.
+///
+/// The path of a Unix socket has at most 107 bytes, those of data directories have more: the socket is named through a
+/// descriptor of its directory.
+package enum NodeClient {
+    private static let socketName = "node.sock"
+    /// Above the largest result with all that surrounds it.
+    private static let messageByteLimit = Limits.resultByteCount + (4 << 20)
+
+    /// Runs `body` with a connected client.
+    /// - Throws: `OperationError` with exit code 69 when no node answers.
+    package static func with<Result: Sendable>(
+        dataDirectory: [UInt8], _ body: @Sendable (AdminClient) async throws -> Result
+    ) async throws -> Result {
+        let directory = CPath.with(dataDirectory) { open($0, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
+        let code = errno
+        let name = SourceReference(bytes: dataDirectory).text
+        guard directory >= 0 else { throw unreachable(name, code) }
+        defer { close(directory) }
+        let path = "/proc/self/fd/\(directory)/\(socketName)"
+        try knock(path, name: name)
+        // A node that ends now is gone: a command that waited would speak to the next one that starts there, or for ever to none.
+        let service = MethodConfig(
+            names: [MethodConfig.Name(service: Ocr_V1_Admin.descriptor.fullyQualifiedService)], waitForReady: false,
+            maxRequestMessageBytes: messageByteLimit, maxResponseMessageBytes: messageByteLimit)
+        let transport = try HTTP2ClientTransport.Posix(
+            target: .unixDomainSocket(path: path), transportSecurity: .plaintext,
+            config: .defaults { $0.http2.targetWindowSize = 1 << 20 },
+            serviceConfig: ServiceConfig(methodConfig: [service]))
+        return try await GRPCClient(transport: transport).use { client in
+            try await body(AdminClient(wrapping: client))
+        }
+    }
+
+    /// Connects once and hangs up: a node that is not there is found out at once, without the retries of a channel.
+    private static func knock(_ path: String, name: String) throws {
+        let socket = Glibc.socket(AF_UNIX, CInt(SOCK_STREAM.rawValue) | CInt(SOCK_CLOEXEC.rawValue), 0)
+        guard socket >= 0 else { throw OperationError("cannot open a socket: \(Errno.latest)") }
+        defer { close(socket) }
+        var address = sockaddr_un()
+        address.sun_family = sa_family_t(AF_UNIX)
+        let bytes = Array(path.utf8)
+        withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: bytes) }
+        let result = withUnsafePointer(to: &address) {
+            $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
+                connect(socket, $0, socklen_t(MemoryLayout<sockaddr_un>.size))
+            }
+        }
+        if result != 0 { throw unreachable(name, errno) }
+    }
+
+    /// Why a data directory has no node to speak to.
+    static func unreachable(_ name: String, _ code: CInt) -> OperationError {
+        switch code {
+        case EACCES, EPERM:
+            OperationError(
+                "the node at \(name) cannot be reached: permission denied",
+                hint:
+                    "run the command as the user that started it; the system service accepts root and members of the group ocr",
+                kind: .unavailable)
+        case ENOENT, ENOTDIR, ECONNREFUSED:
+            OperationError(
+                "no node is responding in the data directory \(name)",
+                hint: name == DataDirectories.serviceDirectory
+                    ? "check the service: systemctl status ocr-node"
+                    : "start one with `node start`, or select another with --data-dir", kind: .unavailable)
+        default:
+            OperationError(
+                "no node is responding in the data directory \(name): \(Errno(rawValue: code).reason)",
+                kind: .unavailable)
+        }
+    }
+}

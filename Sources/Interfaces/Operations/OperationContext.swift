@@ -1,0 +1,124 @@
+// The product's use cases are methods of `OperationContext`: from a typed request to events and a result. They never print,
+// exit or read the process's environment. A front end does that, and passes in what they need.
+
+import ClusterConfiguration
+import ClusterModel
+import Results
+import Submission
+import Wire
+
+/// What an operation reports while it runs.
+package enum OperationEvent: Sendable {
+    case note(String)
+    case warning(String)
+    /// Why nothing moves.
+    case waiting(String)
+    /// A line that needs no label, such as a skipped source.
+    case detail(String)
+    /// Running totals of a submission.
+    case submitting(accepted: UInt64, skipped: UInt64)
+    /// Watches that were started, after their first scan.
+    case watching([Ocr_V1_WatchDetail])
+    /// The state of the jobs that are waited for.
+    case progress(Ocr_V1_WaitProgress)
+    case exporting(rows: UInt64, total: UInt64)
+    /// Images that a plan has found so far.
+    case listing(found: Int)
+    case sampling(models: String, ended: Int, total: Int)
+    /// No more running totals of the current phase follow.
+    case phaseEnded
+}
+
+/// The surroundings in which operations run.
+package struct OperationContext: Sendable {
+    /// The data directory of the node to ask. Its error is thrown only by operations that need it.
+    package let dataDirectory: Result<[UInt8], OperationError>
+    /// The configuration file that the user named; nil uses `environment` and the usual paths.
+    package let configurationFile: String?
+    package let environment: [String: String]
+    /// The name by which this program starts itself again.
+    package let program: String
+    /// Called on any thread.
+    package let report: @Sendable (OperationEvent) -> Void
+
+    /// The least time between two events with running totals that change with every row.
+    static let progressInterval: Duration = .milliseconds(200)
+
+    package init(
+        dataDirectory: Result<[UInt8], OperationError>, configurationFile: String?, environment: [String: String],
+        program: String, report: @escaping @Sendable (OperationEvent) -> Void
+    ) {
+        self.dataDirectory = dataDirectory
+        self.configurationFile = configurationFile
+        self.environment = environment
+        self.program = program
+        self.report = report
+    }
+
+    /// Reads the configuration.
+    package func configuration() throws -> NodeConfiguration {
+        try .found(flag: configurationFile, environment: environment)
+    }
+
+    /// Runs `body` with a connection to the node.
+    package func withNode<Value: Sendable>(_ body: @Sendable (AdminClient) async throws -> Value) async throws -> Value
+    {
+        try await NodeClient.with(dataDirectory: try dataDirectory.get(), body)
+    }
+
+    /// The data directory as an absolute path.
+    package func absoluteDataDirectory() throws -> String {
+        DataDirectories.absolute(String(decoding: try dataDirectory.get(), as: UTF8.self))
+    }
+
+    /// A feed of the sources, after a check of its manifest.
+    func feed(_ list: SourceList) throws -> SourceFeed {
+        let feed = try SourceFeed(
+            sources: list.sources, manifest: list.manifest, isNullSeparated: list.isNullSeparated, rules: list.rules,
+            remotes: ConfiguredListing(context: self))
+        for note in try feed.checkManifest() { report(.note(HumanText.printable(note))) }
+        return feed
+    }
+}
+
+/// The inputs that a request names.
+package struct SourceList: Sendable {
+    /// Paths, URLs, or "-" for standard input.
+    package var sources: [[UInt8]]
+    package var manifest: [UInt8]?
+    var isNullSeparated: Bool
+    var rules: LanguageRules
+
+    static let standardInput: [UInt8] = [UInt8(ascii: "-")]
+
+    /// - Parameter isNullSeparated: of the names on standard input.
+    package init(_ sources: [[UInt8]], manifest: [UInt8]? = nil, isNullSeparated: Bool = false, rules: LanguageRules) {
+        self.sources = sources
+        self.manifest = manifest
+        self.isNullSeparated = isNullSeparated
+        self.rules = rules
+    }
+
+    /// Whether names come on standard input.
+    package var readsInput: Bool { sources.contains(Self.standardInput) }
+}
+
+/// How pages are to be recognised. What is left out is the batch's or the node's to decide.
+package struct RecognitionRequest: Sendable {
+    package let language: String?
+    /// By the names of `Profile.options`.
+    package var options: [String: String]
+
+    package init(language: String? = nil, options: [String: String] = [:]) {
+        self.language = language
+        self.options = options
+    }
+
+    package func header(_ rules: LanguageRules) -> Ocr_V1_SubmitHeader {
+        var header = Ocr_V1_SubmitHeader()
+        header.language = language ?? ""
+        header.ruleLanguages = rules.languages
+        header.profile.asked = options
+        return header
+    }
+}

@@ -1,0 +1,83 @@
+// What `node plan` says.
+
+import Results
+
+package struct PlanReport: Sendable {
+    /// A set of models that the sample was recognised with.
+    package struct Models: Sendable {
+        /// "fast" or "best".
+        package let name: String
+        let directory: String?
+        /// Why nothing was recognised with it.
+        package var complaint: String?
+    }
+
+    package var imageCount: Int
+    /// Of the images whose size is known.
+    package var byteCount: Int64
+    package var skippedCount: Int
+    package var sampleCount: Int
+    package var slots: Int
+    package var machines: Int
+    package var costPerHour: Double?
+    /// The second reader that was asked for, and pages that it reads at the same time.
+    package var reader: (name: String, parallelCount: Int)?
+    package var forecasts: [(models: Models, forecast: PlanForecast?)]
+
+    /// Whether there is a prediction at all.
+    package var hasForecast: Bool { forecasts.contains { $0.forecast?.hours != nil } }
+
+    // MARK: JSON
+
+    package var json: JSONValue {
+        .object(
+            [
+                ("images", JSONValue(imageCount)), ("bytes", JSONValue(Int(byteCount))),
+                ("skipped", JSONValue(skippedCount)),
+                ("sample", JSONValue(sampleCount)), ("machines", JSONValue(machines)), ("workers", JSONValue(slots)),
+                ("cost_per_hour", costPerHour.map { .double($0) } ?? .null),
+                ("profiles", .array(forecasts.map { Self.json($0.models, $0.forecast) })),
+            ] + readerMembers)
+    }
+
+    /// Of the first set of models.
+    package var readings: (name: String, all: PlanReadings, hours: Double)? {
+        guard let reader, let all = forecasts.first?.forecast?.secondReadings else { return nil }
+        return (reader.name, all, all.seconds / 3_600 / Double(max(1, reader.parallelCount)))
+    }
+
+    private var readerMembers: [(String, JSONValue)] {
+        guard let (name, all, hours) = readings else { return [] }
+        return [
+            ("reader", .text(name)), ("reader_pages", JSONValue(Int(all.pages.rounded()))),
+            ("reader_kept_share", all.pages > 0 ? .double(all.kept / all.pages) : .null),
+            ("reader_hours", .double(hours)), ("reader_dollars", .double(all.dollars)),
+        ]
+    }
+
+    private static func json(_ models: Models, _ forecast: PlanForecast?) -> JSONValue {
+        func number(_ value: Double?) -> JSONValue {
+            value.flatMap { $0.isFinite ? .double($0) : nil } ?? .null
+        }
+        func estimate(_ name: String, _ estimate: PlanEstimate?) -> [(String, JSONValue)] {
+            [
+                (name, number(estimate?.value)), ("\(name)_low", number(estimate?.low)),
+                ("\(name)_high", number(estimate?.high)),
+            ]
+        }
+        return .object(
+            [("profile", .text(models.name)), ("models", JSONValue(models.directory))]
+                + estimate("seconds_per_image", forecast?.secondsPerImage) + estimate("hours", forecast?.hours)
+                + estimate("dollars", forecast?.dollars) + [
+                    ("confidence", number(forecast?.confidence)),
+                    ("low_confidence_share", number(forecast?.lowConfidenceShare)),
+                    ("failed_share", number(forecast?.failedShare)),
+                    (
+                        "failures",
+                        .object((forecast?.failures ?? []).map { ($0.name, JSONValue($0.count)) })
+                    ),
+                    ("reason", JSONValue(models.complaint)),
+                ])
+    }
+
+}

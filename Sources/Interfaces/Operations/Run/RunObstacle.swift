@@ -1,0 +1,128 @@
+// Why `node run` gets no further: all that is left comes from stores or web servers that bring nothing, or waits for
+// a second reader that does not read.
+
+import ClusterModel
+import GRPCCore
+import Reports
+import Results
+import Wire
+
+/// What the rest of a batch waits for, as a node and the sources of that rest tell it.
+struct RunObstacle {
+    /// What each place said that brings nothing.
+    private let reasons: [String: String]
+    /// Whether some job runs: then others may only wait for their turn.
+    private let isBusy: Bool
+    /// The place that is named: the first that is known to fail, else the first.
+    private(set) var place: String?
+    /// Whether every place fails from which something is to come.
+    private(set) var isCertain = true
+
+    init(_ status: Ocr_V1_StatusResponse) {
+        let waits = status.nodes.flatMap(\.waits).filter { $0.kind == "place" && !$0.reason.isEmpty }
+        reasons = Dictionary(waits.map { ($0.what, $0.reason) }) { first, _ in first }
+        isBusy = status.work.running > 0
+    }
+
+    /// Takes the source of the next job that has not ended. Returns false when that one waits for no place.
+    mutating func add(_ source: SourceReference) -> Bool {
+        let folder = reasons.keys.filter { source.text.hasPrefix($0 + "/") }.min()
+        guard let host = source.host ?? folder else { return false }
+        let isFailing = reasons[host] != nil
+        if isFailing, place.map({ reasons[$0] == nil }) ?? true { place = host }
+        if !isFailing {
+            guard !isBusy else { return false }
+            isCertain = false
+        }
+        place = place ?? host
+        return true
+    }
+
+    /// "connection refused", with the file and the server; empty before the first source.
+    var text: String {
+        guard let place else { return "" }
+        return HumanText.printable(reasons[place] ?? "no data from \(place) yet")
+    }
+}
+
+/// Looks at a batch while it is waited for.
+struct RunObstacles: Sendable {
+    let batch: String
+    /// How long nothing may come, of all that is left, before nobody waits any longer.
+    let patience: Duration
+    let report: @Sendable (OperationEvent) -> Void
+
+    private static let pause = Duration.seconds(10)
+    private static let shortestPause = Duration.milliseconds(100)
+
+    /// Says what keeps the batch from its end, and returns it when nothing has ended for as long as `patience`. Throws if
+    /// the machines cannot do the rest.
+    func watch(_ admin: AdminClient) async throws -> String {
+        var ended: UInt64 = 0
+        var since = ContinuousClock.now
+        var said: String?
+        var stalled: (text: String, left: UInt64)?
+        while true {
+            try await Task.sleep(for: min(Self.pause, max(patience, Self.shortestPause)))
+            // A node that does not answer is seen by who waits for the end.
+            guard let status = try? await admin.status(Ocr_V1_StatusRequest()),
+                let counts = status.batches.first(where: { $0.name == batch })
+            else { continue }
+            if counts.pending + counts.running == 0 {
+                let trouble = try? await readerTrouble(status, admin)
+                if let trouble, trouble.left == stalled?.left {
+                    if ContinuousClock.now - since >= patience { return trouble.text }
+                } else {
+                    if let trouble { report(.waiting(trouble.text)) }
+                    since = .now
+                }
+                stalled = trouble
+                continue
+            }
+            let now = counts.done + counts.failed + counts.cancelled
+            if now == ended, status.work.running == 0, !status.nodes.contains(where: \.paused),
+                let fault = StatusReport.machineObstacle(on: status.nodes), try await obstacle(status, admin) == nil
+            {
+                throw OperationError(
+                    fault.text, hint: "run `node doctor`, fix the fault and rerun the command", kind: .incomplete)
+            }
+            guard now == ended, counts.running == 0, let obstacle = try? await obstacle(status, admin) else {
+                (ended, since, said) = (now, .now, nil)
+                continue
+            }
+            let reason = obstacle.isCertain ? obstacle.place : ""
+            if said != reason { report(.waiting(obstacle.text)) }
+            said = reason
+            if obstacle.isCertain, ContinuousClock.now - since >= patience { return obstacle.text }
+        }
+    }
+
+    /// Why the reader of a second pass does not read, and how many jobs are left to it; nil where none waits for such a one.
+    private func readerTrouble(
+        _ status: Ocr_V1_StatusResponse, _ admin: AdminClient
+    ) async throws -> (text: String, left: UInt64)? {
+        for pass in try await admin.batches(.init()).batches where pass.improves == batch && !pass.reader.isEmpty {
+            // A job runs whenever the reader is tried again: that is no progress.
+            let left = pass.counts.pending + pass.counts.running
+            guard left > 0, let trouble = StatusReport.trouble(ofReader: pass.reader, on: status.nodes) else {
+                continue
+            }
+            return ("reader \(HumanText.printable(pass.reader)): \(trouble)", left)
+        }
+        return nil
+    }
+
+    /// Nil where something is left that comes from elsewhere, or may only wait for its turn.
+    private func obstacle(_ status: Ocr_V1_StatusResponse, _ admin: AdminClient) async throws -> RunObstacle? {
+        var request = Ocr_V1_JobsRequest()
+        request.batch = batch
+        request.outcome = "pending"
+        return try await admin.jobs(request) { response in
+            var obstacle = RunObstacle(status)
+            for try await line in response.messages {
+                guard obstacle.add(SourceReference(bytes: Array(line.source))) else { return nil }
+            }
+            return obstacle.place == nil ? nil : obstacle
+        }
+    }
+}

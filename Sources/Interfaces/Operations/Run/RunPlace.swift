@@ -1,0 +1,74 @@
+// Where the private node of `node run` keeps its data.
+
+import ClusterModel
+import Glibc
+import Results
+import SystemSupport
+
+/// The data directory for one destination: the same command finds the same one again.
+struct RunPlace {
+    private let directory: String
+    /// What goes to standard output leaves nothing behind.
+    private let scratch: ScratchFolder?
+    /// Whether the data directory is the scratch folder, which a node removes when it ends.
+    let isScratch: Bool
+
+    /// - Parameters:
+    ///   - folder: where the results go, absolute; nil for standard output.
+    ///   - named: a data directory that the command line names.
+    init(folder: [UInt8]?, named: String?, environment: [String: String]) throws {
+        scratch = folder == nil ? try ScratchFolder() : nil
+        isScratch = folder == nil && named == nil
+        if let named {
+            directory = DataDirectories.absolute(named)
+        } else if let folder {
+            var digest = StreamDigest()
+            digest.update(folder)
+            let state = Self.stateFolder(environment)
+            directory = state + "/" + digest.sha256.prefix(12)
+        } else {
+            directory = String(decoding: scratch?.path ?? [], as: UTF8.self)
+        }
+    }
+
+    /// Tells that a node runs there.
+    func noteNode() { if isScratch { scratch?.handOver() } }
+
+    /// Where an image of standard input is put, for as long as its result is wanted.
+    func imageFolder() throws -> [UInt8] { try scratch?.path ?? makeDirectory() }
+
+    /// The directory, made for this user alone.
+    func makeDirectory() throws -> [UInt8] {
+        guard !belongsToAnotherUser else {
+            throw OperationError(
+                "\(HumanText.printable(directory)) is the data directory of another user's node, which is not running "
+                    + "or may be unable to read these sources",
+                hint: "omit --data-dir to use a temporary node, or run the command as that user", kind: .refused)
+        }
+        do {
+            try DataDirectories.makeDirectory(directory)
+        } catch let failure as OperationError {
+            // Users of services often have no home.
+            throw OperationError(
+                failure.message, hint: "specify a writable directory with --data-dir", kind: failure.kind)
+        }
+        return Array(directory.utf8)
+    }
+
+    /// Files that a node of this user leaves there would keep the owner's node from starting. The package marks its directory
+    /// with the setgid bit before any node has run.
+    private var belongsToAnotherUser: Bool {
+        if let lock = FileStatus(directory + "/lock") { return lock.owner != geteuid() }
+        guard let status = FileStatus(directory) else { return false }
+        return status.owner != geteuid() && status.permissions == Self.packagePermissions
+    }
+
+    private static let packagePermissions: UInt32 = 0o2750
+
+    /// Where programs of a user keep what they need again (XDG Base Directory Specification).
+    static func stateFolder(_ environment: [String: String]) -> String {
+        if let state = environment["XDG_STATE_HOME"], state.hasPrefix("/") { return state + "/ocr-cluster" }
+        if let home = environment["HOME"], home.hasPrefix("/") { return home + "/.local/state/ocr-cluster" }
+        return (environment["TMPDIR"] ?? "/tmp") + "/ocr-cluster-\(geteuid())"
+    }
+}

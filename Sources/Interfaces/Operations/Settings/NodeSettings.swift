@@ -1,0 +1,92 @@
+// From a configuration to the settings of a node's parts.
+
+import CloudMetadata
+import ClusterConfiguration
+import ClusterModel
+import NodeSupport
+import OCR
+import WorkerPool
+
+/// Settings that `start`, `plan` and `doctor` derive alike.
+package enum NodeSettings {
+    /// By the wall clock, a page may take this many times its CPU time.
+    private static let wallFactor: Int = 10
+
+    /// The configuration of a pool of workers.
+    package static func workers(
+        _ configuration: NodeConfiguration, slotCount: Int, tessdata: String, share: MachineShare = .current()
+    ) -> WorkerPoolConfiguration {
+        var workers = WorkerPoolConfiguration(slots: slotCount, tessdata: tessdata)
+        let best = configuration.ocr.bestTessdata
+        workers.bestTessdata = ModelDirectory.locateBest(configured: best.isEmpty ? nil : best, beside: tessdata)
+        workers.sandbox = configuration.worker.sandbox == .on ? .enforced : .off
+        if configuration.ocr.engine == .library { workers.fastEngineOff = "the configuration says so" }
+        workers.niceness = configuration.worker.nice
+        let fitting = share.workerAddressSpace(
+            slotCount: slotCount, prefetchByteCount: configuration.worker.prefetchByteCount)
+        workers.memoryLimitBytes = UInt64(min(configuration.worker.memoryByteCount, fitting ?? .max))
+        workers.hardDeadline = configuration.limits.pageTimeout
+        workers.wallDeadline = configuration.limits.pageTimeout * wallFactor
+        // The recogniser is asked to stop a little before it is killed.
+        workers.softDeadline = configuration.limits.pageTimeout * 17 / 18
+        workers.cpuLimit = .seconds(configuration.worker.cpuSecondsPerPage)
+        workers.recycleAfterJobs = configuration.worker.recycleJobs
+        workers.recycleRSSBytes = configuration.worker.recycleResidentByteCount
+        workers.limits = ImageLimits(
+            pixels: configuration.limits.maxPixels, bytes: configuration.limits.maxByteCount,
+            pages: configuration.limits.maxPages)
+        return workers
+    }
+
+    /// Where to listen for notices of the machine's cloud; nil for nowhere. Throws `OperationError`.
+    package static func cloud(
+        _ settings: NodeConfiguration.CloudService, environment: [String: String], machine: MachineIdentity
+    ) throws -> CloudSettings? {
+        var provider = settings.provider
+        if let named = environment["NODE_CLOUD_PROVIDER"], !named.isEmpty {
+            guard let known = NodeConfiguration.CloudService.Provider(rawValue: named) else {
+                let names = NodeConfiguration.CloudService.Provider.allCases.map(\.rawValue).joined(separator: ", ")
+                throw OperationError(
+                    "NODE_CLOUD_PROVIDER '\(named)' is not a known cloud provider", hint: "expected one of \(names)",
+                    kind: .configuration)
+            }
+            provider = known
+        }
+        let endpoint = settings.metadataEndpoint.isEmpty ? nil : settings.metadataEndpoint
+        let cloud: Cloud?
+        switch provider {
+        case .none: return nil
+        case .auto: cloud = nil
+        case .ec2: cloud = .ec2
+        case .gcp: cloud = .gcp
+        case .azure: cloud = .azure
+        }
+        guard let place = CloudPlace.find(named: cloud, endpoint: endpoint, machine: machine) else {
+            guard let endpoint else { return nil }
+            throw OperationError(
+                "[cloud] metadata_endpoint is \(endpoint), but no cloud provider was detected",
+                hint: "set provider = \"ec2\", \"gcp\" or \"azure\"", kind: .configuration)
+        }
+        return CloudSettings(place: place, poll: settings.poll, margin: settings.margin)
+    }
+
+    /// The directory of the installed models. Throws where there is none.
+    package static func tessdata(_ configuration: NodeConfiguration) throws -> String {
+        let configured: String = configuration.ocr.tessdata
+        guard let found = ModelDirectory.locate(configured: configured.isEmpty ? nil : configured) else {
+            throw OperationError(
+                "no Tesseract models were found", hint: "on Debian: apt-get install tesseract-ocr-eng",
+                kind: .configuration)
+        }
+        return found
+    }
+}
+
+extension NodeConfiguration {
+    /// Reads the file that `--config`, the environment or the usual paths name. Throws `OperationError`.
+    package static func found(flag: String?, environment: [String: String]) throws -> NodeConfiguration {
+        do { return try load(path: locate(flag: flag, environment: environment)) } catch {
+            throw OperationError(from: error)
+        }
+    }
+}

@@ -1,0 +1,92 @@
+// The second readers of this machine: those of cluster.conf, and the one that `node readers install` has made.
+
+import ClusterConfiguration
+import ClusterModel
+import Glibc
+import NodeSupport
+import ObjectStorage
+import Readers
+
+package enum ReaderSettings {
+    /// Pages at an endpoint at the same time where nobody says how many.
+    private static let endpointCount = 8
+
+    /// In the order of their names.
+    ///
+    /// - Parameters:
+    ///   - slots: worker processes, which need memory, too.
+    ///   - share: what of the machine is there.
+    package static func definitions(
+        _ configuration: NodeConfiguration, dataDirectory: String, slots: Int, share: MachineShare
+    ) -> [ReaderDefinition] {
+        let paddle = PaddleInstallation(dataDirectory: dataDirectory)
+        var settings = configuration.readers
+        if paddle.isInstalled, settings[PaddleInstallation.name] == nil {
+            settings[PaddleInstallation.name] = NodeConfiguration.Reader()
+        }
+        let programs = settings.values.count { $0.url.isEmpty }
+        return settings.sorted { $0.key < $1.key }.compactMap { name, reader in
+            guard var definition = definition(name, reader, paddle) else { return nil }
+            definition.languages = Set(reader.languages)
+            if reader.languages.isEmpty, reader.url.isEmpty, reader.command.isEmpty {
+                definition.languages = PaddleInstallation.languages
+            }
+            definition.pageTimeout = reader.pageTimeout
+            definition.price = ReaderPrice(
+                page: reader.pagePrice, inputMillion: reader.inputPrice, outputMillion: reader.outputPrice)
+            definition.spendingLimit = reader.spendingLimit > 0 ? reader.spendingLimit : nil
+            if reader.parallelCount > 0 {
+                definition.parallelCount = reader.parallelCount
+            } else if !reader.url.isEmpty {
+                definition.parallelCount = endpointCount
+            } else {
+                definition.parallelCount = min(
+                    slots, fitting(reader.memoryByteCount * programs, beside: slots, share.memoryByteCount))
+            }
+            return definition
+        }
+    }
+
+    /// Nil for the installable reader where it is not installed.
+    private static func definition(
+        _ name: String, _ reader: NodeConfiguration.Reader, _ paddle: PaddleInstallation
+    ) -> ReaderDefinition? {
+        if !reader.url.isEmpty {
+            var endpoint = ReaderEndpoint(url: reader.url, model: reader.model)
+            endpoint.keyFile = reader.keyFile.isEmpty ? nil : DataDirectories.absolute(reader.keyFile)
+            if !reader.prompt.isEmpty { endpoint.prompt = reader.prompt }
+            endpoint.answerTokenCount = reader.answerTokenCount
+            return ReaderDefinition(name: name, access: .endpoint(endpoint))
+        }
+        guard var command = reader.command.isEmpty ? paddle.command : ReaderCommand(arguments: reader.command) else {
+            return nil
+        }
+        command.readable += reader.readable.map { DataDirectories.absolute($0) }
+        command.isConfined = reader.sandbox == .on
+        command.memoryByteCount = reader.memoryByteCount
+        return ReaderDefinition(name: name, access: .command(command))
+    }
+
+    /// Processes for which there is memory beside the workers; 0 where there is none for one.
+    private static func fitting(_ byteCount: Int, beside slots: Int, _ memory: Int?) -> Int {
+        guard let memory else { return 1 }
+        return max(memory - slots * MachineShare.workerByteCount, 0) / max(byteCount, 1)
+    }
+
+    /// How endpoints are reached.
+    package static func conditions(_ environment: [String: String]) -> EndpointConditions {
+        var conditions = EndpointConditions()
+        conditions.proxies = ProxySettings(environment: environment)
+        return conditions
+    }
+}
+
+extension ReaderDefinition {
+    /// "program /opt/read", "model qwen at http://127.0.0.1:8000/v1".
+    package var place: String {
+        switch access {
+        case .command(let command): "program \(command.arguments.first ?? "")"
+        case .endpoint(let endpoint): "model \(endpoint.model) at \(endpoint.url)"
+        }
+    }
+}

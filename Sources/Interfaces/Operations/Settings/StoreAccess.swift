@@ -1,0 +1,155 @@
+// How this process reaches object stores and web servers: the configuration, the environment, the credentials.
+
+import CloudMetadata
+import ClusterConfiguration
+import ClusterModel
+import Glibc
+import NodeServices
+import NodeSupport
+import ObjectStorage
+import Submission
+import SystemPackage
+import SystemSupport
+
+package enum StoreAccess {
+    /// Tries of an upload that a person waits for: some minutes in all.
+    private static let patientAttemptCount = 40
+
+    /// The stores of a configuration. Opens no connection.
+    ///
+    /// - Parameter isPatient: for uploads that would begin anew: a store may be away for some minutes.
+    package static func stores(
+        _ configuration: NodeConfiguration, environment: [String: String],
+        isPatient: Bool = false
+    ) throws -> RemoteStores {
+        var options = clientOptions(configuration)
+        options.authorities = try authorities(environment)
+        options.proxies = ProxySettings(environment: environment)
+        if isPatient { options.retry.attemptCount = max(options.retry.attemptCount, patientAttemptCount) }
+        let client = StoreClient(options)
+        let context = try context(configuration, environment: environment)
+        let addressing = try addressing(configuration, context)
+        return RemoteStores(
+            client, addressing: addressing, credentials: credentials(configuration, context),
+            ownRegion: try ownRegion(configuration, addressing, context))
+    }
+
+    /// Where Amazon's store is asked for buckets and nobody has said where: the region of this instance.
+    private static func ownRegion(
+        _ configuration: NodeConfiguration, _ addressing: S3Addressing, _ context: CredentialContext
+    ) throws -> OwnRegion? {
+        guard addressing.endpoint == nil, configuration.s3.region.isEmpty else { return nil }
+        return try OwnRegion(context)
+    }
+
+    /// The certificates that AWS's programs and OpenSSL are told to trust.
+    private static func authorities(_ environment: [String: String]) throws -> String? {
+        for name in ["AWS_CA_BUNDLE", "SSL_CERT_FILE"] {
+            guard let path = environment[name], !path.isEmpty else { continue }
+            guard access(path, R_OK) == 0 else {
+                throw OperationError(
+                    "\(name) '\(path)' cannot be read: \(Errno.latest)", hint: "specify a PEM file of CA certificates",
+                    kind: .configuration)
+            }
+            return path
+        }
+        return nil
+    }
+
+    static func clientOptions(_ configuration: NodeConfiguration) -> StoreClientOptions {
+        var options = StoreClientOptions()
+        options.perHostCount = configuration.http.perHostCount
+        options.storeConnectionCount = configuration.s3.connectionCount
+        options.connectTimeout = configuration.http.connectTimeout
+        options.stallTimeout = configuration.http.stallTimeout
+        options.maximumRedirects = configuration.http.maxRedirects
+        options.retry.attemptCount = configuration.http.attempts
+        options.userAgent = "ocr-cluster/\(NodeFacts.version)"
+        return options
+    }
+
+    /// Throws `OperationError` for an endpoint of the environment that is none.
+    static func addressing(
+        _ configuration: NodeConfiguration, _ context: CredentialContext
+    ) throws -> S3Addressing {
+        func first(_ configured: String, _ names: String...) -> (text: String, place: String)? {
+            if !configured.isEmpty { return (configured, "[s3] endpoint") }
+            for name in names {
+                if let text = context.environment[name], !text.isEmpty { return (text, name) }
+            }
+            return nil
+        }
+        var addressing = S3Addressing()
+        if let (text, place) = first(configuration.s3.endpoint, "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL") {
+            guard let url = StoreURL(text) else {
+                throw OperationError(
+                    "\(place) '\(text)' is not a valid object store endpoint", hint: "expected http(s)://HOST[:PORT]",
+                    kind: .configuration)
+            }
+            addressing.endpoint = url
+        }
+        if !configuration.s3.region.isEmpty {
+            addressing.region = configuration.s3.region
+        } else {
+            do throws(CredentialError) {
+                if let found = try RegionSearch.configured(context) { addressing.region = found.name }
+            } catch {
+                // A home folder that this user may not read is no fault of a node that needs no store; who uses one hears of it
+                // with the credentials.
+                let names = [
+                    "AWS_REGION", "AWS_DEFAULT_REGION", "AWS_PROFILE", "AWS_DEFAULT_PROFILE", "AWS_CONFIG_FILE",
+                    "AWS_SHARED_CREDENTIALS_FILE",
+                ]
+                if names.contains(where: { context.environment[$0]?.isEmpty == false }) {
+                    throw OperationError(
+                        error.text, hint: "fix it, or set region in [s3]", kind: .configuration)
+                }
+            }
+        }
+        addressing.usesPathStyle = configuration.s3.usesPathStyle
+        addressing.isRequesterPays = configuration.s3.isRequesterPays
+        return addressing
+    }
+
+    /// As AWS's programs find them; the instance's role only where the machine is known to be one of EC2.
+    private static func credentials(
+        _ configuration: NodeConfiguration, _ context: CredentialContext
+    ) -> any CredentialProvider {
+        configuration.s3.isAnonymous ? StaticCredentials(nil) : CredentialChain(context)
+    }
+
+    /// Where credentials and the region are looked for.
+    private static func context(
+        _ configuration: NodeConfiguration, environment: [String: String]
+    ) throws -> CredentialContext {
+        let cloud = try NodeSettings.cloud(configuration.cloud, environment: environment, machine: MachineIdentity())
+        return CredentialContext(environment: environment, instance: cloud?.place)
+    }
+}
+
+// MARK: Listing
+
+/// Lists with the configuration that the command's options name, which is read when something remote is asked for.
+struct ConfiguredListing: RemoteListing {
+    let context: OperationContext
+
+    private func listing() throws(SubmissionError) -> StoreListing {
+        do {
+            return StoreListing(
+                stores: try StoreAccess.stores(try context.configuration(), environment: context.environment))
+        } catch {
+            let failure = OperationError(from: error)
+            throw SubmissionError(failure.message, hint: failure.hint)
+        }
+    }
+
+    func list(
+        _ prefixes: [SourceReference], _ body: (RemoteObject, Int) -> Bool
+    ) throws(SubmissionError) {
+        try listing().list(prefixes, body)
+    }
+
+    func bytes(of source: SourceReference) throws(SubmissionError) -> ByteSource {
+        try listing().bytes(of: source)
+    }
+}

@@ -1,0 +1,362 @@
+// One submission: a thread finds sources, chunks of them go to the node, each answered after its commit.
+//
+// Invariant: at most `Limits.submissionFlightCount` chunks are found and unanswered, so that memory does not grow with what
+// is submitted.
+
+import ClusterModel
+import Dispatch
+import FoundationEssentials
+import GRPCCore
+import NodeServices
+import Results
+import Submission
+import Synchronization
+import SystemSupport
+import Wire
+
+/// What a submission came to.
+package struct SubmissionTally: Sendable {
+    package var batch = ""
+    package var new: UInt64 = 0
+    package var known: UInt64 = 0
+    /// Of the known ones, those that the sink of the batch has.
+    package var sunk: UInt64 = 0
+    package var changed: UInt64 = 0
+    /// The first 1,000; all of them went to standard error.
+    package var skipped: [(source: String, reason: String)] = []
+    package var skippedTotal: UInt64 = 0
+    /// The fewest copies that any chunk has.
+    package var copies: UInt32 = 0
+    package var wantedCopies: UInt32 = 0
+    /// Entries whose primary gave no answer: they may or may not be admitted.
+    package var unanswered: UInt64 = 0
+    /// Reading the sources ended before their end; what came before is submitted.
+    var brokenOff: SubmissionError?
+    /// Skipped sources that are inputs: each is a failed job.
+    package var failed: UInt64 = 0
+    /// Why the submission stays unfinished although everything was sent; empty when it is finished.
+    var unfinished = ""
+    var noteCount: UInt64 = 0
+    /// The cluster's listing of the prefixes, as of its latest report.
+    package var listing = Ocr_V1_ListingTotals()
+    /// Skipped objects of that listing whose names have arrived.
+    var listedSkips: UInt64 = 0
+    /// What is not said of each skipped source.
+    var leftOut = SkippedSources()
+
+    static let skippedLimit = 1_000
+    /// Notes that are printed; further ones are counted.
+    static let noteLimit: UInt64 = 10
+
+    /// Jobs that this submission added or raised.
+    package var submitted: UInt64 { new + changed }
+    /// Jobs that the cluster has now, whoever submitted them.
+    var accepted: UInt64 { new + changed + known }
+
+    mutating func skip(_ source: SourceReference, _ reason: String) {
+        skippedTotal += 1
+        if skipped.count < Self.skippedLimit { skipped.append((source.text, reason)) }
+    }
+
+    /// Adds the final totals of the cluster's listing.
+    fileprivate mutating func addListing() {
+        if listing.newCount + listing.knownCount + listing.changedCount > 0 {
+            copies = accepted == 0 ? listing.copies : min(copies, listing.copies)
+            wantedCopies = max(wantedCopies, listing.wantedCopies)
+        }
+        new += listing.newCount
+        known += listing.knownCount
+        sunk += listing.sunkCount
+        changed += listing.changedCount
+        failed += listing.failedCount
+        skippedTotal += unnamedSkips
+    }
+
+    private var unnamedSkips: UInt64 { listing.skippedCount - min(listedSkips, listing.skippedCount) }
+
+    /// What is printed at the end about sources and notes that were only counted.
+    package var summary: [String] {
+        var lines = leftOut.summary
+        if unnamedSkips > 0 {
+            lines.append("skipped \(HumanText.count(unnamedSkips)) objects in the part that was listed elsewhere")
+        }
+        if noteCount > Self.noteLimit {
+            lines.append("… and \(HumanText.count(noteCount - Self.noteLimit)) more notes")
+        }
+        return lines
+    }
+
+    /// Throws when the submission is not finished.
+    /// - Parameter advice: what to do about it.
+    func requireFinished(advice: String) throws {
+        if let brokenOff {
+            throw OperationError(
+                brokenOff.message, hint: brokenOff.hint.isEmpty ? advice : "\(brokenOff.hint); \(advice)")
+        }
+        if unanswered > 0 {
+            throw OperationError(
+                "timed out waiting for confirmation of \(HumanText.count(unanswered)) sources",
+                hint: "submit again: nothing is duplicated")
+        }
+        if !unfinished.isEmpty { throw OperationError(unfinished, hint: advice) }
+    }
+
+    package var json: JSONValue {
+        .object([
+            ("batch", .text(batch)), ("submitted", .unsigned(submitted)), ("new", .unsigned(new)),
+            ("known", .unsigned(known)), ("in_sink", .unsigned(sunk)), ("changed", .unsigned(changed)),
+            (
+                "skipped",
+                .array(skipped.map { .object([("source", .text($0.source)), ("reason", .text($0.reason))]) })
+            ),
+            ("skipped_total", .unsigned(skippedTotal)), ("copies", .unsigned(UInt64(copies))),
+            ("wanted_copies", .unsigned(UInt64(wantedCopies))), ("unanswered", .unsigned(unanswered)),
+            ("failed", .unsigned(failed)),
+            ("finished", .bool(brokenOff == nil && unanswered == 0 && unfinished.isEmpty)),
+        ])
+    }
+}
+
+/// Carries a feed to a node.
+final class SubmissionSession: Sendable {
+    /// A chunk is full at this many bytes of names: far below the message limit of the node.
+    private static let chunkByteLimit = 1 << 20
+
+    private let header: Ocr_V1_SubmitHeader
+    private let feed: SourceFeed
+    private let report: @Sendable (OperationEvent) -> Void
+    private let tally = Mutex(SubmissionTally())
+    private let isStopped = Mutex(false)
+    /// Whether the feed was read to its end.
+    private let isRead = Mutex(false)
+    private let free = DispatchSemaphore(value: Limits.submissionFlightCount)
+
+    /// - Parameter isLive: standard input has no planned end, so nobody waits for it.
+    init(
+        header: Ocr_V1_SubmitHeader, feed: SourceFeed, isLive: Bool = false,
+        report: @escaping @Sendable (OperationEvent) -> Void
+    ) throws {
+        var header = header
+        header.recipe = try Self.recipe(of: feed, isLive: isLive)
+        self.header = header
+        self.feed = feed
+        self.report = report
+    }
+
+    /// Sources that a header carries at most. A longer command line is treated like a list on standard input.
+    static let namedByteLimit = 512 << 10
+
+    /// What the cluster records of a feed, to recognise the same command and to list its sources again.
+    private static func recipe(of feed: SourceFeed, isLive: Bool) throws -> Ocr_V1_SubmitRecipe {
+        let input = [UInt8(ascii: "-")]
+        var recipe = Ocr_V1_SubmitRecipe()
+        let sources = try feed.sources.filter { $0 != input }.map { Data(try SourceFeed.absolute($0)) }
+        recipe.omitsSources = sources.reduce(0) { $0 + $1.count } > namedByteLimit
+        if !recipe.omitsSources { recipe.sources = sources }
+        if let manifest = feed.manifest { recipe.manifest = Data(try SourceFeed.absolute(manifest)) }
+        recipe.languageRules = feed.rules.sources.map { Data($0) }
+        recipe.readsInput = feed.sources.contains(input)
+        recipe.nullSeparated = feed.isNullSeparated
+        recipe.live = isLive
+        return recipe
+    }
+
+    /// Submits everything. Throws what the node refused; nothing was changed if that was the header.
+    func run(_ admin: AdminClient) async throws -> SubmissionTally {
+        let (accepted, acceptance) = AsyncStream.makeStream(of: Ocr_V1_SubmitProgress.self)
+        let (chunks, chunkInput) = AsyncStream.makeStream(of: Ocr_V1_SubmitChunk.self)
+        defer {
+            stop()
+            acceptance.finish()
+            chunkInput.finish()
+        }
+        let header = header
+        try await admin.submit { [self] writer in
+            var message = Ocr_V1_SubmitMessage()
+            message.header = header
+            try await writer.write(message)
+            // Nothing is looked for before the node has accepted the header.
+            guard let terms = await accepted.first(where: { _ in true }), !Task.isCancelled else { return }
+            startFeed(into: chunkInput, terms)
+            for await chunk in chunks {
+                message.chunk = chunk
+                try await writer.write(message)
+            }
+            guard terms.recordsSubmissions, !Task.isCancelled, isRead.withLock({ $0 }) else { return }
+            message.end = Ocr_V1_SubmitEnd()
+            try await writer.write(message)
+        } onResponse: { [self] response in
+            // However the answers end, the other side must not wait for more of them.
+            defer {
+                stop()
+                acceptance.finish()
+                chunkInput.finish()
+            }
+            for try await progress in response.messages {
+                if progress.hasListing {
+                    take(listing: progress)
+                } else if !progress.unfinished.isEmpty {
+                    tally.withLock { $0.unfinished = progress.unfinished }
+                } else {
+                    take(progress)
+                    if progress.chunk == 0 { acceptance.yield(progress) } else { free.signal() }
+                }
+            }
+        }
+        var result = tally.withLock { $0 }
+        result.addListing()
+        report(.phaseEnded)
+        for line in result.summary { report(.detail(line)) }
+        return result
+    }
+
+    /// Lets the feed's thread end.
+    private func stop() {
+        isStopped.withLock { $0 = true }
+        for _ in 0..<Limits.submissionFlightCount { free.signal() }
+    }
+
+    /// - Parameter terms: the node's answer to the header.
+    private func startFeed(into input: AsyncStream<Ocr_V1_SubmitChunk>.Continuation, _ terms: Ocr_V1_SubmitProgress) {
+        OSThread.start("submit") { [self] in
+            var feed = self.feed
+            if terms.listsPrefixes { feed.sources.removeAll { SourceReference(bytes: $0).remoteScheme == .s3 } }
+            let filling = FillingChunk { chunk in
+                self.free.wait()
+                input.yield(chunk)
+            }
+            // Entries that wait here for a slow producer would be unknown to the cluster if the command were killed.
+            let timer = header.recipe.readsInput ? Self.sending(filling) : nil
+            defer { timer?.cancel() }
+            // The first entry identifies a list. It is sent at once, so that even an early interruption is recorded.
+            var isFirst = header.recipe.readsInput
+            do throws(SubmissionError) {
+                try feed.read { item in
+                    switch item {
+                    case .skipped(let source, let reason):
+                        skip(source, reason)
+                        return !isStopped.withLock { $0 }
+                    case .note(let text):
+                        note(text)
+                        return true
+                    case .failed(let source, let failure):
+                        tally.withLock { $0.failed += 1 }
+                        skip(source, failure.detail)
+                        // An older node would take the entry for a file to read.
+                        guard terms.recordsSubmissions else { return true }
+                        filling.add(Ocr_V1_SubmitEntry(source, failure), byteLimit: Self.chunkByteLimit)
+                    case .entry(let entry):
+                        filling.add(Ocr_V1_SubmitEntry(entry), byteLimit: Self.chunkByteLimit)
+                    }
+                    if isFirst { filling.send() }
+                    isFirst = false
+                    return !isStopped.withLock { $0 }
+                }
+                let isComplete = !isStopped.withLock { $0 }
+                isRead.withLock { $0 = isComplete }
+            } catch {
+                tally.withLock { $0.brokenOff = error }
+            }
+            filling.send()
+            input.finish()
+        }
+    }
+
+    /// Sends what has gathered, twice a second.
+    private static func sending(_ filling: FillingChunk) -> any DispatchSourceTimer {
+        let timer = DispatchSource.makeTimerSource(queue: DispatchQueue(label: "live-submission"))
+        timer.setEventHandler { filling.send() }
+        timer.schedule(deadline: .now() + .milliseconds(500), repeating: .milliseconds(500))
+        timer.resume()
+        return timer
+    }
+
+    private func note(_ text: String) {
+        let count = tally.withLock { tally in
+            tally.noteCount += 1
+            return tally.noteCount
+        }
+        if count <= SubmissionTally.noteLimit { report(.note(HumanText.printable(text))) }
+    }
+
+    private func skip(_ source: SourceReference, _ reason: String) {
+        let line = tally.withLock { tally in
+            tally.skip(source, reason)
+            return tally.leftOut.add(source, reason)
+        }
+        if let line { report(.detail(line)) }
+    }
+
+    private func take(_ progress: Ocr_V1_SubmitProgress) {
+        for rejection in progress.rejected {
+            skip(SourceReference(bytes: Array(rejection.source)), rejection.reason)
+        }
+        let now = tally.withLock { tally in
+            let isFirst = tally.accepted == 0
+            tally.batch = progress.batch
+            tally.failed += UInt64(progress.rejected.count)
+            tally.new += progress.newCount
+            tally.known += progress.knownCount
+            tally.sunk += progress.sunkCount
+            tally.changed += progress.changedCount
+            tally.unanswered += progress.unanswered
+            // A chunk of failures alone says nothing about replicas.
+            if progress.chunk > 0, progress.newCount + progress.knownCount + progress.changedCount == 0 { return tally }
+            tally.copies = isFirst ? progress.copies : min(tally.copies, progress.copies)
+            tally.wantedCopies = max(tally.wantedCopies, progress.wantedCopies)
+            return tally
+        }
+        reportTotals(now)
+    }
+
+    private func take(listing progress: Ocr_V1_SubmitProgress) {
+        for object in progress.rejected { skip(SourceReference(bytes: Array(object.source)), object.reason) }
+        let now = tally.withLock { tally in
+            tally.listing = progress.listing
+            tally.listedSkips += UInt64(progress.rejected.count)
+            if !progress.listing.error.isEmpty, tally.brokenOff == nil {
+                tally.brokenOff = SubmissionError(
+                    progress.listing.error, hint: "node doctor tests the connection to S3")
+            }
+            return tally
+        }
+        reportTotals(now)
+    }
+
+    private func reportTotals(_ tally: SubmissionTally) {
+        var now = tally
+        now.addListing()
+        report(.submitting(accepted: now.accepted, skipped: now.skippedTotal))
+    }
+}
+
+/// A chunk that grows until it is full or is sent. Of two threads that send, one waits for the other.
+private final class FillingChunk: Sendable {
+    private struct State {
+        var chunk = Ocr_V1_SubmitChunk()
+        var byteCount = 0
+    }
+
+    private let state = Mutex(State())
+    private let deliver: @Sendable (Ocr_V1_SubmitChunk) -> Void
+
+    /// - Parameter deliver: takes a chunk; may wait.
+    init(deliver: @escaping @Sendable (Ocr_V1_SubmitChunk) -> Void) { self.deliver = deliver }
+
+    func add(_ entry: Ocr_V1_SubmitEntry, byteLimit: Int) {
+        let isFull = state.withLock { state in
+            state.chunk.entries.append(entry)
+            state.byteCount += entry.source.count + entry.failure.detail.utf8.count
+            return state.chunk.entries.count >= Limits.submissionChunkCount || state.byteCount >= byteLimit
+        }
+        if isFull { send() }
+    }
+
+    func send() {
+        state.withLock { state in
+            guard !state.chunk.entries.isEmpty else { return }
+            deliver(state.chunk)
+            state = State()
+        }
+    }
+}

@@ -1,0 +1,69 @@
+// Submitting sources to the cluster.
+
+import ClusterModel
+import FoundationEssentials
+import Reports
+import Results
+import Submission
+import Wire
+
+/// Sources to submit, and the batch that takes them.
+package struct SubmitRequest: Sendable {
+    package let list: SourceList
+    package let recognition: RecognitionRequest
+    /// Nil: the batch with the same sources and options, or a new one.
+    package var batch: String?
+    package var priority: Int32 = 0
+    /// A folder or `s3://` URL that takes the results.
+    package var sink: String?
+    /// Counts without submitting.
+    package var isDryRun: Bool = false
+
+    package init(_ list: SourceList, _ recognition: RecognitionRequest) {
+        self.list = list
+        self.recognition = recognition
+    }
+
+    package func header() throws -> Ocr_V1_SubmitHeader {
+        var header = recognition.header(list.rules)
+        header.batch = batch ?? ""
+        // What comes by standard input cannot be asked for again.
+        if !list.readsInput {
+            let named: [Data] = try (list.sources + [list.manifest].compactMap(\.self)).map {
+                Data(try SourceFeed.absolute($0))
+            }
+            if named.reduce(0, { $0 + $1.count }) <= SubmissionSession.namedByteLimit { header.sources = named }
+        }
+        header.priority = priority
+        header.sink = try sink.map { try SinkResults.absolute($0) } ?? ""
+        header.dryRun = isDryRun
+        return header
+    }
+}
+
+extension OperationContext {
+    /// Submits sources. A submission that broke off is returned too: see `SubmissionTally.shortfall`.
+    package func submit(_ request: SubmitRequest) async throws -> SubmissionTally {
+        let feed = try feed(request.list)
+        let header = try request.header()
+        return try await withNode { try await SubmissionSession(header: header, feed: feed, report: report).run($0) }
+    }
+}
+
+extension SubmissionTally {
+    /// Whether the sources named nothing at all.
+    package var isEmpty: Bool { accepted == 0 && skippedTotal == 0 && brokenOff == nil }
+
+    /// Nil if there were inputs and all are jobs. Throws where there is more to say than the counts do.
+    package func shortfall(isDryRun: Bool) throws -> OperationError.Kind? {
+        let name: String = ShellWord.quoted(batch)
+        try requireFinished(advice: "repeat the complete command, or accept the gap: node batch accept \(name)")
+        if failed > 0, !isDryRun {
+            throw OperationError(
+                "\(HumanText.count(failed)) input\(failed == 1 ? "" : "s") could not be submitted",
+                hint:
+                    "correct the input and submit again; node jobs --batch \(name) --outcome failed lists the failures")
+        }
+        return accepted > 0 && failed == 0 ? nil : .failed
+    }
+}

@@ -1,0 +1,56 @@
+// Jobs that are done although something of their pages is lost, as commands ask for them and tell of them.
+
+import ClusterModel
+import GRPCCore
+import Reports
+import Results
+import Wire
+
+/// How many such jobs there are.
+package struct DamagedJobs: Sendable {
+    package private(set) var count: UInt64 = 0
+    /// Those of them with a page that could not be read at all.
+    package private(set) var incomplete: UInt64 = 0
+
+    /// What a request for jobs names as their outcome to get these.
+    package static let outcome = "damaged"
+
+    /// The command that lists them.
+    package static func command(batch: String?) -> String {
+        "node jobs" + (batch.map { " --batch \(ShellWord.quoted($0))" } ?? "") + " --damaged"
+    }
+
+    /// Whether there are any, in a batch or in all (nil). A node that cannot list them counts none.
+    static func exist(in batch: String?, _ admin: AdminClient, options: CallOptions = .defaults) async throws -> Bool {
+        try await admin.batches(.init(), options: options).batches.contains {
+            $0.counts.damaged > 0 && (batch == nil || $0.counts.name == batch)
+        }
+    }
+
+    /// Counts those of a batch, or of all (nil).
+    package static func counted(in batch: String?, _ admin: AdminClient, options: CallOptions) async throws
+        -> DamagedJobs
+    {
+        guard try await exist(in: batch, admin, options: options) else { return DamagedJobs() }
+        var request = Ocr_V1_JobsRequest()
+        if let batch { request.batch = batch }
+        request.outcome = outcome
+        return try await admin.jobs(request, options: options) { response in
+            var jobs = DamagedJobs()
+            for try await line in response.messages {
+                jobs.count += 1
+                if line.hasUnreadPages { jobs.incomplete += 1 }
+            }
+            return jobs
+        }
+    }
+
+    /// "1 job with unread pages, 2 jobs with damaged pages: node jobs --damaged"; nil where there are none.
+    package func note(batch: String?) -> String? {
+        let kinds: [(count: UInt64, name: String)] = [(incomplete, "unread"), (count - incomplete, "damaged")]
+        let parts = kinds.filter { $0.count > 0 }.map {
+            "\(HumanText.count($0.count)) job\($0.count == 1 ? "" : "s") with \($0.name) pages"
+        }
+        return parts.isEmpty ? nil : "\(parts.joined(separator: ", ")): \(Self.command(batch: batch))"
+    }
+}

@@ -1,0 +1,139 @@
+import ArgumentParser
+import FoundationEssentials
+import Glibc
+import ClusterModel
+import Reports
+import Results
+import Terminal
+import Wire
+
+/// `node batches`.
+package struct BatchesCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "batches", abstract: "List batches.", discussion: "Example: node batches --json")
+
+    @OptionGroup package var client: ClientOptions
+
+    @Flag(help: "Print the result as JSON.")
+    package var json = false
+
+    package init() {}
+
+    package func run() async throws {
+        try await runCommand {
+            let batches = try await client.withNode { try await $0.batches(Ocr_V1_BatchesRequest()).batches }
+            if json {
+                Output.resultLine(JSONValue.object([("batches", .array(batches.map(document)))]).line)
+            } else if batches.isEmpty {
+                Output.message("there are no batches yet; start one with `node submit`")
+            } else {
+                for line in StatusReport.table(of: batches.map(\.counts)) { Output.resultLine(line) }
+                for line in StatusReport.sinkLines(of: batches.map(\.counts)) { Output.resultLine(line) }
+                for batch in batches where batch.hasImproves {
+                    Output.resultLine(
+                        "\(HumanText.printable(batch.counts.name)): second pass of \(HumanText.printable(batch.improves))"
+                    )
+                }
+                for batch in batches where batch.watches > 0 {
+                    Output.resultLine(
+                        "\(HumanText.printable(batch.counts.name)): watches running: "
+                            + "\(HumanText.count(batch.watches)) (node watch ls)")
+                }
+            }
+            return 0
+        }
+    }
+
+    private static func members(_ profile: Profile) -> [(String, JSONValue)] {
+        let known: [(String, JSONValue)] = Profile.options.filter { profile.unknownOptions[$0.name] == nil }.map {
+            option in
+            let text: String = option.text(profile)
+            let value: JSONValue =
+                switch option.kind {
+                case .flag: .bool(text == "true")
+                case .integer: JSONValue(Int(text))
+                case .choice, .text: .known(!text.isEmpty, text)
+                case .list: .array(text.split(separator: ",").map { .text(String($0)) })
+                }
+            return (option.name, value)
+        }
+        return known + profile.unknownOptions.sorted { $0.key < $1.key }.map { ($0.key, .text($0.value)) }
+    }
+
+    private func document(_ batch: Ocr_V1_BatchDetail) -> JSONValue {
+        .object(
+            StatusReport.members(batch.counts) + [("language", .text(batch.language))] + Self.members(batch.profile) + [
+                ("improves", batch.hasImproves ? .text(batch.improves) : .null),
+                ("watches", .unsigned(batch.watches)),
+                ("created", .text(Date(timeIntervalSince1970: Double(batch.createdSeconds)).formatted(.iso8601))),
+            ])
+    }
+}
+
+/// `node batch`.
+package struct BatchCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "batch", abstract: "Manage batches.",
+        subcommands: [BatchRemoveCommand.self, BatchAcceptCommand.self])
+
+    package init() {}
+}
+
+/// `node batch rm`.
+package struct BatchRemoveCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "rm", abstract: "Remove a batch with its jobs, results and second passes, after confirmation.",
+        discussion: "Example: node batch rm letters --yes", aliases: ["remove"])
+
+    @OptionGroup package var client: ClientOptions
+
+    @Argument(help: ArgumentHelp("Batch name.", valueName: "batch"))
+    package var name: String
+
+    @Flag(name: .shortAndLong, help: "Do not ask for confirmation.")
+    package var yes = false
+
+    @Flag(help: "Print the result as JSON.")
+    package var json = false
+
+    package init() {}
+
+    package func run() async throws {
+        try await runCommand {
+            let response = try await client.withNode { admin in
+                let batches = try await admin.batches(Ocr_V1_BatchesRequest()).batches
+                guard let batch = batches.first(where: { $0.counts.name == name }) else {
+                    throw OperationError(
+                        "there is no batch \(HumanText.printable(name))", hint: "see the list: node batches")
+                }
+                if !yes { try confirm(batch.counts) }
+                var request = Ocr_V1_RemoveBatchRequest()
+                request.name = name
+                return try await admin.removeBatch(request)
+            }
+            if json {
+                Output.resultLine(
+                    JSONValue.object([("batch", .text(name)), ("removed", .unsigned(response.count))]).line)
+            } else {
+                Output.resultLine(
+                    "batch \(HumanText.printable(name)) removed with \(HumanText.count(response.count)) jobs")
+            }
+            return 0
+        }
+    }
+
+    private func confirm(_ counts: Ocr_V1_BatchStatus) throws {
+        guard isatty(STDIN_FILENO) == 1 else {
+            throw OperationError(
+                "the removal of batch \(HumanText.printable(name)) was not confirmed", hint: "add --yes", kind: .refused
+            )
+        }
+        Output.message(
+            "Remove batch \(HumanText.printable(name)) with \(HumanText.count(counts.total)) jobs, "
+                + "\(HumanText.count(counts.done)) of them done? [y/N]")
+        let answer = readLine()?.lowercased() ?? ""
+        guard answer == "y" || answer == "yes" else {
+            throw OperationError("nothing was removed", kind: .refused)
+        }
+    }
+}

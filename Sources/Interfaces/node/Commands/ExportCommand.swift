@@ -1,0 +1,178 @@
+import ArgumentParser
+import ClusterModel
+import GRPCCore
+import Glibc
+import Operations
+import Reports
+import Results
+import Submission
+
+/// `node export`.
+package struct ExportCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "export", abstract: "Export the results of a batch.",
+        discussion: """
+            Each job is exported once, in source order. Single-file formats: jsonl and csv (one job per line), \
+            opensearch (a _bulk request body, one document per page), dolma (one document per source) and sqlite (with \
+            a full-text index). Folder formats, with one file per source: text, hocr, alto, tsv, words and pdf.
+
+            Every export comes with a manifest (counts, digests and versions) and a list of failures that you can pass \
+            to submit --manifest: FILE.manifest.json and FILE.failures.jsonl next to a file, or manifest.json and \
+            failures.jsonl inside a folder.
+
+            If jobs are still pending, nothing is written and the exit status is 2. If jobs failed, were cancelled or \
+            are missing a page, they are marked in the output and the exit status is 2. Use --partial to accept both.
+
+            Rerun the same command to resume an interrupted export. Repeating a finished export writes the same bytes.
+
+            A batch with a sink is read from the sink. Use --from to read a sink without a cluster, with --batch if it \
+            holds several batches.
+
+            Example: node export --batch letters --format csv -o letters.csv
+            """)
+
+    @OptionGroup package var client: ClientOptions
+
+    @Option(help: ArgumentHelp("Batch name.", valueName: "name"))
+    package var batch: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Export from a sink without a cluster: s3://bucket/prefix or a folder.", valueName: "place"))
+    package var from: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Output format: jsonl, csv, opensearch, dolma or sqlite; or a folder of text, hocr, alto, tsv, "
+                + "words or pdf.",
+            valueName: "format"))
+    package var format: String = "jsonl"
+
+    @Option(
+        name: .shortAndLong,
+        help: ArgumentHelp(
+            "Output path or s3://bucket/key (default: -, standard output). NAME.zst is compressed; for a "
+                + "folder format, NAME.tar is a single archive.", valueName: "path"))
+    package var output: String?
+
+    @Option(help: ArgumentHelp("Compression: zstd. Implied by a path that ends in .zst.", valueName: "method"))
+    package var compress: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Sort order of the sources: bytes (1, 10, 2) or natural (1, 2, 10).", valueName: "order"))
+    package var order: String = SourceOrder.bytes.rawValue
+
+    @Option(help: ArgumentHelp("OpenSearch index name (default: derived from the batch name).", valueName: "name"))
+    package var index: String?
+
+    @Flag(help: "Write one line per paragraph and join words hyphenated at line ends.")
+    package var paragraphs = false
+
+    @Flag(help: "Write CSV for Excel: add a byte order mark, and prefix text that looks like a formula with '.")
+    package var excel = false
+
+    @Option(help: ArgumentHelp("Path for the manifest when exporting to standard output.", valueName: "file"))
+    package var manifest: String?
+
+    @Option(help: ArgumentHelp("Path for the list of failures when exporting to standard output.", valueName: "file"))
+    package var failures: String?
+
+    @Flag(help: "Upload a folder format to S3 as one object per file instead of a tar archive.")
+    package var unpacked = false
+
+    @Flag(help: "Allow an export with missing jobs or pages.")
+    package var partial = false
+
+    package init() {}
+
+    package func validate() throws {
+        if batch == nil, from == nil { throw ValidationError("Specify --batch, or a sink with --from.") }
+        guard let format = ExportFormat(rawValue: format) else {
+            let names = ExportFormat.allCases.map(\.rawValue).joined(separator: ", ")
+            throw ValidationError("unknown format '\(format)'; expected one of \(names).")
+        }
+        guard let order = SourceOrder(rawValue: order) else {
+            throw ValidationError("unknown order '\(order)'; expected one of bytes, natural.")
+        }
+        if order == .natural, format.tree != nil {
+            throw ValidationError("--order applies only to single-file formats.")
+        }
+        if let compress, compress != "zstd" {
+            throw ValidationError("unknown compression '\(compress)'; expected zstd.")
+        }
+        if compress != nil, format == .sqlite { throw ValidationError("--format sqlite cannot be compressed.") }
+        if unpacked, format.tree == nil || !(output?.hasPrefix("s3://") ?? false) {
+            throw ValidationError("--unpacked requires a folder format and an s3:// output.")
+        }
+        if excel, format != .csv { throw ValidationError("--excel requires --format csv.") }
+        if paragraphs, format != .text { throw ValidationError("--paragraphs requires --format text.") }
+        if index != nil, format != .opensearch { throw ValidationError("--index requires --format opensearch.") }
+        if let index, index != ExportFormat.indexName(index) {
+            throw ValidationError(
+                "'\(index)' is not a valid index name; try '\(ExportFormat.indexName(index))'.")
+        }
+    }
+
+    package func run() async throws {
+        try await runCommand {
+            var request = ExportRequest(batch: batch, plan: try plan(), acceptsPartial: partial)
+            request.sink = from
+            if let output, output.hasPrefix("s3://") {
+                request.object = SourceReference(bytes: RawArguments.process.bytes(of: output))
+            }
+            let tally = try await client.context().export(request, stream: try OutputFile(path: nil))
+            report(tally, batch: from == nil ? batch : nil)
+            return tally.lackingCount > 0 && !partial ? OperationError.Kind.incomplete.exitStatus : 0
+        }
+    }
+
+    /// - Parameter batch: the one in the cluster; nil for results of a sink alone.
+    private func report(_ tally: ExportTally, batch: String?) {
+        if Terminal.isInteractive(STDERR_FILENO) { Output.draw("") }
+        Output.message(tally.summary)
+        if let counts = tally.damageCounts {
+            Output.message(counts + (batch.map { ": \(DamagedJobs.command(batch: $0))" } ?? ""))
+        }
+        if let note = PoorPages.note(UInt64(tally.poorPageCount), batch: batch, isListed: batch != nil) {
+            Output.message(note)
+        }
+    }
+
+    /// What the options ask for. Throws bad usage for what does not go together.
+    func plan() throws -> ExportPlan {
+        // `validate` has looked at it.
+        guard let format = ExportFormat(rawValue: format) else { throw OperationError("no format", kind: .badUsage) }
+        let arguments = RawArguments.process
+        let isRemote = output?.hasPrefix("s3://") ?? false
+        let path = output.flatMap { $0 == "-" || isRemote ? nil : arguments.bytes(of: $0) }
+        if output == nil, !format.isStream {
+            throw OperationError(
+                "the format \(format.rawValue) needs an output path", hint: "add -o PATH, or -o - for standard output",
+                kind: .badUsage)
+        }
+        if path != nil || isRemote, manifest != nil || failures != nil {
+            throw OperationError(
+                "--manifest and --failures apply only to an export to standard output",
+                hint: "other exports write both files next to the output, or inside the folder", kind: .badUsage)
+        }
+        let name = output ?? ""
+        var plan = ExportPlan(format: format, path: path)
+        plan.isCompressed = compress == "zstd" || (name.hasSuffix(".zst") && format != .sqlite)
+        let isArchive = name.hasSuffix(".tar") || name.hasSuffix(".tar.zst") || isRemote || name == "-"
+        plan.isPacked = format.tree != nil && isArchive && !unpacked
+        if plan.isCompressed, format.tree != nil, !plan.isPacked {
+            throw OperationError(
+                "a folder cannot be compressed",
+                hint: "write an archive instead: -o \(name.isEmpty ? "NAME" : name).tar.zst", kind: .badUsage)
+        }
+        plan.index = index
+        plan.isNatural = order == SourceOrder.natural.rawValue
+        plan.isForExcel = excel
+        plan.hasParagraphs = paragraphs
+        plan.manifestPath = manifest.map { arguments.bytes(of: $0) }
+        plan.failuresPath = failures.map { arguments.bytes(of: $0) }
+        return plan
+    }
+
+}

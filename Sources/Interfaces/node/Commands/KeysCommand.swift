@@ -1,0 +1,210 @@
+// `node keys`: exchanges the key of a running cluster without an interruption (add everywhere, use, remove).
+
+import ArgumentParser
+import ClusterModel
+import FoundationEssentials
+import Operations
+import Results
+import Terminal
+import Wire
+
+/// `node keys`.
+package struct KeysCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "keys", abstract: "List and rotate cluster keys without downtime.",
+        discussion: """
+            To rotate the key, add the new key, use it, then remove the old one. Each step applies to every member. If \
+            a member is unreachable, nothing changes unless you pass --force.
+
+            Exit status: 0 applied on every member; 1 failed; 2 not applied on some members; 3 refused, nothing \
+            changed.
+
+            Example: node keygen new.key && node keys add new.key && node keys list
+            """,
+        subcommands: [KeysListCommand.self, KeysAddCommand.self, KeysUseCommand.self, KeysRemoveCommand.self])
+
+    package init() {}
+}
+
+/// What all of them take.
+package struct KeysOptions: ParsableArguments {
+    @OptionGroup package var client: ClientOptions
+
+    @Flag(help: "Print the result as JSON.")
+    package var json = false
+
+    package init() {}
+
+    func run(_ request: Ocr_V1_KeysRequest, verb: String?) async throws -> Int32 {
+        let report = KeysReport(try await client.withNode { try await $0.keys(request) }, verb: verb)
+        if json {
+            Output.resultLine(report.json.line)
+        } else {
+            for line in report.lines { Output.resultLine(line) }
+            for line in report.failureLines { Output.message(line) }
+        }
+        return report.exitCode
+    }
+}
+
+package struct KeysListCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "list", abstract: "Show which keys the members accept and which they send with.",
+        discussion: "Example: node keys list")
+
+    @OptionGroup package var options: KeysOptions
+
+    package init() {}
+
+    package func run() async throws {
+        try await runCommand {
+            var request = Ocr_V1_KeysRequest()
+            request.list = true
+            return try await options.run(request, verb: nil)
+        }
+    }
+}
+
+package struct KeysAddCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "add", abstract: "Install an additional key on every member.",
+        discussion: "Example: node keys add new.key")
+
+    @Argument(help: "Key file created by `node keygen`.") package var file: String
+    @Flag(help: "Continue even if some members are unreachable.") package var force = false
+    @OptionGroup package var options: KeysOptions
+
+    package init() {}
+
+    package func run() async throws {
+        try await runCommand {
+            let key = try KeyFile.read(file)
+            var request = Ocr_V1_KeysRequest()
+            request.add = Data(key.bytes)
+            request.force = force
+            return try await options.run(request, verb: "accept key \(key.digest)")
+        }
+    }
+}
+
+package struct KeysUseCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "use", abstract: "Make an installed key the one that every member sends with.",
+        discussion: "Example: node keys use 5f0c21aa")
+
+    @OptionGroup package var target: KeyTarget
+    @OptionGroup package var options: KeysOptions
+
+    package init() {}
+
+    package func run() async throws {
+        try await runCommand {
+            var request = target.request
+            request.use = target.digest
+            return try await options.run(request, verb: "send with key \(target.digest)")
+        }
+    }
+}
+
+package struct KeysRemoveCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "remove", abstract: "Revoke a key on every member.",
+        discussion: "Example: node keys remove 5f0c21aa")
+
+    @OptionGroup package var target: KeyTarget
+    @OptionGroup package var options: KeysOptions
+
+    package init() {}
+
+    package func run() async throws {
+        try await runCommand {
+            var request = target.request
+            request.remove = target.digest
+            return try await options.run(request, verb: "no longer accept key \(target.digest)")
+        }
+    }
+}
+
+/// The key that is meant, by its digest.
+package struct KeyTarget: ParsableArguments {
+    @Argument(help: "Key digest as shown by `node keys list`, or a unique prefix of it.")
+    package var digest: String
+
+    @Flag(help: "Continue even if some members are unreachable.") package var force = false
+
+    /// Hexadecimal digits of a digest.
+    private static let digitCount = 16
+
+    package init() {}
+
+    package func validate() throws {
+        guard (1...Self.digitCount).contains(digest.utf8.count), digest.allSatisfy({ $0.isASCII && $0.isHexDigit })
+        else {
+            throw ValidationError(
+                "'\(digest)' is not a key digest: expected at most 16 hexadecimal digits; see `node keys list`.")
+        }
+    }
+
+    var request: Ocr_V1_KeysRequest {
+        var request = Ocr_V1_KeysRequest()
+        request.force = force
+        return request
+    }
+}
+
+/// What the members answered about their keys.
+package struct KeysReport: Sendable {
+    private let response: Ocr_V1_KeysResponse
+    /// What the members were told to do, "send with key 5f0c…"; nil when they were only asked.
+    private let verb: String?
+
+    package init(_ response: Ocr_V1_KeysResponse, verb: String?) {
+        self.response = response
+        self.verb = verb
+    }
+
+    /// 0: all members; 2: some did not (or did not answer); 3: none did.
+    package var exitCode: Int32 {
+        if response.failures.isEmpty { return 0 }
+        return verb != nil && response.changed == 0 ? 3 : 2
+    }
+
+    package var json: JSONValue {
+        .object([
+            (
+                "keys",
+                .array(
+                    response.keys.map { key in
+                        .object([
+                            ("digest", .text(key.digest)), ("accepted_by", .unsigned(key.acceptedBy)),
+                            ("used_by", .unsigned(key.usedBy)),
+                        ])
+                    })
+            ),
+            ("members", .unsigned(response.members)),
+            ("changed", verb == nil ? .null : .unsigned(response.changed)),
+            (
+                "failures",
+                .array(
+                    response.failures.map { .object([("node", .text($0.node)), ("reason", .text($0.reason))]) })
+            ),
+        ])
+    }
+
+    /// The table, under what was done.
+    package var lines: [String] {
+        var table = TextTable([.text("KEY"), .text("ACCEPTED BY"), .text("USED BY")])
+        for key in response.keys {
+            table.add([
+                HumanText.printable(key.digest), "\(key.acceptedBy) of \(response.members)",
+                "\(key.usedBy) of \(response.members)",
+            ])
+        }
+        let done = verb.map { ["\(response.changed) of \(response.members) members now \($0)"] } ?? []
+        return done + table.lines
+    }
+
+    package var failureLines: [String] {
+        response.failures.map { "\(HumanText.printable($0.node)): \(HumanText.printable($0.reason))" }
+    }
+}

@@ -1,0 +1,184 @@
+import ArgumentParser
+import FoundationEssentials
+import ClusterModel
+import Results
+import Submission
+import Wire
+
+/// `node retry`.
+package struct RetryCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "retry", abstract: "Requeue jobs.",
+        discussion: "Example: node retry --batch letters --failed")
+
+    @OptionGroup package var client: ClientOptions
+
+    @Option(help: ArgumentHelp("Batch name.", valueName: "name"))
+    package var batch: String?
+
+    @Flag(help: "Only failed jobs.")
+    package var failed = false
+
+    @Argument(help: ArgumentHelp("Job IDs or sources.", valueName: "job"))
+    package var jobs: [String] = []
+
+    @Flag(help: "Print the result as JSON.")
+    package var json = false
+
+    package init() {}
+
+    package func validate() throws {
+        if jobs.isEmpty, batch == nil, !failed {
+            throw ValidationError("Specify jobs, --batch, or --failed for all failed jobs.")
+        }
+    }
+
+    package func run() async throws {
+        try await runCommand {
+            let targets = try JobTargets(jobs)
+            let response = try await client.withNode { admin in
+                var request = Ocr_V1_RetryRequest()
+                if let batch { request.batch = batch }
+                request.onlyFailed = failed
+                request.jobs = targets.jobs
+                request.sources = targets.sources
+                return try await admin.retry(request)
+            }
+            return CountText.report(response, name: "retried", verb: "requeued", json: json)
+        }
+    }
+}
+
+/// `node cancel`.
+package struct CancelCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "cancel", abstract: "Cancel unfinished jobs.",
+        discussion: "Example: node cancel --batch letters")
+
+    @OptionGroup package var client: ClientOptions
+
+    @Option(help: ArgumentHelp("Batch name.", valueName: "name"))
+    package var batch: String?
+
+    @Argument(help: ArgumentHelp("Job IDs or sources.", valueName: "job"))
+    package var jobs: [String] = []
+
+    @Flag(help: "Print the result as JSON.")
+    package var json = false
+
+    package init() {}
+
+    package func validate() throws {
+        if jobs.isEmpty, batch == nil { throw ValidationError("Specify jobs or --batch.") }
+    }
+
+    package func run() async throws {
+        try await runCommand {
+            let targets = try JobTargets(jobs)
+            let response = try await client.withNode { admin in
+                var request = Ocr_V1_CancelRequest()
+                if let batch { request.batch = batch }
+                request.jobs = targets.jobs
+                request.sources = targets.sources
+                return try await admin.cancel(request)
+            }
+            return CountText.report(response, name: "cancelled", verb: "cancelled", json: json)
+        }
+    }
+}
+
+/// `node relabel`.
+package struct RelabelCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "relabel", abstract: "Change the language of submitted jobs.",
+        discussion: """
+            Unfinished jobs change immediately. Finished jobs change only with --redo, which runs them again.
+
+            Example: node relabel --language deu --match '*/letters/*'
+            """)
+
+    @OptionGroup package var client: ClientOptions
+
+    @Option(
+        name: [.long, .customShort("l"), .customLong("lang")],
+        help: ArgumentHelp("New language, such as eng, deu+eng or auto.", valueName: "language"))
+    package var language: String
+
+    @Option(
+        help: ArgumentHelp(
+            "Pattern that must match the whole source: * matches anything, ? matches one byte.",
+            valueName: "pattern"))
+    package var match: String
+
+    @Option(help: ArgumentHelp("Batch name (default: all batches).", valueName: "name"))
+    package var batch: String?
+
+    @Flag(help: "Also change finished jobs and run them again.")
+    package var redo = false
+
+    @Flag(help: "Print the result as JSON.")
+    package var json = false
+
+    package init() {}
+
+    package func validate() throws {
+        try LanguageOption.check(language)
+        if match.isEmpty { throw ValidationError("--match needs a pattern; '*' matches every source.") }
+    }
+
+    package func run() async throws {
+        try await runCommand {
+            let pattern = RawArguments.process.bytes(of: match)
+            let response = try await client.withNode { admin in
+                var request = Ocr_V1_RelabelRequest()
+                if let batch { request.batch = batch }
+                request.language = language
+                request.pattern = Data(pattern)
+                request.redo = redo
+                return try await admin.relabel(request)
+            }
+            return CountText.report(response, name: "relabelled", verb: "relabelled", json: json)
+        }
+    }
+}
+
+/// The jobs of a command line, by key where a text is one, else by source.
+struct JobTargets: Sendable {
+    var jobs: [String] = []
+    var sources: [Data] = []
+
+    init(_ texts: [String]) throws {
+        for text in texts {
+            let target = try JobTarget(text)
+            if let job = target.job { jobs.append(job) } else { sources.append(Data(target.source)) }
+        }
+    }
+}
+
+enum CountText {
+    /// Writes how many records changed; the exit code is 1 when something was not found, 2 when not everybody answered.
+    static func report(_ response: Ocr_V1_CountResponse, name: String, verb: String, json: Bool) -> Int32 {
+        if json {
+            Output.resultLine(
+                JSONValue.object([
+                    (name, .unsigned(response.count)), ("not_found", .array(response.notFound.map { .text($0) })),
+                    ("unknown_shards", .unsigned(response.unknownShards)),
+                ]).line)
+        } else {
+            let noun = response.count == 1 ? "job" : "jobs"
+            Output.resultLine("\(HumanText.count(response.count)) \(noun) \(verb)")
+        }
+        for text in response.notFound {
+            Output.failure(
+                OperationError("there is no job \(HumanText.printable(text))", hint: "see the list: node jobs"))
+        }
+        if response.unknownShards > 0 {
+            Output.failure(
+                OperationError(
+                    "\(response.unknownShards) shards did not respond: their jobs were not changed",
+                    hint: "rerun the command when `node status` shows the work as complete"))
+            return 2
+        }
+        return response.notFound.isEmpty ? 0 : 1
+    }
+}

@@ -1,0 +1,70 @@
+// The events of operations in a terminal.
+
+import ClusterModel
+import Glibc
+import Operations
+import Results
+import Synchronization
+import Terminal
+import Wire
+
+extension Output {
+    private static let isInteractive: Bool = Terminal.isInteractive(STDERR_FILENO)
+    private static let barWidth: Int = 30
+
+    /// Prints an event to standard error. `watching` and `progress` are left to their commands.
+    ///
+    /// - Parameter showsProgress: whether running totals are drawn in a terminal.
+    static func show(_ event: OperationEvent, showsProgress: Bool = true) {
+        func update(_ text: @autoclosure () -> String) { if showsProgress, isInteractive { draw(text()) } }
+        switch event {
+        case .note(let text): message("note: \(text)")
+        case .warning(let text): message("warning: \(text)")
+        case .waiting(let text): message("waiting: \(text)")
+        case .detail(let text): message(text)
+        case .submitting(let accepted, let skipped):
+            update("\(HumanText.count(accepted)) submitted, \(HumanText.count(skipped)) skipped")
+        case .exporting(let rows, let total):
+            update("\(ProgressText.bar(finished: rows, total: total, width: barWidth))  \(HumanText.count(rows)) jobs")
+        case .listing(let found): update("\(HumanText.count(UInt64(found))) images found")
+        case .sampling(let models, let ended, let total):
+            let bar: String = ProgressText.bar(finished: UInt64(ended), total: UInt64(total), width: barWidth)
+            update("\(bar)  \(models): \(ended) of \(total) sample images")
+        case .phaseEnded: endProgress()
+        case .watching, .progress: break
+        }
+    }
+}
+
+/// Shows how far the jobs are: a bar in a terminal, and few plain lines elsewhere, since those go to logs.
+final class WaitDisplay: Sendable {
+    private let interval: Duration
+    private let nextLine: Mutex<ContinuousClock.Instant>
+
+    /// - Parameters:
+    ///   - interval: between two plain lines.
+    ///   - delay: before the first.
+    init(interval: Duration, delay: Duration = .zero) {
+        self.interval = interval
+        nextLine = Mutex(.now + delay)
+    }
+
+    func show(_ event: OperationEvent) {
+        guard case .progress(let progress) = event else { return Output.show(event) }
+        if Terminal.isInteractive(STDERR_FILENO) { return Output.draw(Self.bar(progress)) }
+        nextLine.withLock { next in
+            guard !progress.finished, .now >= next else { return }
+            next = .now + interval
+            Output.message(progress.summary)
+        }
+    }
+
+    static func bar(_ progress: Ocr_V1_WaitProgress) -> String {
+        let finished = progress.done + progress.failed + progress.cancelled
+        let total = finished + progress.pending + progress.running
+        let bar = ProgressText.bar(finished: finished, total: total, width: 30)
+        let left = HumanText.duration(progress.hasEtaSeconds ? progress.etaSeconds : nil)
+        let text = "\(bar)  \(progress.summary)" + (progress.finished ? "" : "  \(left) left")
+        return String(text.prefix(Terminal.width(STDERR_FILENO) - 1))
+    }
+}

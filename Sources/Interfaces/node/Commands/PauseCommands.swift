@@ -1,0 +1,79 @@
+import ArgumentParser
+import Operations
+import Results
+import Wire
+
+/// `node pause`.
+package struct PauseCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "pause", abstract: "Stop starting jobs; running jobs finish and the node stays in the cluster.",
+        discussion: "Example: node pause")
+
+    @OptionGroup package var options: PauseOptions
+
+    package init() {}
+
+    package func run() async throws {
+        try await options.run { try await $0.pause($1) }
+    }
+}
+
+/// `node resume`.
+package struct ResumeCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "resume", abstract: "Resume work after a pause.", discussion: "Example: node resume")
+
+    @OptionGroup package var options: PauseOptions
+
+    package init() {}
+
+    package func run() async throws {
+        try await options.run { try await $0.resume($1) }
+    }
+}
+
+/// What both take.
+package struct PauseOptions: ParsableArguments {
+    @OptionGroup package var client: ClientOptions
+
+    @Argument(
+        help: ArgumentHelp("Node name or ID (default: the local node).", valueName: "node"))
+    package var node: String?
+
+    @Flag(help: "Apply to all nodes.")
+    package var cluster = false
+
+    @Flag(help: "Print the result as JSON.")
+    package var json = false
+
+    package init() {}
+
+    package func validate() throws {
+        if node != nil, cluster { throw ValidationError("Specify a node or --cluster, not both.") }
+    }
+
+    func run(
+        _ call: @Sendable (AdminClient, Ocr_V1_PauseRequest) async throws -> Ocr_V1_PauseResponse
+    ) async throws {
+        try await runCommand {
+            let response = try await client.withNode { admin in
+                var request = Ocr_V1_PauseRequest()
+                if let node { request.node = node }
+                request.cluster = cluster
+                return try await call(admin, request)
+            }
+            if json {
+                Output.resultLine(
+                    JSONValue.object([
+                        ("paused", .bool(response.paused)), ("changed", .bool(response.changed)),
+                        ("running", .unsigned(response.running)),
+                    ]).line)
+            } else {
+                let state = response.paused ? "paused" : "taking work"
+                let running = response.paused && response.running > 0 ? "; \(response.running) jobs still running" : ""
+                Output.resultLine((response.changed ? state : "already \(state)") + running)
+            }
+            return 0
+        }
+    }
+}

@@ -1,0 +1,81 @@
+import ArgumentParser
+import ClusterConfiguration
+import ClusterModel
+import Glibc
+import OCR
+import Operations
+import Readers
+import Results
+import Submission
+
+/// `node plan`.
+package struct PlanCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "plan", abstract: "Estimate time, cost and confidence from a sample.",
+        discussion: """
+            Lists all sources and recognises a sample on this machine with the installed models (fast) and, if \
+            present, with tessdata_best (best). Nothing is submitted and no node is required. If a busy node shares \
+            this machine's cores, the time estimate will be too high. --reader runs on the \
+            sample's low-confidence pages, and its usual charges apply.
+
+            Example: node plan s3://scans/1914/ --language deu --cost-per-hour 0.17 --machines 50
+            """)
+
+    @Argument(
+        help: ArgumentHelp(
+            "Files, directories, s3://bucket/prefix, http(s)://…, or - to read one source per line from standard input.",
+            valueName: "source"))
+    package var sources: [String] = []
+
+    @OptionGroup package var client: ClientOptions
+
+    @Option(help: ArgumentHelp("Number of images to sample, 1 to 100000.", valueName: "n"))
+    package var sample = 200
+
+    @OptionGroup package var recognition: RecognitionOptions<PlanFlags>
+
+    @Option(help: ArgumentHelp("A list of sources, as for `node submit`.", valueName: "file"))
+    package var manifest: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Number of worker processes (default: one per available core).", valueName: "n"))
+    package var workers: Int?
+
+    @Option(help: ArgumentHelp("Number of machines like this one to estimate for.", valueName: "n"))
+    package var machines = 1
+
+    @Option(help: ArgumentHelp("Hourly cost of one machine in dollars (default: cost_per_hour).", valueName: "dollars"))
+    package var costPerHour: Double?
+
+    @Flag(help: "Print the result as JSON.")
+    package var json = false
+
+    package init() {}
+
+    package func validate() throws {
+        if sources.isEmpty, manifest == nil { throw ValidationError("Specify a SOURCE or --manifest.") }
+        if !(1...100_000).contains(sample) { throw ValidationError("--sample must be 1 to 100000.") }
+        if !(1...1_000_000).contains(machines) { throw ValidationError("--machines must be 1 to 1000000.") }
+        if let workers, !(1...Limits.workerCount).contains(workers) {
+            throw ValidationError("--workers must be 1 to \(Limits.workerCount).")
+        }
+        do { _ = try Profile.standard.applying(recognition.profile.asked) } catch { throw ValidationError("\(error).") }
+        if let costPerHour, !(0...Limits.costPerHour).contains(costPerHour) {
+            throw ValidationError("--cost-per-hour must be 0 to \(Int(Limits.costPerHour)).")
+        }
+    }
+
+    package func run() async throws {
+        try await runCommand {
+            var request = PlanRequest(try recognition.byPath.list(sources, manifest: manifest), recognition.request)
+            (request.sampleCount, request.workers, request.machines, request.costPerHour) = (
+                sample, workers, machines, costPerHour
+            )
+            let report = try await client.context { Output.show($0, showsProgress: !json) }.plan(request)
+            Output.result(json ? report.json.line + "\n" : report.text)
+            return report.hasForecast ? 0 : 1
+        }
+    }
+
+}

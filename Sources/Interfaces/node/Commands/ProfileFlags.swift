@@ -1,0 +1,84 @@
+// A flag for each row of `Profile.options`.
+//
+// ArgumentParser finds a command's flags by reflection and fills them by decoding. This type does both by hand, so that its
+// flags come from the table.
+
+import ArgumentParser
+import ClusterModel
+
+/// Which options a command has no flag for.
+package protocol FlagScope {
+    static var omitted: Set<String> { get }
+}
+
+/// `submit`.
+package enum AllFlags: FlagScope { package static let omitted: Set<String> = [] }
+
+/// `run` and `redo`, whose outputs follow from elsewhere.
+package enum PageFlags: FlagScope { package static let omitted: Set<String> = ["outputs"] }
+
+/// `plan`, which tries both sets of models.
+package enum PlanFlags: FlagScope { package static let omitted: Set<String> = ["outputs", "models"] }
+
+/// The recognition options of a command line.
+package struct ProfileFlags<Scope: FlagScope>: ParsableArguments, CustomReflectable {
+    private struct Key: CodingKey {
+        let stringValue: String
+        var intValue: Int? { nil }
+
+        init(stringValue: String) { self.stringValue = stringValue }
+        init?(intValue: Int) { nil }
+    }
+
+    /// What was given, by the names of `Profile.options`.
+    private(set) var asked: [String: String] = [:]
+
+    private static var options: [Profile.Option] { Profile.options.filter { !Scope.omitted.contains($0.name) } }
+
+    package init() {}
+
+    package init(from decoder: any Decoder) throws {
+        let values = try decoder.container(keyedBy: Key.self)
+        for option in Self.options {
+            let key = Key(stringValue: option.name)
+            switch option.kind {
+            case .flag:
+                asked[option.name] = try values.decode(Flag<Bool?>.self, forKey: key).wrappedValue.map { String($0) }
+            case .integer:
+                asked[option.name] = try values.decode(Option<UInt32?>.self, forKey: key).wrappedValue.map {
+                    String($0)
+                }
+            case .choice, .text: asked[option.name] = try values.decode(Option<String?>.self, forKey: key).wrappedValue
+            case .list:
+                asked[option.name] = try values.decode(Option<String?>.self, forKey: key).wrappedValue.flatMap {
+                    $0.isEmpty ? nil : $0
+                }
+            }
+        }
+    }
+
+    package var customMirror: Mirror { Mirror(self, children: Self.options.map { ("_" + $0.name, Self.argument($0)) }) }
+
+    /// Numbers and lists are left to the node, which refuses them with exit status 3.
+    package func validate() throws {
+        for option in Self.options {
+            guard let value = asked[option.name], !option.accepts(value) else { continue }
+            switch option.kind {
+            case .choice, .text: throw ValidationError("--\(option.flag): \(option.refusal(value)).")
+            case .flag, .integer, .list: break
+            }
+        }
+    }
+
+    private static func argument(_ option: Profile.Option) -> Any {
+        let name: NameSpecification = .customLong(option.flag)
+        func help(_ value: String?) -> ArgumentHelp { ArgumentHelp(option.help, valueName: value) }
+        return switch option.kind {
+        case .flag: Flag<Bool?>(name: name, inversion: .prefixedNo, help: help(nil))
+        case .integer: Option<UInt32?>(name: name, help: help("n"))
+        case .choice: Option<String?>(name: name, help: help(option.name))
+        case .list: Option<String?>(name: name, help: help("text,…"))
+        case .text: Option<String?>(name: name, help: help("name"))
+        }
+    }
+}

@@ -1,0 +1,146 @@
+// `node readers`: second readers of this machine (docs/guides/fallback-engines.md). Works without a running node.
+
+import ArgumentParser
+import ClusterConfiguration
+import ClusterModel
+import FoundationEssentials
+import NodeSupport
+import Operations
+import Readers
+import Results
+import SystemSupport
+
+package struct ReadersCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "readers", abstract: "Manage readers: fallback OCR engines for low-confidence pages.",
+        discussion: "Example: node readers install paddle",
+        subcommands: [ReadersListCommand.self, ReadersInstallCommand.self, ReadersTestCommand.self],
+        defaultSubcommand: ReadersListCommand.self)
+
+    package init() {}
+}
+
+extension ClientOptions {
+    /// The readers of the node that is meant. Throws `OperationError`.
+    fileprivate func readers() throws -> [ReaderDefinition] {
+        let configuration = try NodeConfiguration.found(flag: config)
+        let share = MachineShare.current()
+        return ReaderSettings.definitions(
+            configuration, dataDirectory: try self.context().absoluteDataDirectory(),
+            slots: configuration.workerCount(cores: share.workerCount), share: share)
+    }
+}
+
+struct ReadersListCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "list", abstract: "List the readers on this machine.", discussion: "Example: node readers list")
+
+    @OptionGroup var client: ClientOptions
+    @Flag(help: "Print the result as JSON.") var json = false
+
+    func run() async throws {
+        try await runCommand {
+            let definitions = try client.readers()
+            if json {
+                let readers = definitions.map { definition in
+                    JSONValue.object([
+                        ("reader", .text(definition.name)), ("place", .text(definition.place)),
+                        ("parallel", JSONValue(definition.parallelCount)),
+                        ("languages", .array(definition.languages.sorted().map { .text($0) })),
+                    ])
+                }
+                Output.resultLine(JSONValue.object([("readers", .array(readers))]).line)
+                return 0
+            }
+            for definition in definitions {
+                let languages =
+                    definition.languages.isEmpty ? "all languages" : "\(definition.languages.count) languages"
+                Output.resultLine(
+                    "\(definition.name): \(definition.place), \(definition.parallelCount) at a time, \(languages)")
+            }
+            if definitions.isEmpty {
+                Output.message(
+                    "no readers; run `node readers install paddle`, or configure one in [readers.NAME]")
+            }
+            return 0
+        }
+    }
+}
+
+struct ReadersInstallCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "install", abstract: "Install a reader in the data directory. Available: paddle.",
+        discussion: """
+            Creates a virtual environment (Python 3.11 or newer) with pinned versions and downloads about 100 MB from \
+            PyPI. Restart a running node afterwards.
+
+            Example: node readers install paddle
+            """)
+
+    @Argument(help: "Reader name.") var name: String
+    @OptionGroup var client: ClientOptions
+
+    func validate() throws {
+        guard name == PaddleInstallation.name else {
+            throw ValidationError("'\(name)' cannot be installed; expected \(PaddleInstallation.name).")
+        }
+    }
+
+    func run() async throws {
+        try await runCommand {
+            let installation = PaddleInstallation(dataDirectory: try client.context().absoluteDataDirectory())
+            do {
+                try await BlockingQueue("install").run {
+                    try installation.install { Output.message("\($0)…") }
+                }
+            } catch let error as InstallationError {
+                throw OperationError(error.message, hint: error.hint)
+            }
+            Output.resultLine("\(name) is installed in \(installation.directory)")
+            Output.message("test it: node readers test \(name) PAGE.png; then restart the node")
+            return 0
+        }
+    }
+}
+
+struct ReadersTestCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "test", abstract: "Run a reader on one page and print the text.",
+        discussion: "Example: node readers test paddle page.png")
+
+    @Argument(help: "Reader name.") var name: String
+    @Argument(help: "A PNG or JPEG file.") var page: String
+    @Option(help: "Language of the page, as a Tesseract language code.") var language = ""
+    @OptionGroup var client: ClientOptions
+
+    func run() async throws {
+        try await runCommand {
+            let definitions = try client.readers()
+            guard var definition = definitions.first(where: { $0.name == name }) else {
+                let names = definitions.map(\.name).joined(separator: ", ")
+                throw OperationError(
+                    "there is no reader '\(name)' on this machine",
+                    hint: names.isEmpty ? "node readers install paddle" : "available: \(names)", kind: .refused)
+            }
+            let path = DataDirectories.absolute(page)
+            if case .command(var command) = definition.access {
+                command.readable.append(path)
+                definition.access = .command(command)
+            }
+            let reader = SecondReader(
+                definition, directory: nil, conditions: ReaderSettings.conditions(ProcessInfo.processInfo.environment))
+            defer { reader.stop() }
+            do throws(ReaderFailure) {
+                let reading = try await reader.read(ReaderPage(path: path, language: language))
+                Output.resultLine(reading.text)
+                let confidence = reading.confidence.map { ", confidence \(Int($0.rounded()))" } ?? ""
+                let cost = reading.costMicros > 0 ? ", \(Double(reading.costMicros) / 1e6) dollars" : ""
+                Output.message("\(Double(reading.milliseconds) / 1_000) s\(confidence)\(cost)")
+            } catch {
+                throw OperationError(
+                    "\(name) did not read the page: \(error.text)", hint: "see docs/guides/fallback-engines.md")
+            }
+            return 0
+        }
+    }
+}

@@ -1,0 +1,62 @@
+// How images are to be read: the flags that `node submit`, `node run` and `node plan` share.
+
+import ArgumentParser
+import ClusterModel
+import Operations
+import Submission
+
+/// Options that decide the text of a page.
+package struct RecognitionOptions<Scope: FlagScope>: ParsableArguments {
+    @Option(
+        name: [.long, .customShort("l"), .customLong("lang")],
+        help: ArgumentHelp(
+            "Language of the images, such as eng or deu+eng; auto detects it for each page.", valueName: "language"))
+    package var language: String?
+
+    @OptionGroup package var byPath: LanguageForOptions
+
+    @OptionGroup package var profile: ProfileFlags<Scope>
+
+    package init() {}
+
+    package func validate() throws { try LanguageOption.check(language) }
+
+    var request: RecognitionRequest { RecognitionRequest(language: language, options: profile.asked) }
+}
+
+/// Languages by path.
+package struct LanguageForOptions: ParsableArguments {
+    @Option(
+        name: .customLong("language-for"), parsing: .singleValue,
+        help: ArgumentHelp(
+            "Language for sources whose path matches the pattern; the first match wins.", valueName: "glob=language"))
+    package var languageFor: [String] = []
+
+    package init() {}
+
+    package func validate() throws {
+        do {
+            _ = try LanguageRules(languageFor.map { ($0, Array($0.utf8)) })
+        } catch {
+            throw ValidationError("--language-for: \(error)")
+        }
+    }
+
+    /// The sources of a command line with these rules. Throws for a rule that is none.
+    func list(_ sources: [String], manifest: String?, isNullSeparated: Bool = false) throws -> SourceList {
+        let arguments = RawArguments.process
+        return SourceList(
+            arguments.bytes(of: sources), manifest: manifest.map { arguments.bytes(of: $0) },
+            isNullSeparated: isNullSeparated,
+            rules: try LanguageRules(languageFor.map { ($0, arguments.bytes(of: $0)) }))
+    }
+}
+
+enum LanguageOption {
+    /// Throws `ValidationError` for what is no language.
+    static func check(_ language: String?) throws {
+        if let language, LanguageSpecification.written(language) == nil {
+            throw ValidationError("'\(language)' is not a valid language; examples: eng, deu+eng, auto")
+        }
+    }
+}

@@ -1,0 +1,139 @@
+import ArgumentParser
+import GRPCCore
+import Glibc
+import ClusterModel
+import Operations
+import Results
+import Wire
+
+/// `node redo`.
+package struct RedoCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "redo", abstract: "Rerun OCR on low-confidence results and keep the better text.",
+        discussion: """
+            Uses the best models unless --language or another recognition option is given. A result \
+            is replaced only by a better one. Rerunning the command adds only new jobs. See docs/guides/accuracy.md.
+
+            Example: node redo --batch letters --below-confidence 60 --model best
+            """)
+
+    @OptionGroup package var client: ClientOptions
+
+    @Option(
+        help: ArgumentHelp(
+            "Select jobs whose mean word confidence is below this value (above 0, at most 100).", valueName: "n"))
+    package var belowConfidence: Float
+
+    @Option(help: ArgumentHelp("Batch name (default: all batches).", valueName: "name"))
+    package var batch: String?
+
+    @Option(
+        name: [.long, .customShort("l"), .customLong("lang")],
+        help: ArgumentHelp("Use a different language, such as eng or deu+eng.", valueName: "language"))
+    package var language: String?
+
+    @OptionGroup package var profile: ProfileFlags<PageFlags>
+
+    @Flag(help: "Count the matching jobs without changing anything.")
+    package var dryRun = false
+
+    @Flag(help: "Print the result as JSON.")
+    package var json = false
+
+    package init() {}
+
+    package func validate() throws {
+        guard belowConfidence > 0, belowConfidence <= 100 else {
+            throw ValidationError("--below-confidence must be more than 0 and at most 100.")
+        }
+        if let language, LanguageSpecification.written(language) == nil {
+            throw ValidationError("'\(language)' is not a valid language; examples: eng, deu+eng")
+        }
+        if profile.asked["reader"] == "" { throw ValidationError("--reader needs a name; `node readers` lists them.") }
+    }
+
+    package func run() async throws {
+        try await runCommand {
+            var request = Ocr_V1_RedoRequest()
+            if let batch { request.batch = batch }
+            request.belowConfidence = belowConfidence
+            if let language { request.language = language }
+            request.asked = profile.asked
+            request.dryRun = dryRun
+            let passes = try await client.withNode { [request] in try await follow($0, request) }
+            Output.endProgress()
+            report(passes)
+            return try end(passes)
+        }
+    }
+
+    /// The last word on each batch.
+    private func follow(_ admin: AdminClient, _ request: Ocr_V1_RedoRequest) async throws -> [Ocr_V1_RedoProgress] {
+        let isInteractive = !json && Terminal.isInteractive(STDERR_FILENO)
+        return try await admin.redo(request) { response in
+            var passes: [Ocr_V1_RedoProgress] = []
+            for try await progress in response.messages {
+                if progress.finished {
+                    passes.append(progress)
+                } else if isInteractive {
+                    Output.draw("\(HumanText.printable(progress.batch)): \(Self.counts(progress))")
+                }
+            }
+            return passes
+        }
+    }
+
+    private func report(_ passes: [Ocr_V1_RedoProgress]) {
+        if json {
+            let total = passes.reduce(0) { $0 + $1.newCount }
+            return Output.resultLine(
+                JSONValue.object([("redone", .unsigned(total)), ("batches", .array(passes.map(Self.document)))]).line)
+        }
+        for pass in passes {
+            Output.resultLine(
+                "batch \(HumanText.printable(pass.batch)): \(Self.counts(pass)) (\(dryRun ? "would be" : "as") "
+                    + "\(HumanText.printable(pass.secondBatch)))")
+        }
+        guard !dryRun, passes.contains(where: { $0.newCount > 0 }) else { return }
+        Output.message("follow progress: node wait\(batch.map { " --batch \(HumanText.printable($0))" } ?? "")")
+        if let few = passes.first(where: { $0.copies < $0.wantedCopies }) {
+            Output.message("note: \(few.copies) of \(few.wantedCopies) replicas")
+        }
+    }
+
+    private func end(_ passes: [Ocr_V1_RedoProgress]) throws -> Int32 {
+        if let skipping = passes.first(where: { $0.skipped > 0 }) {
+            throw OperationError(
+                "\(HumanText.count(passes.reduce(0) { $0 + $1.skipped })) jobs were skipped: \(skipping.skippedReason)",
+                hint: "install it on each node and rerun the command")
+        }
+        let unanswered = passes.reduce(0) { $0 + $1.unanswered }
+        if unanswered > 0 {
+            throw OperationError(
+                "timed out waiting for confirmation of \(HumanText.count(unanswered)) jobs",
+                hint: "rerun the command: nothing is duplicated")
+        }
+        return 0
+    }
+
+    private static func counts(_ pass: Ocr_V1_RedoProgress) -> String {
+        var parts = [
+            "\(HumanText.count(pass.found)) low-confidence results",
+            "\(HumanText.count(pass.newCount)) to recognise again",
+        ]
+        if pass.knownCount > 0 { parts.append("\(HumanText.count(pass.knownCount)) already submitted") }
+        if pass.same > 0 { parts.append("\(HumanText.count(pass.same)) already recognised with these options") }
+        return parts.joined(separator: ", ")
+    }
+
+    private static func document(_ pass: Ocr_V1_RedoProgress) -> JSONValue {
+        .object([
+            ("batch", .text(pass.batch)), ("second_batch", .text(pass.secondBatch)), ("found", .unsigned(pass.found)),
+            ("same", .unsigned(pass.same)), ("new", .unsigned(pass.newCount)), ("known", .unsigned(pass.knownCount)),
+            ("skipped", .unsigned(pass.skipped)),
+            ("skipped_reason", pass.skippedReason.isEmpty ? .null : .text(pass.skippedReason)),
+            ("unanswered", .unsigned(pass.unanswered)), ("copies", .unsigned(UInt64(pass.copies))),
+            ("wanted_copies", .unsigned(UInt64(pass.wantedCopies))),
+        ])
+    }
+}

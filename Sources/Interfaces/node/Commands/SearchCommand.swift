@@ -1,0 +1,105 @@
+import ArgumentParser
+import ClusterModel
+import GRPCCore
+import Glibc
+import Reports
+import Results
+import Wire
+
+/// `node search`.
+package struct SearchCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "search", abstract: "Search the recognised text.",
+        discussion: "Exits with status 1 if nothing is found.\n\nExample: node search 'invoice AND 2019'")
+
+    @OptionGroup package var client: ClientOptions
+
+    @Argument(help: ArgumentHelp("Search terms; supports AND, OR, NOT, \"a phrase\" and prefix*.", valueName: "query"))
+    package var query: [String]
+
+    @Option(help: ArgumentHelp("Search only this batch.", valueName: "name"))
+    package var batch: String?
+
+    @Option(help: ArgumentHelp("Maximum number of results.", valueName: "n"))
+    package var limit: UInt32 = 50
+
+    @Flag(help: "Write JSON Lines.")
+    package var json = false
+
+    package init() {}
+
+    package func validate() throws {
+        if limit == 0 { throw ValidationError("--limit must be at least 1.") }
+    }
+
+    package func run() async throws {
+        try await runCommand {
+            let isColored = Terminal.isInteractive(STDOUT_FILENO) && (RawEnvironment.value("NO_COLOR")?.isEmpty ?? true)
+            let count = try await client.withNode { admin in
+                var request = Ocr_V1_SearchRequest()
+                request.query = query.joined(separator: " ")
+                if let batch { request.batch = batch }
+                request.limit = limit
+                return try await admin.search(request) { response in
+                    var count = 0
+                    var progress = IndexProgress()
+                    defer { progress.end() }
+                    for try await hit in response.messages {
+                        guard !hit.hasIndexing else {
+                            progress.show(missing: hit.indexing)
+                            continue
+                        }
+                        progress.end()
+                        count += 1
+                        Output.resultLine(json ? document(hit).line : line(hit, isColored: isColored))
+                    }
+                    return count
+                }
+            }
+            return count > 0 ? 0 : 1
+        }
+    }
+
+    private func line(_ hit: Ocr_V1_SearchHit, isColored: Bool) -> String {
+        let source = HumanText.printable(SourceText.text(hit.source)) + (hit.pages > 1 ? " page \(hit.page)" : "")
+        return
+            "\(source): \(marked(hit.snippet, begin: isColored ? "\u{1B}[1m" : "[", end: isColored ? "\u{1B}[0m" : "]"))"
+    }
+
+    /// The snippet on one line, its matches marked.
+    private func marked(_ snippet: String, begin: String, end: String) -> String {
+        snippet.map { character -> String in
+            switch character {
+            case "\u{2}": begin
+            case "\u{3}": end
+            default: character.isWhitespace ? " " : HumanText.printable(String(character))
+            }
+        }.joined()
+    }
+
+    private func document(_ hit: Ocr_V1_SearchHit) -> JSONValue {
+        .object([
+            ("job", .text(hit.job)), ("source", .text(SourceText.text(hit.source))), ("batch", .text(hit.batch)),
+            ("page", .known(hit.hasPage, UInt64(hit.page))), ("pages", .known(hit.hasPages, UInt64(hit.pages))),
+            ("snippet", .text(marked(hit.snippet, begin: "[", end: "]"))),
+        ])
+    }
+}
+
+/// Says why no answer comes yet: drawn on a terminal, else a line now and then.
+private struct IndexProgress {
+    private var lineAt: ContinuousClock.Instant?
+    private static let lineInterval = Duration.seconds(10)
+
+    mutating func show(missing: UInt64) {
+        let text = "waiting for the search index to catch up on about \(missing) results"
+        if Terminal.isInteractive(STDERR_FILENO) {
+            Output.draw(text)
+        } else if lineAt.map({ .now - $0 >= Self.lineInterval }) ?? true {
+            lineAt = .now
+            Output.message(text)
+        }
+    }
+
+    func end() { Output.endProgress() }
+}

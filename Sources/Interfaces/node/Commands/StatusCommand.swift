@@ -1,0 +1,74 @@
+import ArgumentParser
+import GRPCCore
+import Glibc
+import Reports
+import Results
+import Terminal
+import Wire
+
+/// `node status`.
+package struct StatusCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "status", abstract: "Show nodes, progress, throughput and ETA.",
+        discussion: """
+            The node you are connected to is marked with *. With more than 40 nodes, those with problems are listed \
+            first, then the busiest.
+
+            Exit status: 0 the counts cover everything that was submitted; 2 they may not, because jobs are lost, data is \
+            moving or a submission has not finished. With a node's name, the exit status is 0 whenever the node answers.
+
+            Example: node status --watch
+            """)
+
+    @OptionGroup package var client: ClientOptions
+
+    @Argument(
+        help: ArgumentHelp(
+            "Show one node in detail: its name, ID or a unique ID prefix (default: all nodes).", valueName: "node"))
+    package var node: String?
+
+    @Flag(help: "Refresh continuously until Ctrl-C.")
+    package var watch = false
+
+    @Flag(help: "Print JSON (with --watch, one line per refresh).")
+    package var json = false
+
+    @Option(help: ArgumentHelp("How long to wait for the node to respond.", valueName: "time"))
+    package var timeout: TimeSpan = TimeSpan(.seconds(10))
+
+    package init() {}
+
+    package func run() async throws {
+        try await runCommand {
+            try await client.withNode { admin -> Int32 in
+                var options = CallOptions.defaults
+                options.timeout = timeout.duration
+                let isRedrawn = watch && !json && Terminal.isInteractive(STDOUT_FILENO)
+                var request = Ocr_V1_StatusRequest()
+                if let node { request.node = node }
+                while true {
+                    let response = try await admin.status(request, options: options)
+                    show(StatusReport(response), isRedrawn: isRedrawn)
+                    guard watch else { return node == nil && response.work.completeness.isIncomplete ? 2 : 0 }
+                    try await Task.sleep(for: .seconds(1))
+                }
+            }
+        }
+    }
+
+    private func show(_ report: StatusReport, isRedrawn: Bool) {
+        if json { return Output.resultLine(report.json.line) }
+        let width = Terminal.width(STDOUT_FILENO)
+        let usesColor = Terminal.usesColor(STDOUT_FILENO)
+        // The last line of the terminal stays empty: the cursor stands there.
+        let height = isRedrawn ? Terminal.height(STDOUT_FILENO).map { $0 - 1 } : nil
+        let size = ScreenSize(width: width, height: height, hasEdge: isatty(STDOUT_FILENO) == 1)
+        let screen =
+            node == nil
+            ? report.screen(size, usesColor: usesColor, spelled: ProgramName.spelled)
+            : report.detail(width: width, hasEdge: size.hasEdge)
+        // Home, each line cleared to its end, then everything below: no flicker.
+        let lines = screen.split(separator: "\n", omittingEmptySubsequences: false).joined(separator: "\u{1B}[K\n")
+        Output.result(isRedrawn ? "\u{1B}[H\(lines)\u{1B}[J" : watch ? screen + "\n" : screen)
+    }
+}

@@ -1,0 +1,113 @@
+import ArgumentParser
+import ClusterModel
+import GRPCCore
+import Glibc
+import Results
+import Synchronization
+import Terminal
+import Wire
+
+/// `node verify`.
+package struct VerifyCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "verify",
+        abstract: "Rerun a sample on other nodes and compare the results.",
+        discussion: """
+            Takes a deterministic sample of the done jobs, reruns each on a different node and explains any \
+            differences. Stored results do not change, and regular work continues.
+
+            Exit status: 0 all results match; 1 some differ; 2 some could not be compared.
+
+            Example: node verify --sample 1% --batch letters
+            """)
+
+    @OptionGroup package var client: ClientOptions
+
+    @Option(help: ArgumentHelp("Sample size: a percentage of the done jobs (1%) or a count (200).", valueName: "size"))
+    package var sample = SampleSize.share(0.01)
+
+    @Option(help: ArgumentHelp("Batch name (default: all batches).", valueName: "name"))
+    package var batch: String?
+
+    @Flag(help: "Print the result as JSON.")
+    package var json = false
+
+    package init() {}
+
+    package func run() async throws {
+        try await runCommand {
+            var request = Ocr_V1_VerifyRequest()
+            if let batch { request.batch = batch }
+            switch sample {
+            case .count(let count): request.count = count
+            case .share(let share): request.share = share
+            }
+            let wanted = request
+            let report = try await client.withNode { admin in
+                try await admin.verify(wanted) { response in
+                    var report = VerifyReport()
+                    let progress = VerifyProgress()
+                    for try await message in response.messages {
+                        report.take(message)
+                        progress.show(report)
+                    }
+                    return report
+                }
+            }
+            Output.endProgress()
+            guard report.isComplete else {
+                throw OperationError("the node stopped before the sample was finished", hint: "rerun the command")
+            }
+            Output.result(json ? report.json.line + "\n" : report.text)
+            for note in report.notes { Output.message("note: \(note)") }
+            return report.exitCode
+        }
+    }
+}
+
+/// How much is looked at: "1%", "0.5%", "200".
+package enum SampleSize: ExpressibleByArgument, Hashable, Sendable, CustomStringConvertible {
+    case count(UInt64)
+    /// Above 0 and up to 1.
+    case share(Double)
+
+    package init?(argument: String) {
+        if argument.hasSuffix("%") {
+            let number = argument.dropLast().filter { $0 != " " }
+            guard let percent = Double(number), percent > 0, percent <= 100 else { return nil }
+            self = .share(percent / 100)
+        } else {
+            guard let count = UInt64(argument), count > 0 else { return nil }
+            self = .count(count)
+        }
+    }
+
+    package var description: String {
+        switch self {
+        case .count(let count): "\(count)"
+        case .share(let share): "\(HumanText.rate(share * 100).replacing(".0", with: ""))%"
+        }
+    }
+}
+
+/// What is said while the sample is worked off.
+private final class VerifyProgress: Sendable {
+    private let isInteractive = Terminal.isInteractive(STDERR_FILENO)
+    private let shown = Mutex<ContinuousClock.Instant?>(nil)
+
+    func show(_ report: VerifyReport) {
+        let interval = isInteractive ? Duration.milliseconds(200) : .seconds(10)
+        let isDue = shown.withLock { shown in
+            if let last = shown, ContinuousClock.now - last < interval { return false }
+            shown = .now
+            return true
+        }
+        guard isDue, !report.isComplete else { return }
+        if isInteractive {
+            let bar = ProgressText.bar(finished: report.ended, total: report.wanted, width: 30)
+            Output.draw(String("\(bar)  \(report.counts)".prefix(Terminal.width(STDERR_FILENO) - 1)))
+        } else if report.ended > 0 {
+            Output.message("\(HumanText.count(report.ended)) of \(HumanText.count(report.wanted)): \(report.counts)")
+        }
+    }
+}

@@ -1,0 +1,81 @@
+import ArgumentParser
+import ClusterModel
+import GRPCCore
+import Glibc
+import Operations
+import Reports
+import Results
+import Wire
+
+/// `node wait`.
+package struct WaitCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "wait", abstract: "Wait until all jobs have finished and their results are replicated.",
+        discussion: """
+            Does not wait for files that a running watch submits later.
+
+            Exit status: 0 all done; 1 some jobs failed, were cancelled or are missing a page; 2 timed out, jobs are \
+            lost, or a submission was interrupted.
+
+            Example: node wait --batch letters --timeout 1h
+            """)
+
+    @OptionGroup package var client: ClientOptions
+
+    @Option(help: ArgumentHelp("Batch name (default: all batches).", valueName: "name"))
+    package var batch: String?
+
+    @Option(help: ArgumentHelp("Maximum time to wait, such as 90s, 5m or 2h.", valueName: "time"))
+    package var timeout: TimeSpan?
+
+    @Flag(help: "Print one JSON line per update.")
+    package var json = false
+
+    package init() {}
+
+    package func run() async throws {
+        try await runCommand {
+            let display = WaitDisplay(interval: .seconds(10))
+            let context = client.context { event in
+                guard json else { return display.show(event) }
+                if case .progress(let progress) = event, !progress.finished {
+                    Output.resultLine(Self.json(progress, nil).line)
+                }
+            }
+            let result = try await context.wait(batch: batch, timeout: timeout?.duration)
+            let last = result.progress
+            if last.watches > 0 {
+                Output.message(
+                    "note: \(HumanText.count(last.watches)) watches are running: more jobs may arrive (node watch ls)")
+            }
+            Output.resultLine(json ? Self.json(last, result.damaged).line : last.summary)
+            let notes = [
+                result.damaged.note(batch: batch),
+                PoorPages.note(last.poorPages, isComplete: last.poorPagesComplete, batch: batch),
+            ]
+            for case let note? in notes where !json { Output.message(note) }
+            return result.shortfall?.exitStatus ?? 0
+        }
+    }
+
+    /// - Parameter damaged: nil before the end.
+    private static func json(_ progress: Ocr_V1_WaitProgress, _ damaged: DamagedJobs?) -> JSONValue {
+        .object([
+            ("pending", .unsigned(progress.pending)), ("running", .unsigned(progress.running)),
+            ("done", .unsigned(progress.done)), ("failed", .unsigned(progress.failed)),
+            ("cancelled", .unsigned(progress.cancelled)), ("outbox", .unsigned(progress.outbox)),
+            ("jobs_per_second", .known(progress.hasJobsPerSecond, progress.jobsPerSecond)),
+            ("eta_seconds", .known(progress.hasEtaSeconds, progress.etaSeconds)),
+            ("finished", .bool(progress.finished)), ("paused", .bool(progress.paused)),
+            ("unknown_shards", .unsigned(progress.unknownShards)), ("watches", .unsigned(progress.watches)),
+            ("unsunk", .unsigned(progress.unsunk)), ("completeness", progress.completeness.json),
+            ("sink_trouble", .known(!progress.sinkTrouble.isEmpty, progress.sinkTrouble)),
+            ("obstacle", .known(!progress.obstacle.isEmpty, progress.obstacle)),
+            ("node_problems", .array(progress.nodeProblems.map { .text($0) })),
+            ("poor_pages", .known(progress.hasPoorPages, progress.poorPages)),
+            ("poor_pages_complete", .bool(progress.poorPagesComplete)),
+            ("damaged", damaged.map { JSONValue.unsigned($0.count) } ?? .null),
+            ("incomplete", damaged.map { JSONValue.unsigned($0.incomplete) } ?? .null),
+        ])
+    }
+}

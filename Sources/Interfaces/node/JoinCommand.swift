@@ -1,0 +1,145 @@
+// `node join`: tells the node that runs at a data directory to join, or runs one that does.
+
+import ArgumentParser
+import ClusterModel
+import ClusterConfiguration
+import GRPCCore
+import Glibc
+import NodeSupport
+import Operations
+import Results
+import SystemSupport
+import Wire
+
+package struct JoinCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "join", abstract: "Start a node and join a cluster, or tell the running node to join.",
+        discussion: """
+            Joins through any of the seeds (default port: 7400) and retries until one responds. If a node is already \
+            running in this data directory, it is told to join and the command returns.
+
+            Exit status: 0 joined (or, in the foreground, shut down cleanly); 2 no seed responded in time; 3 refused, \
+            because the seed belongs to another cluster; 78 no cluster key.
+
+            Example: node join 10.0.0.1 10.0.0.2:7400 --key /etc/ocr-cluster/cluster.key
+            """)
+
+    @Argument(help: ArgumentHelp("Existing cluster members, as HOST or HOST:PORT.", valueName: "seed"))
+    package var seeds: [String] = []
+
+    @OptionGroup package var options: RunOptions
+
+    @Option(help: ArgumentHelp("Give up if no seed responds within this time.", valueName: "time"))
+    package var timeout: TimeSpan?
+
+    @Flag(help: "Print the result as JSON.")
+    package var json = false
+
+    /// Wait for a running node when no --timeout is given.
+    private static let patience = Duration.seconds(60)
+    /// What the answer may take on top of the time that the node itself was given.
+    private static let answerMargin = Duration.seconds(5)
+    /// Time for a node that gave up to close its ledger.
+    private static let endPatience = Duration.seconds(10)
+
+    package init() {}
+
+    package func validate() throws {
+        guard !seeds.isEmpty else { throw ValidationError("Specify a SEED: any node in the cluster.") }
+        guard seeds.count <= Limits.seedCount else {
+            throw ValidationError("Specify at most \(Limits.seedCount) seeds.")
+        }
+        for seed in seeds where !AddressText.isSeed(seed) {
+            throw ValidationError("'\(seed)': expected HOST or HOST:PORT (put an IPv6 address in brackets).")
+        }
+    }
+
+    package func run() async throws {
+        try await runCommand {
+            let configuration = try options.configuration()
+            let directory = options.dataDirectory(configuration)
+            if let process = await AdminProbe.processID(dataDirectory: directory) {
+                if !startFlags.isEmpty {
+                    Output.message(
+                        "note: the node is already running (pid \(process)); \(startFlags.joined(separator: ", ")) "
+                            + "would require a restart")
+                }
+                report(try await tell(directory))
+                return 0
+            }
+            var node = try options.nodeOptions(configuration, seeds: seeds)
+            node.isJoining = true
+            node.joinTimeout = timeout?.duration
+            if options.detach { return try await joinDetached(node) }
+            try await StartCommand.runInForeground(node, configuration, dashboard: try options.dashboard(configuration))
+            return 0
+        }
+    }
+
+    /// Flags that only a node that starts can take.
+    private var startFlags: [String] {
+        [
+            ("--listen", options.listen != nil), ("--advertise", options.advertise != nil),
+            ("--name", options.name != nil), ("--zone", options.zone != nil), ("--workers", options.workers != nil),
+            ("--key", options.key != nil), ("--cost-per-hour", options.costPerHour != nil),
+        ].filter(\.1).map(\.0)
+    }
+
+    /// Asks the node of the data directory to join.
+    private func tell(_ directory: String) async throws -> Ocr_V1_JoinResponse {
+        let patience = timeout?.duration ?? Self.patience
+        var request = Ocr_V1_JoinRequest()
+        request.seeds = seeds
+        // 0 would be the node's own default.
+        request.timeoutSeconds = max(0.001, patience.inSeconds)
+        var options = CallOptions.defaults
+        options.timeout = patience + Self.answerMargin
+        let (wanted, callOptions) = (request, options)
+        return try await NodeClient.with(dataDirectory: Array(directory.utf8)) { admin in
+            try await admin.join(wanted, options: callOptions)
+        }
+    }
+
+    /// Starts a node in the background and says what it joined.
+    private func joinDetached(_ node: NodeOptions) async throws -> Int32 {
+        let process = try await StartCommand.startDetached(node, says: false)
+        let log = StartCommand.logPath(of: node)
+        do {
+            let joined = try await tell(node.dataDirectory)
+            StartCommand.sayReady(node, process)
+            report(joined)
+            return 0
+        } catch {
+            let failure = OperationError(from: error)
+            // With a timeout the node itself gives up too, at about the same time.
+            let end = timeout == nil ? Duration.zero : Self.endPatience
+            if let code = try await process.exitStatus(within: end) {
+                throw OperationError(
+                    "the node exited before joining (exit \(code)): \(failure.message)", hint: "see \(log)",
+                    kind: OperationError.Kind(exitStatus: code == 0 ? 1 : code))
+            }
+            throw OperationError(
+                failure.message, hint: "the node (pid \(process.id)) is running and keeps retrying: see \(log)",
+                kind: .incomplete)
+        }
+    }
+
+    private func report(_ response: Ocr_V1_JoinResponse) {
+        Output.resultLine(json ? JoinText.json(response).line : JoinText.text(response))
+    }
+}
+
+/// What was joined, for people and for programs.
+package enum JoinText {
+    package static func text(_ response: Ocr_V1_JoinResponse) -> String {
+        "joined cluster \(HumanText.printable(response.cluster)) through \(HumanText.printable(response.through)): "
+            + "\(HumanText.count(response.members)) \(response.members == 1 ? "member" : "members")"
+    }
+
+    package static func json(_ response: Ocr_V1_JoinResponse) -> JSONValue {
+        .object([
+            ("cluster", .text(response.cluster)), ("through", .text(response.through)),
+            ("members", .unsigned(response.members)),
+        ])
+    }
+}

@@ -1,0 +1,234 @@
+// The flags that `node start` and `node join` share, and what becomes of them with cluster.conf and the environment.
+
+import ArgumentParser
+import CloudMetadata
+import ClusterModel
+import ClusterConfiguration
+import Dashboard
+import FoundationEssentials
+import Glibc
+import Logging
+import NodeServices
+import NodeSupport
+import NodeWeb
+import OCR
+import Operations
+import WorkerPool
+
+/// How to run a node.
+package struct RunOptions: ParsableArguments {
+    @Option(help: ArgumentHelp("The node's data directory.", valueName: "dir"))
+    package var dataDir: String?
+
+    @Option(help: ArgumentHelp("The configuration file.", valueName: "file"))
+    package var config: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Address to listen on, TCP and UDP (default: 0.0.0.0:7400 with a key, 127.0.0.1:7400 without).",
+            valueName: "addr:port"))
+    package var listen: String?
+
+    @Option(help: ArgumentHelp("Address to advertise to other nodes (for NAT and containers).", valueName: "addr:port"))
+    package var advertise: String?
+
+    @Option(help: "Node name (default: the host name).")
+    package var name: String?
+
+    @Option(help: "The node's failure domain, such as a rack (default: $NODE_ZONE, or the cloud's zone).")
+    package var zone: String?
+
+    @Option(help: ArgumentHelp("Hourly cost of this machine in dollars, shown by `node status`.", valueName: "dollars"))
+    package var costPerHour: Double?
+
+    @Option(help: ArgumentHelp("Number of worker processes (default: one per available core).", valueName: "n"))
+    package var workers: Int?
+
+    @Option(
+        help: ArgumentHelp("Cluster key file (default: cluster.key in the data directory).", valueName: "file"))
+    package var key: String?
+
+    @Option(
+        name: .customLong("http"), defaultAsFlag: WebAccess.standardAddress,
+        help: ArgumentHelp("Serve the dashboard and /metrics on this port or address.", valueName: "[addr:]port"))
+    package var http: String?
+
+    @Flag(help: "Run in the background; print the PID and log file once the node is ready.")
+    package var detach = false
+
+    package init() {}
+
+    package func validate() throws {
+        for (flag, text) in [("--listen", listen), ("--advertise", advertise)] {
+            // Port 0 lets the system choose; what others are told must be a port.
+            if let text, !AddressText.isAddress(text, allowsAnyPort: flag == "--listen") {
+                throw ValidationError("\(flag) '\(text)': expected ADDRESS:PORT (put an IPv6 address in brackets).")
+            }
+        }
+        if let http, WebAccess.address(http) == nil {
+            throw ValidationError("--http '\(http)': expected PORT or ADDRESS:PORT (put an IPv6 address in brackets).")
+        }
+        for (flag, text) in [("--name", name), ("--zone", zone)] {
+            let kind = ConfigurationKey.Text.label(mayBeEmpty: flag == "--zone")
+            if let text, !kind.accepts(text) { throw ValidationError("\(flag) '\(text)': expected \(kind.expected).") }
+        }
+        if let costPerHour, !(0...Limits.costPerHour).contains(costPerHour) {
+            throw ValidationError("--cost-per-hour \(costPerHour) is outside the range 0...\(Int(Limits.costPerHour)).")
+        }
+        if let workers, !(1...Limits.workerCount).contains(workers) {
+            throw ValidationError("--workers \(workers) is outside the range 1...\(Limits.workerCount).")
+        }
+    }
+
+    // MARK: Merging
+
+    /// The options of the node. Throws `OperationError`.
+    /// - Parameters:
+    ///   - seeds: those of the command line; when there are none, those of the configuration are taken.
+    ///   - readersOf: the data directory with the readers that are installed; nil: the node's own.
+    func nodeOptions(
+        _ configuration: NodeConfiguration, seeds: [String], readersOf: String? = nil
+    ) throws -> NodeOptions {
+        let tessdata = try NodeSettings.tessdata(configuration)
+        let environment = ProcessInfo.processInfo.environment
+        let slots = workers ?? configuration.workerCount(cores: MachineShare.current().workerCount)
+        let directory = dataDirectory(configuration)
+        var options = NodeOptions(
+            dataDirectory: directory, name: ownName(configuration),
+            workers: NodeSettings.workers(configuration, slotCount: slots, tessdata: tessdata))
+        options.clusterName = configuration.cluster.name
+        options.layout = configuration.shardLayout
+        options.maximumFailures = UInt32(configuration.work.maxAttempts)
+        options.maximumInterruptions = UInt32(configuration.work.maxInterruptions)
+        options.backoffBase = configuration.work.retryBackoff
+        options.backoffCeiling = configuration.work.retryBackoffMax
+        options.sourcePatience = configuration.work.sourcePatience
+        options.stopDeadline = configuration.work.stopDeadline
+        options.exitWhenIdle = configuration.work.exitWhenIdle > .zero ? configuration.work.exitWhenIdle : nil
+        options.waitForWork = configuration.work.waitForWork > .zero ? configuration.work.waitForWork : nil
+        options.defaultLanguage = configuration.ocr.language
+        options.defaultProfile = configuration.profile
+        options.replicas = configuration.cluster.replicaCount
+        options.prefetchBytes = configuration.worker.prefetchByteCount
+        options.spoolBytes = configuration.storage.spoolByteCount
+        options.stores = try StoreAccess.stores(configuration, environment: environment)
+        options.readers = ReaderSettings.definitions(
+            configuration, dataDirectory: readersOf ?? directory, slots: slots, share: MachineShare.current())
+        options.readerConditions = ReaderSettings.conditions(environment)
+        options.reusesResults = configuration.work.reuse == .on
+        options.indexesResults = configuration.search.index
+        options.membership = configuration.membership
+        let place = try place(
+            configuration, seeds: seeds, directory: directory, environment: ProcessInfo.processInfo.environment
+        ) { access($0, F_OK) == 0 }
+        options.seeds = place.seeds
+        options.listen = place.listen
+        options.advertise = place.advertise
+        options.zone = place.zone
+        options.costPerHour = costPerHour ?? configuration.costPerHour
+        options.logFile = configuration.log.file.isEmpty ? nil : DataDirectories.absolute(configuration.log.file)
+        options.keyFile = place.keyFile
+
+        options.webAddress = try WebAccess.settings(flag: http, configuration, directory: directory)?.address
+        options.cloud = try NodeSettings.cloud(
+            configuration.cloud, environment: ProcessInfo.processInfo.environment, machine: MachineIdentity())
+        return options
+    }
+
+    /// What starts the dashboard; nil where none is wanted.
+    func dashboard(_ configuration: NodeConfiguration) throws -> FrontEndFactory? {
+        guard var settings = try WebAccess.settings(flag: http, configuration, directory: dataDirectory(configuration))
+        else { return nil }
+        settings.program = ProgramName.current
+        let file = config.map(DataDirectories.absolute)
+        return { [settings] in try await WebSite.start(settings, configurationFile: file, $0) }
+    }
+
+    /// Reads the configuration that the flags and the environment name. Throws `OperationError`.
+    func configuration() throws -> NodeConfiguration { try .found(flag: config) }
+
+    func dataDirectory(_ configuration: NodeConfiguration) -> String {
+        DataDirectories.absolute(
+            configuration.dataDirectory(flag: dataDir, environment: ProcessInfo.processInfo.environment))
+    }
+
+    static func logLevel(_ configuration: NodeConfiguration) -> Logger.Level {
+        Logger.Level(rawValue: configuration.log.level.rawValue) ?? .info
+    }
+
+    /// `--zone`, else `NODE_ZONE`, else that of the file. Empty leaves it to the cloud. Throws `OperationError`.
+    func ownZone(_ configuration: NodeConfiguration, environment: [String: String]) throws -> String {
+        if let zone { return zone }
+        guard let named = environment["NODE_ZONE"], !named.isEmpty else { return configuration.zone }
+        let kind = ConfigurationKey.Text.label(mayBeEmpty: false)
+        guard kind.accepts(named) else {
+            throw OperationError(
+                "NODE_ZONE '\(named)' is not a valid zone", hint: "expected \(kind.expected)", kind: .configuration)
+        }
+        return named
+    }
+
+    private func ownName(_ configuration: NodeConfiguration) -> String {
+        if let name { return name }
+        if !configuration.name.isEmpty { return configuration.name }
+        // Other nodes do not take a longer label.
+        return String(
+            decoding: ProcessInfo.processInfo.hostName.utf8.prefix(Limits.memberLabelByteCount), as: UTF8.self)
+    }
+
+}
+
+// MARK: The node's place in a cluster
+
+/// Where a node listens, by what it is admitted, and through whom it finds the others.
+package struct ClusterPlace: Hashable, Sendable {
+    package var seeds: [String]
+    /// Nil: 0.0.0.0:7400 with a key, 127.0.0.1:7400 without.
+    package var listen: String?
+    package var advertise: String?
+    package var zone: String
+    /// A file that was named; nil looks for `cluster.key` in the data directory.
+    package var keyFile: String?
+}
+
+extension RunOptions {
+    /// Merges the flags over the configuration. Throws `OperationError` where a node would be reachable, or should
+    /// reach others, without a key that anybody shares.
+    package func place(
+        _ configuration: NodeConfiguration, seeds named: [String], directory: String,
+        environment: [String: String] = [:], exists: (_ path: String) -> Bool
+    ) throws -> ClusterPlace {
+        func chosen(_ flag: String?, _ configured: String) -> String? {
+            flag ?? (configured.isEmpty ? nil : configured)
+        }
+        let place = ClusterPlace(
+            seeds: named.isEmpty ? configuration.cluster.seeds : named,
+            listen: chosen(listen, configuration.listen.address),
+            advertise: chosen(advertise, configuration.listen.advertise),
+            zone: try ownZone(configuration, environment: environment),
+            keyFile: chosen(key, configuration.cluster.keyFile))
+        if let file = place.keyFile {
+            guard exists(file) else {
+                throw OperationError(
+                    "the key file \(file) does not exist",
+                    hint: "copy it from another node in the cluster, or create one with `node keygen \(file)`",
+                    kind: .configuration)
+            }
+            return place
+        }
+        // The ring of keys is what `node keys` keeps up to date.
+        if exists(directory + "/cluster.key") || exists(directory + "/cluster.keys") { return place }
+        let isLocal = place.listen.map(AddressText.isLoopback) ?? place.seeds.isEmpty
+        guard isLocal else {
+            let what =
+                place.listen.map { "a node that listens at \($0) needs the cluster key" }
+                ?? "a node that joins others needs the cluster key"
+            throw OperationError(
+                what + ", and there is none at \(directory)/cluster.key",
+                hint:
+                    "`node keygen \(directory)/cluster.key` on the first machine, then copy it to the others (or --key)",
+                kind: .configuration)
+        }
+        return place
+    }
+}

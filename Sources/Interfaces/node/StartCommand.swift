@@ -1,0 +1,200 @@
+// `node start`: runs a node in the foreground, or in the background with --detach; what `node join` shares of that.
+
+import ArgumentParser
+import ClusterConfiguration
+import ClusterModel
+import Dashboard
+import FoundationEssentials
+import Glibc
+import Logging
+import NodeRuntime
+import NodeServices
+import NodeSupport
+import Operations
+import Readers
+import Results
+import SystemPackage
+import SystemSupport
+
+package struct StartCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "start", abstract: "Start a node.",
+        discussion: """
+            Runs in the foreground unless --detach is given. Without configured seeds, the node starts a new cluster. \
+            A node that listens on an address other than loopback needs a cluster key (`node keygen`).
+
+            Example: node start --data-dir /var/lib/ocr --workers 8
+            """)
+
+    @OptionGroup package var options: RunOptions
+
+    /// A file that `node run` has locked: the node is for that command alone, and ends with it.
+    @Option(help: .hidden)
+    package var serves: String?
+
+    /// Whether the data directory of such a node is a `ScratchFolder`, which goes with it.
+    @Flag(help: .hidden)
+    package var scratch = false
+
+    package init() {}
+
+    package func run() async throws {
+        try await runCommand {
+            var configuration = try options.configuration()
+            var readersOf: String?
+            if serves != nil {
+                configuration = PrivateNode.configuration(configuration)
+                readersOf = try Self.readersDirectory(options.dataDirectory(configuration), options.config)
+            }
+            var node = try options.nodeOptions(configuration, seeds: [], readersOf: readersOf)
+            if let serves {
+                node.cloud = nil
+                Self.endWhenReleased(serves)
+            }
+            if options.detach {
+                _ = try await Self.startDetached(node)
+            } else {
+                try await Self.runInForeground(node, configuration, dashboard: try options.dashboard(configuration))
+                // After a failure its command still reads the log, and removes the folder itself.
+                if serves != nil, scratch { ScratchFolder.remove(Array(node.dataDirectory.utf8)) }
+            }
+            return 0
+        }
+    }
+
+    /// The data directory whose installed readers it takes: those of the machine's own node, where it has none itself.
+    static func readersDirectory(_ own: String, _ config: String?) throws -> String {
+        if PaddleInstallation(dataDirectory: own).isInstalled { return own }
+        let usual = try ClientSettings.dataDirectory(flag: nil, config: config.map { Array($0.utf8) })
+        return DataDirectories.absolute(String(decoding: usual, as: UTF8.self))
+    }
+
+    /// Drains this process when the command that has locked the file ends.
+    static func endWhenReleased(_ file: String) {
+        OSThread.start("run-lock") {
+            let lock = open(file, O_RDWR | O_CLOEXEC)
+            while lock >= 0, flock(lock, LOCK_SH) != 0, errno == EINTR {}
+            if lock >= 0 { close(lock) }
+            kill(getpid(), SIGTERM)
+        }
+    }
+
+    // MARK: Shared by the commands that run a node
+
+    /// Runs until the node is asked to stop.
+    static func runInForeground(_ options: NodeOptions, _ configuration: NodeConfiguration, dashboard: FrontEndFactory?)
+        async throws
+    {
+        let inherited = openFiles()
+        let idleCommand = try IdleCommand(options.exitWhenIdle == nil ? [] : configuration.work.idleCommand)
+        try DataDirectories.makeDirectory(options.dataDirectory)
+        umask(0o077)
+        let log = NodeLog(
+            try LogOutput(file: options.logFile, inherited: logPath(of: options)),
+            format: configuration.log.format == .json ? .json : .text)
+        var logger = log.logger
+        logger.logLevel = RunOptions.logLevel(configuration)
+        logger[metadataKey: "node"] = "\(options.name)"
+        logger[metadataKey: "cluster"] = "\(options.clusterName)"
+        do {
+            switch try await Node(options, logger: logger, frontEnd: dashboard).run(abort: { abort($0, log) }) {
+            case .stopped: break
+            case .idle:
+                await flush(log)
+                try await idleCommand?.run(logger)
+            case .startAgain:
+                await flush(log)
+                try startAgain(keeping: inherited)
+            }
+        } catch {
+            // Through the log: writing to standard error here could block for ever.
+            let failure = OperationError(from: error)
+            await flush(log, after: failure)
+            throw ExitCode(failure.kind.exitStatus)
+        }
+        await flush(log)
+    }
+
+    private static func flush(_ log: NodeLog, after failure: OperationError? = nil) async {
+        await BlockingQueue("flush-log").run { flushNow(log, after: failure) }
+    }
+
+    /// Writes why the process exits, in the log's format, and waits for the log.
+    private static func flushNow(_ log: NodeLog, after failure: OperationError?) {
+        guard let failure, log.format == .json else {
+            return log.flush(lastWords: failure.map { ProgramName.spelled(Output.text(of: $0)) })
+        }
+        log.lastLogger.critical(
+            "\(failure.message)",
+            metadata: ["error": "\(failure.code)", "hint": "\(ProgramName.spelled(failure.hint))"])
+        log.flush()
+    }
+
+    /// Ends a process whose shutdown hangs.
+    private static func abort(_ failure: OperationError?, _ log: NodeLog) {
+        flushNow(log, after: failure)
+        // A thread that waits in the kernel for a disk keeps all descriptors open even after the exit. Peers, commands and
+        // workers must not wait for it; the data directory stays locked until its write has ended.
+        closeSockets()
+        _exit(failure?.kind.exitStatus ?? 0)
+    }
+
+    /// Takes all sockets away from the threads that use them; the process must exit next.
+    private static func closeSockets() {
+        // A thread that traps over a vanished socket must not change the exit status.
+        for number in [SIGILL, SIGTRAP, SIGABRT] { signal(number) { _ in while true { Glibc.pause() } } }
+        let nothing = open("/dev/null", O_RDWR | O_CLOEXEC)
+        for file in openFiles() where file > 2 {
+            var kind: CInt = 0
+            var size = socklen_t(MemoryLayout<CInt>.size)
+            if getsockopt(file, SOL_SOCKET, SO_TYPE, &kind, &size) == 0 { dup2(nothing, file) }
+        }
+    }
+
+    private static func openFiles() -> Set<CInt> {
+        let names = (try? FileManager.default.contentsOfDirectory(atPath: "/proc/self/fd")) ?? []
+        // The listing itself had a descriptor, whose number will be used again.
+        return Set(names.compactMap { CInt($0) }.filter { fcntl($0, F_GETFD) >= 0 })
+    }
+
+    /// Becomes this program anew, with the same arguments and the same process id: whoever watches the node sees no end.
+    ///
+    /// - Parameter inherited: files that this process was given; somebody may watch its life by them.
+    private static func startAgain(keeping inherited: Set<CInt>) throws {
+        for file in openFiles().subtracting(inherited) where file > 2 { _ = fcntl(file, F_SETFD, FD_CLOEXEC) }
+        var none = sigset_t()
+        sigemptyset(&none)
+        pthread_sigmask(SIG_SETMASK, &none, nil)
+        var arguments = CommandLine.arguments.map { strdup($0) } + [nil]
+        execv("/proc/self/exe", &arguments)
+        throw OperationError(
+            "the node could not restart itself: \(Errno.latest)", hint: "start it manually")
+    }
+
+    static func complain(_ message: String, hint: String) { Output.failure(OperationError(message, hint: hint)) }
+
+    // MARK: Background
+
+    static func logPath(of options: NodeOptions) -> String { options.logFile ?? options.dataDirectory + "/node.log" }
+
+    /// Starts this binary again in a session of its own and waits until it answers. Returns its process id.
+    ///
+    /// - Parameter says: whether it is said that the node is ready; one that joins is not before it has.
+    static func startDetached(_ options: NodeOptions, says: Bool = true) async throws -> SpawnedProcess {
+        let context = OperationContext(
+            dataDirectory: .success(Array(options.dataDirectory.utf8)), configurationFile: nil,
+            environment: ProcessInfo.processInfo.environment, program: CommandLine.arguments[0],
+            report: { Output.show($0) })
+        let arguments = CommandLine.arguments.dropFirst().filter { $0 != "--detach" }
+        let process = try await context.spawnNode(
+            Array(arguments), dataDirectory: options.dataDirectory, logPath: logPath(of: options))
+        if says { sayReady(options, process) }
+        return process
+    }
+
+    static func sayReady(_ options: NodeOptions, _ process: SpawnedProcess) {
+        Output.resultLine("node \(options.name) is ready: pid \(process.id), log \(logPath(of: options))")
+        if let address = options.webAddress { Output.resultLine("dashboard: \(address)") }
+    }
+
+}

@@ -1,0 +1,422 @@
+// The connections to object stores and web servers, and the rules by which they are asked again.
+//
+// One client for a process: endpoints share its connections, and each has its own budget for retries and its own number of
+// requests at the same time.
+
+import AsyncHTTPClient
+internal import ClusterModel
+internal import Glibc
+internal import NIOCore
+internal import NIOHTTP1
+internal import NIOPosix
+internal import NIOSSL
+import SystemPackage
+import SystemSupport
+
+package struct StoreClientOptions: Sendable {
+    /// Requests to one web server at the same time.
+    package var perHostCount = 8
+    /// Requests to one endpoint of a store at the same time.
+    package var storeConnectionCount = 64
+    package var connectTimeout = Duration.seconds(10)
+    /// Silence after which a transfer is broken off, and resumed.
+    package var stallTimeout = Duration.seconds(30)
+    package var maximumRedirects = 5
+    package var retry = RetryPolicy()
+    package var userAgent = "ocr-cluster"
+    /// A file with certificates of authorities (PEM) that are trusted besides those of the system: a store of one's own.
+    package var authorities: String?
+    package var proxies = ProxySettings()
+
+    package init() {}
+}
+
+/// A request that is ready to be sent.
+struct PreparedRequest: Sendable {
+    /// Where it goes; its path is part of the target.
+    var base: StoreURL
+    /// Path and query as they stand in the request line, encoded; begins with "/".
+    var target: String
+    var headers: [(name: String, value: String)]
+    var method = "GET"
+    var body: [UInt8] = []
+
+    /// Whose budget and turns it takes: "https://host:port".
+    var endpoint: String { base.origin }
+}
+
+/// What an answer that is not the object means.
+enum AnswerVerdict: Sendable {
+    /// Ask again in a while.
+    case retry(String, atLeast: Duration? = nil)
+    /// Ask again at once: somewhere else, or in another way.
+    case elsewhere
+    case fail(StoreError)
+}
+
+/// One thing that can be asked for: an object, a page of a listing.
+protocol RequestOrigin: Sendable {
+    /// For messages: "s3://bucket/key".
+    var name: String { get }
+    /// - Parameters:
+    ///   - offset: where the bytes that are wanted begin.
+    ///   - validator: the ETag that the object must still have, nil where it is not known yet.
+    func request(from offset: Int64, validator: String?) async throws(StoreError) -> PreparedRequest
+    /// What an answer with another status than 200, 204 and 206 means; `body` is its beginning.
+    func verdict(status: UInt, headers: HTTPHeaders, body: [UInt8]) -> AnswerVerdict
+    /// What the body of an answer with the status of a success means; nil for a success.
+    func verdict(ofWhole body: [UInt8]) -> AnswerVerdict?
+    /// Whether the object can be asked for from an offset on, given its ETag.
+    func canResume(validator: String?, headers: HTTPHeaders) -> Bool
+}
+
+extension RequestOrigin {
+    func verdict(ofWhole body: [UInt8]) -> AnswerVerdict? { nil }
+}
+
+package final class StoreClient: Sendable {
+    package let options: StoreClientOptions
+    private let http: HTTPClient
+    /// For https through a proxy.
+    private let tunnelled: HTTPClient?
+    let webGates: EndpointGates
+    let storeGates: EndpointGates
+
+    /// A request may take no longer in all: what trickles for ever ends.
+    static let requestLimit = TimeAmount.hours(1)
+
+    package init(_ options: StoreClientOptions = StoreClientOptions()) {
+        self.options = options
+        webGates = EndpointGates(limit: options.perHostCount, keepsPauses: true)
+        storeGates = EndpointGates(limit: options.storeConnectionCount)
+        var configuration = HTTPClient.Configuration(
+            redirectConfiguration: .disallow,
+            timeout: HTTPClient.Configuration.Timeout(
+                connect: .nanoseconds(options.connectTimeout.nanoseconds),
+                read: .nanoseconds(options.stallTimeout.nanoseconds)))
+        configuration.httpVersion = .http1Only
+        if let authorities = options.authorities {
+            var security = TLSConfiguration.makeClientConfiguration()
+            security.additionalTrustRoots = [.file(authorities)]
+            configuration.tlsConfiguration = security
+        }
+        // The turns bound them; a request that has its turn must find a connection.
+        configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit =
+            max(options.storeConnectionCount, options.perHostCount)
+        configuration.connectionPool.retryConnectionEstablishment = false
+        configuration.http1_1ConnectionDebugInitializer = RequestTarget.join
+        http = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
+        configuration.proxy = options.proxies.tunnel?.tunnel
+        tunnelled = configuration.proxy.map { _ in
+            HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
+        }
+    }
+
+    /// Closes all connections. Requests under way end as failed.
+    package func shutDown() async throws {
+        try await http.shutdown()
+        try await tunnelled?.shutdown()
+    }
+
+    deinit {
+        // Without effect after `shutDown`, whose error then says so.
+        http.shutdown { _ in }
+        tunnelled?.shutdown { _ in }
+    }
+
+    /// The status with which an endpoint answers one plain request, whatever it is. Throws when nothing answers.
+    package func status(at endpoint: StoreURL) async throws(StoreError) -> UInt {
+        do {
+            let response = try await send(PreparedRequest(base: endpoint, target: "/", headers: []))
+            return response.status.code
+        } catch {
+            throw StoreError(.unavailable, "\(endpoint.origin) does not answer: \(StoreFault(error).reason)")
+        }
+    }
+
+    // MARK: Asking
+
+    /// Sends one request; throws what broke off before an answer came.
+    ///
+    /// - Parameter limit: longest time until the end of the answer.
+    func send(_ prepared: PreparedRequest, limit: TimeAmount = requestLimit) async throws -> HTTPClientResponse {
+        let proxy = options.proxies.server(for: prepared.base)
+        var request: HTTPClientRequest
+        if let proxy, prepared.base.scheme == .http {
+            // Many proxies tunnel to no port but that of https: they want the whole URL.
+            request = HTTPClientRequest(url: "\(proxy)/")
+            request.headers.add(name: RequestTarget.header, value: prepared.endpoint + prepared.target)
+            request.headers.add(name: "Host", value: prepared.base.authority)
+            if let account = proxy.authorization { request.headers.add(name: "Proxy-Authorization", value: account) }
+        } else {
+            request = HTTPClientRequest(url: prepared.endpoint + "/")
+            request.headers.add(name: RequestTarget.header, value: prepared.target)
+        }
+        for header in prepared.headers where header.name.lowercased() != "host" {
+            request.headers.add(name: header.name, value: header.value)
+        }
+        request.headers.add(name: "User-Agent", value: options.userAgent)
+        request.method = HTTPMethod(rawValue: prepared.method)
+        // One that changes something says its length even where that is none.
+        if prepared.method == "PUT" || prepared.method == "POST" { request.body = .bytes(prepared.body) }
+        let client = proxy != nil && prepared.base.scheme == .https ? tunnelled ?? http : http
+        return try await client.execute(request, deadline: .now() + limit)
+    }
+
+    /// The first bytes of a body, at most `limit`; less where it broke off.
+    static func beginning(of body: HTTPClientResponse.Body, limit: Int) async -> [UInt8] {
+        var bytes: [UInt8] = []
+        do {
+            for try await piece in body {
+                bytes += piece.readableBytesView.prefix(limit - bytes.count)
+                if bytes.count >= limit { break }
+            }
+        } catch {
+            // An error answer that breaks off says what it said.
+            return bytes
+        }
+        return bytes
+    }
+
+    /// The whole body of an answer; asked for again when it breaks off.
+    func whole(_ origin: some RequestOrigin, gates: EndpointGates, limit: Int) async throws(StoreError) -> [UInt8] {
+        try await exchange(origin, gates: gates, limit: limit).body
+    }
+
+    /// An answer with its headers; asked for again when it breaks off.
+    func exchange(
+        _ origin: some RequestOrigin, gates: EndpointGates, limit: Int
+    ) async throws(StoreError) -> (headers: HTTPHeaders, body: [UInt8]) {
+        var run = RetryRun(options.retry)
+        while true {
+            let opened = try await open(origin, gates: gates, from: 0, validator: nil, &run)
+            let fault: StoreFault?
+            do {
+                var bytes: [UInt8] = []
+                for try await piece in opened.response.body {
+                    bytes += piece.readableBytesView
+                    if bytes.count > limit {
+                        throw StoreError(.unusable, "\(origin.name): the answer has more than \(limit) bytes")
+                    }
+                }
+                if let said = opened.contentLength, said != bytes.count {
+                    throw CutShort(received: Int64(bytes.count), said: said)
+                }
+                guard let verdict = origin.verdict(ofWhole: bytes) else {
+                    run.succeed(gates.budget(opened.endpoint))
+                    return (opened.response.headers, bytes)
+                }
+                fault = try run.fault(verdict, of: origin.name)
+            } catch let error as StoreError {
+                throw error
+            } catch {
+                fault = StoreFault(error)
+            }
+            guard let fault else { continue }
+            try await run.wait(
+                after: fault, of: origin.name, at: opened.endpoint, budget: gates.budget(opened.endpoint))
+        }
+    }
+
+    struct Opened {
+        let response: HTTPClientResponse
+        let endpoint: String
+        /// Held until the body has ended.
+        let turn: EndpointTurn
+
+        var contentLength: Int64? { response.headers.first(name: "Content-Length").flatMap { Int64($0) } }
+    }
+
+    /// Asks until there is an answer with 200, 204 or 206, or no use in asking on.
+    func open(
+        _ origin: some RequestOrigin, gates: EndpointGates, from offset: Int64, validator: String?,
+        _ run: inout RetryRun
+    ) async throws(StoreError) -> Opened {
+        while true {
+            let prepared = try await origin.request(from: offset, validator: validator)
+            let budget = gates.budget(prepared.endpoint)
+            guard let turn = await gates.enter(prepared.endpoint) else {
+                throw StoreError(.cancelled, "\(origin.name): cancelled")
+            }
+            if let end = gates.pauseEnd(of: prepared.endpoint, at: options.retry.now()), run.isNews(pauseEnd: end) {
+                _ = consume turn
+                try await run.sitOut(until: end, of: origin.name, at: prepared.endpoint)
+                continue
+            }
+            let fault: StoreFault?
+            do {
+                let response = try await send(prepared)
+                let status = response.status.code
+                if status == 200 || status == 204 || status == 206 {
+                    return Opened(response: response, endpoint: prepared.endpoint, turn: turn)
+                }
+                let body = await Self.beginning(of: response.body, limit: S3ErrorBody.byteLimit)
+                fault = try run.fault(
+                    origin.verdict(status: status, headers: response.headers, body: body), of: origin.name)
+            } catch let error as StoreError {
+                throw error
+            } catch {
+                fault = StoreFault(error)
+            }
+            // Others have their turn while this one waits.
+            _ = consume turn
+            guard var fault else { continue }
+            if let wait = fault.atLeast, gates.pause(prepared.endpoint, until: options.retry.now() + wait) {
+                fault.atLeast = nil
+            }
+            try await run.wait(after: fault, of: origin.name, at: prepared.endpoint, budget: budget)
+        }
+    }
+}
+
+/// A body that ended before its announced end.
+struct CutShort: Error {
+    let received: Int64
+    let said: Int64
+}
+
+/// What went wrong with one request.
+struct StoreFault: Sendable {
+    let reason: String
+    let isTimeout: Bool
+    var atLeast: Duration?
+    let isCancelled: Bool
+
+    init(_ reason: String, isTimeout: Bool = false, atLeast: Duration? = nil) {
+        self.reason = reason
+        self.isTimeout = isTimeout
+        self.atLeast = atLeast
+        isCancelled = false
+    }
+
+    init(_ error: any Error) {
+        atLeast = nil
+        isCancelled = error is CancellationError || (error as? HTTPClientError) == .cancelled
+        (reason, isTimeout) = Self.text(error)
+    }
+
+    private static func text(_ error: any Error) -> (String, isTimeout: Bool) {
+        switch error {
+        case let error as CutShort:
+            return ("the transfer ended after \(error.received) of \(error.said) bytes", false)
+        case let error as HTTPClientError:
+            switch error {
+            case .connectTimeout, .getConnectionFromPoolTimeout, .tlsHandshakeTimeout:
+                return ("connection timed out", true)
+            case .readTimeout: return ("read timed out", true)
+            case .deadlineExceeded: return ("the transfer took too long", true)
+            case .remoteConnectionClosed: return ("the connection was closed", false)
+            case .proxyAuthenticationRequired:
+                return ("the proxy requires a user name and password (HTTPS_PROXY)", false)
+            case .invalidProxyResponse: return ("the proxy (HTTPS_PROXY) rejected the request", false)
+            default: return (error.shortDescription, false)
+            }
+        case let error as NIOConnectionError:
+            if let first = error.connectionErrors.first { return text(first.error) }
+            return error.dnsAError != nil || error.dnsAAAAError != nil
+                ? ("its name cannot be resolved", false) : ("no connection", false)
+        case let error as ChannelError:
+            if case .connectTimeout = error { return ("connection timed out", true) }
+            return ("\(error)", false)
+        case let error as IOError: return (Errno(rawValue: error.errnoCode).reason, false)
+        case let error as NIOSSLError:
+            guard case .handshakeFailed(let cause) = error else { return ("TLS failed on the server", false) }
+            return "\(cause)".contains("CERTIFICATE_VERIFY_FAILED")
+                ? (
+                    "its certificate is not signed by a trusted CA; set AWS_CA_BUNDLE for custom CA certificates",
+                    false
+                )
+                : ("its TLS handshake is not valid", false)
+        case let error as NIOSSLExtraError where error == .failedToValidateHostname:
+            return ("its certificate is for a different host name", false)
+        case is BoringSSLError:
+            return ("TLS fails on this machine: is ca-certificates installed, or AWS_CA_BUNDLE set?", false)
+        case is HTTPParserError: return ("the response is truncated or is not HTTP", false)
+        default: return (StoreText.plain("\(error)".utf8), false)
+        }
+    }
+}
+
+/// The attempts of one request, or of one transfer.
+struct RetryRun: Sendable {
+    private let policy: RetryPolicy
+    private var failures = 0
+    private var turnCount = 0
+    private var lastCost: Int?
+    /// The end of the last pause that was waited for.
+    private var pauseEnd: ContinuousClock.Instant?
+
+    private static let turnLimit = 16
+
+    init(_ policy: RetryPolicy) { self.policy = policy }
+
+    /// Something arrived: what failed before does not count any more.
+    mutating func progress() { failures = 0 }
+
+    mutating func succeed(_ budget: RetryBudget) {
+        budget.succeed(returning: lastCost)
+        lastCost = nil
+    }
+
+    /// What there is to wait after; nil when something else is to be asked at once. Throws what is no use to ask again.
+    mutating func fault(_ verdict: AnswerVerdict, of name: String) throws(StoreError) -> StoreFault? {
+        switch verdict {
+        case .fail(let error): throw error
+        case .elsewhere:
+            try turnAway(name)
+            return nil
+        case .retry(let reason, let wait): return StoreFault(reason, atLeast: wait)
+        }
+    }
+
+    /// Sent elsewhere; not for ever.
+    private mutating func turnAway(_ name: String) throws(StoreError) {
+        turnCount += 1
+        guard turnCount <= Self.turnLimit else {
+            throw StoreError(.unusable, "\(name): redirected \(Self.turnLimit) times")
+        }
+    }
+
+    func isNews(pauseEnd end: ContinuousClock.Instant) -> Bool { pauseEnd.map { $0 < end } ?? true }
+
+    /// Waits until a server wants to be asked again, or throws when that is too far off.
+    mutating func sitOut(
+        until end: ContinuousClock.Instant, of name: String, at endpoint: String
+    ) async throws(StoreError) {
+        pauseEnd = end
+        let left = end - policy.now()
+        guard left <= RetryPolicy.pausePatience else {
+            throw StoreError(
+                .unavailable,
+                "\(name): \(endpoint) is throttling requests for another \(Int(left.inSeconds.rounded(.up))) s"
+            )
+        }
+        do {
+            try await policy.sleep(left)
+        } catch {
+            throw StoreError(.cancelled, "\(name): cancelled")
+        }
+    }
+
+    /// Waits for the next attempt, or throws when there is none.
+    mutating func wait(
+        after fault: StoreFault, of name: String, at endpoint: String, budget: RetryBudget
+    ) async throws(StoreError) {
+        if fault.isCancelled || Task.isCancelled { throw StoreError(.cancelled, "\(name): cancelled") }
+        failures += 1
+        let why = "\(name): \(endpoint) did not return it: \(fault.reason)"
+        guard failures < policy.attemptCount else {
+            throw StoreError(.unavailable, "\(why) (\(failures) attempts)")
+        }
+        guard let cost = budget.take(afterTimeout: fault.isTimeout) else {
+            throw StoreError(
+                .unavailable, "\(why) (not retried immediately: too many requests to it are failing)")
+        }
+        lastCost = cost
+        do {
+            try await policy.sleep(policy.wait(failures: failures, atLeast: fault.atLeast))
+        } catch {
+            throw StoreError(.cancelled, "\(name): cancelled")
+        }
+    }
+}

@@ -1,0 +1,288 @@
+// Amazon S3 and what speaks its API: objects and listings.
+
+import AsyncHTTPClient
+package import ClusterModel
+internal import Crypto
+import FoundationEssentials
+internal import Glibc
+internal import NIOHTTP1
+import Synchronization
+
+package final class S3Client: Sendable {
+    package let addressing: S3Addressing
+    let client: StoreClient
+    private let provider: any CredentialProvider
+    private let ownRegion: OwnRegion?
+    /// Seconds since 1970 by the wall clock.
+    private let clock: @Sendable () -> Int64
+    /// Regions of buckets, as the store's answers told.
+    private let regions = Mutex<[String: String]>([:])
+    private static let regionCount = 4_096
+
+    /// - Parameter ownRegion: where buckets are asked for first, in place of `addressing.region`.
+    package init(
+        _ client: StoreClient, addressing: S3Addressing, credentials: any CredentialProvider,
+        ownRegion: OwnRegion? = nil, clock: @escaping @Sendable () -> Int64 = { Int64(time(nil)) }
+    ) {
+        self.client = client
+        self.addressing = addressing
+        provider = credentials
+        self.ownRegion = ownRegion
+        self.clock = clock
+    }
+
+    /// The object, to be opened and read.
+    package func object(_ location: S3Location, expected: SourceFingerprint?) -> ObjectTransfer {
+        ObjectTransfer(
+            client, S3Request(self, location, query: [], name: location.source.text), gates: client.storeGates,
+            expected: expected)
+    }
+
+    /// One page of the keys that begin with a prefix, in the order of their bytes.
+    ///
+    /// - Parameters:
+    ///   - token: where the page before ended; nil for the first.
+    ///   - startAfter: keys up to this one are left out; of no meaning with a token.
+    ///   - limit: keys of a page, 1...1,000.
+    package func page(
+        _ prefix: S3Location, token: String? = nil, startAfter: [UInt8]? = nil, limit: Int = 1_000
+    ) async throws(StoreError) -> ListedPage {
+        var query = [("list-type", "2"), ("encoding-type", "url"), ("max-keys", "\(limit)")]
+        if !prefix.key.isEmpty { query.append(("prefix", String(decoding: prefix.key, as: UTF8.self))) }
+        if let token { query.append(("continuation-token", token)) }
+        if let startAfter, token == nil {
+            query.append(("start-after", String(decoding: startAfter, as: UTF8.self)))
+        }
+        let bucket = S3Location(bucket: prefix.bucket, key: [])
+        let request = S3Request(
+            self, bucket, query: query.map { (name: $0.0, value: $0.1) }, name: "the listing of \(prefix.source.text)")
+        let body = try await client.whole(request, gates: client.storeGates, limit: ListedPage.byteLimit)
+        do throws(XMLReader.Malformed) {
+            return try ListedPage(xml: body)
+        } catch {
+            throw StoreError(.unusable, "\(request.name) is malformed: \(error.text)")
+        }
+    }
+
+    /// Those with which requests are signed; nil when they are not.
+    package func credentials() async throws(CredentialError) -> Credentials? { try await provider.credentials() }
+
+    // MARK: For requests
+
+    func region(of bucket: String) async -> String {
+        if let learnt = regions.withLock({ $0[bucket] }) { return learnt }
+        return await firstRegion()
+    }
+
+    /// Where buckets are asked for of which nothing is known yet.
+    package func firstRegion() async -> String { await ownRegion?.name() ?? addressing.region }
+
+    /// Returns false when nothing new was learnt.
+    fileprivate func learn(_ region: String, of bucket: String, asked: String) -> Bool {
+        guard region != asked, Self.isRegion(region) else { return false }
+        note(region, of: bucket)
+        return true
+    }
+
+    /// Whether the bucket has answered in the region in which it is asked.
+    func isKnown(_ bucket: String) -> Bool { regions.withLock { $0[bucket] != nil } }
+
+    func settle(_ bucket: String) async { note(await region(of: bucket), of: bucket) }
+
+    private func note(_ region: String, of bucket: String) {
+        regions.withLock { regions in
+            if regions.count >= Self.regionCount { regions = [:] }
+            regions[bucket] = region
+        }
+    }
+
+    /// It becomes part of a host's name.
+    private static func isRegion(_ text: String) -> Bool {
+        (1...63).contains(text.utf8.count)
+            && text.utf8.allSatisfy {
+                (UInt8(ascii: "a")...UInt8(ascii: "z")).contains($0)
+                    || (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) || $0 == UInt8(ascii: "-")
+            }
+    }
+
+    fileprivate func prepare(
+        _ location: S3Location, _ query: [(name: String, value: String)],
+        _ headers: [(name: String, value: String)], region: String, name: String, method: String, body: [UInt8]
+    ) async throws(StoreError) -> (PreparedRequest, signer: Credentials?) {
+        let (base, path) = addressing.place(location, region: region)
+        var request = SignatureV4.Request(
+            method: method, path: path, query: query, headers: [(name: "Host", value: base.authority)] + headers)
+        if !body.isEmpty { request.payloadHash = HexText.text(SHA256.hash(data: body)) }
+        if method == "PUT" {
+            // Buckets with Object Lock take nothing without a checksum; every store knows this one.
+            let sum = Data(Insecure.MD5.hash(data: body)).base64EncodedString()
+            request.headers.append((name: "Content-MD5", value: sum))
+        }
+        if addressing.isRequesterPays { request.headers.append((name: "x-amz-request-payer", value: "requester")) }
+        let text = SignatureV4.canonicalQuery(query)
+        var signed = request.headers
+        let signer: Credentials?
+        do throws(CredentialError) {
+            signer = try await provider.credentials()
+            if let credentials = signer {
+                signed = SignatureV4(credentials: credentials, region: region).signedHeaders(request, seconds: clock())
+            }
+        } catch {
+            throw StoreError(.unavailable, "\(name): \(error.text)")
+        }
+        let prepared = PreparedRequest(
+            base: base, target: path + (text.isEmpty ? "" : "?\(text)"), headers: signed, method: method, body: body)
+        return (prepared, signer)
+    }
+
+    fileprivate func refuse(_ credentials: Credentials) { provider.refuse(credentials) }
+}
+
+/// One question to S3.
+final class S3Request: RequestOrigin {
+    private let s3: S3Client
+    private let location: S3Location
+    private let query: [(name: String, value: String)]
+    let name: String
+    private let method: String
+    private let body: [UInt8]
+    /// With what it was asked last.
+    private let asked: Mutex<(region: String, signer: Credentials?)>
+
+    init(
+        _ s3: S3Client, _ location: S3Location, query: [(name: String, value: String)], name: String,
+        method: String = "GET", body: [UInt8] = []
+    ) {
+        self.s3 = s3
+        self.location = location
+        self.query = query
+        self.name = name
+        self.method = method
+        self.body = body
+        asked = Mutex((s3.addressing.region, nil))
+    }
+
+    func request(from offset: Int64, validator: String?) async throws(StoreError) -> PreparedRequest {
+        var headers: [(name: String, value: String)] = []
+        if let validator {
+            headers.append((name: "If-Match", value: validator.hasSuffix("\"") ? validator : "\"\(validator)\""))
+        }
+        if offset > 0 { headers.append((name: "Range", value: "bytes=\(offset)-")) }
+        let region = await s3.region(of: location.bucket)
+        let (prepared, signer) = try await s3.prepare(
+            location, query, headers, region: region, name: name, method: method, body: body)
+        asked.withLock { $0 = (region, signer) }
+        return prepared
+    }
+
+    func canResume(validator: String?, headers: HTTPHeaders) -> Bool { validator != nil }
+
+    /// What takes long is answered with the status of a success before it is done: an error in such an answer is as good as
+    /// one with the status 500.
+    func verdict(ofWhole body: [UInt8]) -> AnswerVerdict? {
+        guard method == "POST", !S3ErrorBody(xml: body).code.isEmpty else { return nil }
+        return verdict(status: 500, headers: [:], body: body)
+    }
+
+    func verdict(status: UInt, headers: HTTPHeaders, body: [UInt8]) -> AnswerVerdict {
+        let error = S3ErrorBody(xml: body)
+        let said = error.code.isEmpty ? "status \(status)" : error.code
+        if let other = headers.first(name: "x-amz-bucket-region") ?? error.region,
+            status == 301 || status == 307 || status == 400 || status == 403,
+            s3.learn(other, of: location.bucket, asked: asked.withLock { $0.region })
+        {
+            return .elsewhere
+        }
+        if error.refusesCredentials, let signer = asked.withLock({ $0.signer }) { s3.refuse(signer) }
+        func fail(_ kind: StoreError.Kind, _ text: String) -> AnswerVerdict {
+            .fail(StoreError(kind, "\(name): \(text)"))
+        }
+        switch (status, error.code) {
+        case (404, "NoSuchBucket"): return fail(.missing, "there is no bucket \(location.bucket)")
+        case (404, _): return fail(.missing, "there is no such object (\(said)): it was deleted or never existed")
+        case (412, _):
+            return .fail(
+                StoreError(.changed, "\(name) was overwritten since it was submitted (\(said)); submit it again"))
+        case (416, _):
+            return .fail(
+                StoreError(.changed, "\(name) was overwritten since it was submitted: it is shorter; submit it again"))
+        case (_, "ExpiredToken"), (_, "TokenRefreshRequired"):
+            return .retry("the credentials have expired (\(said))")
+        case (_, "InvalidAccessKeyId"), (_, "SignatureDoesNotMatch"), (_, "InvalidToken"), (_, "AuthFailure"):
+            return fail(
+                .unavailable, "the object store does not accept the credentials (\(said)): check key and secret")
+        case (_, "RequestTimeTooSkewed"):
+            return fail(.unavailable, "the clock of this machine is wrong (\(said)): enable time synchronisation (NTP)")
+        case (403, "InvalidObjectState"):
+            return fail(.denied, "the object is archived (\(said)): restore it first")
+        case (403, _) where method == "DELETE" && query.isEmpty:
+            return fail(.denied, "access is denied (\(said)): the credentials need s3:DeleteObject")
+        case (403, _) where method != "GET", (401, _) where method != "GET":
+            return fail(
+                .denied,
+                "access is denied (\(said)): the credentials need s3:PutObject, and s3:AbortMultipartUpload to abort uploads"
+            )
+        case (403, _), (401, _):
+            return fail(
+                .denied,
+                "access is denied (\(said)): the credentials need s3:GetObject, and s3:ListBucket to list; "
+                    + "a Requester Pays bucket needs requester_pays"
+                    + (location.key.isEmpty ? "" : "; or it does not exist, which S3 reveals only with s3:ListBucket"))
+        case (500, _), (502, _), (503, _), (504, _), (429, _), (408, _), (_, "SlowDown"), (_, "RequestTimeout"):
+            return .retry("\(said), status \(status)", atLeast: RetryAfter.wait(headers))
+        case (300..<400, _):
+            return fail(
+                .unavailable, "the bucket is in another region, and the object store does not say which (\(said))")
+        default:
+            return fail(.denied, "status \(status) \(said) \(error.message)")
+        }
+    }
+}
+
+// MARK: Listing
+
+/// All keys that begin with a prefix, page by page: no more than one page is in memory. `resumePoint` says where an
+/// iteration that was left can be taken up again.
+package struct S3Listing: AsyncSequence, Sendable {
+    package typealias Element = ListedPage
+
+    private let s3: S3Client
+    private let prefix: S3Location
+    private let startAfter: [UInt8]?
+    private let pageLimit: Int
+
+    package init(_ s3: S3Client, _ prefix: S3Location, startAfter: [UInt8]? = nil, pageLimit: Int = 1_000) {
+        self.s3 = s3
+        self.prefix = prefix
+        self.startAfter = startAfter
+        self.pageLimit = pageLimit
+    }
+
+    package struct AsyncIterator: AsyncIteratorProtocol {
+        fileprivate let listing: S3Listing
+        private var token: String?
+        private var isFirst = true
+        /// The last key that was given out: `startAfter` of a listing that goes on from here.
+        package private(set) var resumePoint: [UInt8]?
+
+        fileprivate init(_ listing: S3Listing) {
+            self.listing = listing
+            resumePoint = listing.startAfter
+        }
+
+        package mutating func next() async throws(StoreError) -> ListedPage? {
+            guard isFirst || token != nil else { return nil }
+            let page = try await listing.s3.page(
+                listing.prefix, token: token, startAfter: listing.startAfter, limit: listing.pageLimit)
+            if let next = page.continuationToken, next == token {
+                throw StoreError(.unusable, "the listing of \(listing.prefix.source.text) repeats itself")
+            }
+            isFirst = false
+            token = page.continuationToken
+            if let last = page.objects.last { resumePoint = last.key }
+            return page
+        }
+    }
+
+    package func makeAsyncIterator() -> AsyncIterator { AsyncIterator(self) }
+}

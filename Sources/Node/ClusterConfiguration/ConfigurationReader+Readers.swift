@@ -1,0 +1,63 @@
+// The tables `[readers.NAME]`, whose names nobody knows before.
+
+import ClusterModel
+
+extension ConfigurationReader {
+    /// Takes all readers of a document, each checked as a whole.
+    mutating func applyReaders(_ value: TOMLValue) throws(ConfigurationError) {
+        guard let readers = value.table else {
+            throw refusal(["readers"], "readers", "is not a table", "a table for each reader: [readers.NAME]")
+        }
+        guard readers.count <= NodeConfiguration.readerCount else {
+            throw refusal(
+                ["readers"], "readers", "has \(readers.count) tables", "at most \(NodeConfiguration.readerCount)")
+        }
+        for (name, content) in readers {
+            let key = "[readers.\(Suggestion.cut(name))]"
+            guard ReaderName.isValid(name) else {
+                throw refusal(
+                    ["readers", name], key, "is not a valid reader name",
+                    "1 to \(ReaderName.byteCount) lowercase letters, digits, '_' and '-'")
+            }
+            guard let table = content.table else {
+                throw refusal(["readers", name], key, "is not a table", "keys below [readers.\(name)]")
+            }
+            configuration.draftReader = NodeConfiguration.Reader()
+            let keys = ConfigurationKey.readerKeys(name)
+            for (entry, value) in table {
+                guard let known = keys.first(where: { $0.name == entry }) else {
+                    throw unknown(entry, table: "readers.\(name)", among: keys)
+                }
+                try set(known, to: value)
+            }
+            try check(configuration.draftReader, name)
+            configuration.readers[name] = configuration.draftReader
+        }
+        configuration.draftReader = NodeConfiguration.Reader()
+    }
+
+    /// What no single key can tell.
+    private func check(_ reader: NodeConfiguration.Reader, _ name: String) throws(ConfigurationError) {
+        func wrong(_ key: String, _ problem: String, _ expected: String) -> ConfigurationError {
+            refusal(["readers", name, key], "[readers.\(name)] \(key)", problem, expected)
+        }
+        if !reader.command.isEmpty, !reader.url.isEmpty {
+            throw wrong("url", "is set together with command", "only one of them: a reader is a program or an endpoint")
+        }
+        if reader.command.isEmpty, reader.url.isEmpty, name != NodeConfiguration.installableReader {
+            throw wrong("command", "is missing", "command for a program, or url for an endpoint")
+        }
+        if let program = reader.command.first, !program.hasPrefix("/") {
+            throw wrong("command", "begins with \"\(Suggestion.cut(program))\"", "the program's absolute path first")
+        }
+        if !reader.url.isEmpty, reader.model.isEmpty {
+            throw wrong("model", "is missing", "the model name at the endpoint")
+        }
+        if reader.url.isEmpty, !reader.keyFile.isEmpty {
+            throw wrong("key_file", "is in a table without url", "this key only for an endpoint")
+        }
+        if reader.spendingLimit > 0, reader.pagePrice + reader.inputPrice + reader.outputPrice == 0 {
+            throw wrong("spending_limit", "is in a table without a price", "price_per_page, or token prices")
+        }
+    }
+}

@@ -1,0 +1,229 @@
+// Takes a parsed document into a configuration, key by key, and words every refusal.
+
+import ClusterModel
+
+struct ConfigurationReader {
+    let path: String
+    let lines: LineIndex
+    var configuration = NodeConfiguration()
+
+    init(path: String, lines: LineIndex) {
+        self.path = path
+        self.lines = lines
+    }
+
+    mutating func apply(_ document: TOMLValue) throws(ConfigurationError) {
+        let tables = Set(ConfigurationKey.all.compactMap(\.table))
+        for (name, value) in document.table ?? [] {
+            if name == "readers" {
+                try applyReaders(value)
+                continue
+            }
+            if tables.contains(name) {
+                // `name` is a key at the top and in [cluster]; no table has the name of a key.
+                guard let content = value.table else {
+                    throw refusal([name], "[\(name)]", "is \(Self.article(value))", "a table of keys")
+                }
+                for (key, value) in content {
+                    try set(key, in: name, to: value)
+                }
+            } else if value.table != nil, !ConfigurationKey.all.contains(where: { $0.table == nil && $0.name == name })
+            {
+                let near = Suggestion.nearest(to: name, among: tables.sorted()).map { "did you mean [\($0)]?" }
+                throw ConfigurationError(
+                    path: path, line: lines.line(of: [name]), key: "[\(Suggestion.cut(name))]",
+                    problem: "unknown table",
+                    hint: near ?? "the tables are " + tables.union(["readers.NAME"]).sorted().joined(separator: ", "))
+            } else {
+                try set(name, in: nil, to: value)
+            }
+        }
+    }
+
+    private mutating func set(
+        _ name: String, in table: String?, to value: TOMLValue
+    ) throws(ConfigurationError) {
+        guard let key = ConfigurationKey.all.first(where: { $0.table == table && $0.name == name }) else {
+            throw unknown(name, table: table)
+        }
+        try set(key, to: value)
+    }
+
+    mutating func set(_ key: ConfigurationKey, to value: TOMLValue) throws(ConfigurationError) {
+        switch key.kind {
+        case .integer(let property, let range):
+            configuration[keyPath: property] = try integer(value, key, "\(range.lowerBound)...\(range.upperBound)") {
+                range.contains($0)
+            }
+        case .powerOfTwo(let property, let range):
+            let expected = "a power of two, \(range.lowerBound)...\(range.upperBound)"
+            configuration[keyPath: property] = try integer(value, key, expected) {
+                range.contains($0) && $0.nonzeroBitCount == 1
+            }
+        case .option(let option): try set(option, value, key)
+        case .byteCount(let property, let range):
+            let expected =
+                "a size such as \"256MiB\", \"\(Quantity.text(byteCount: range.lowerBound))\" to "
+                + "\"\(Quantity.text(byteCount: range.upperBound))\""
+            configuration[keyPath: property] = try converted(value, key, expected) { text in
+                Quantity.byteCount(text).flatMap { range.contains($0) ? $0 : nil }
+            }
+        case .duration(let property, let range):
+            let expected =
+                "a duration such as \"500ms\", \"180s\" or \"2m\", \"\(Quantity.text(range.lowerBound))\" to "
+                + "\"\(Quantity.text(range.upperBound))\""
+            configuration[keyPath: property] = try converted(value, key, expected) { text in
+                Quantity.duration(text).flatMap { range.contains($0) ? $0 : nil }
+            }
+        case .decimal(let property, let range):
+            configuration[keyPath: property] = try decimal(value, key, range)
+        case .flag(let property):
+            guard let flag = value.bool else { throw wrongType(value, key, "true or false") }
+            configuration[keyPath: property] = flag
+        case .texts(let property, let text, let limit):
+            configuration[keyPath: property] = try texts(value, key, text, atMost: limit)
+        case .text(let property, let text):
+            configuration[keyPath: property] = try converted(value, key, text.expected) { text.accepts($0) ? $0 : nil }
+        case .reuse(let property): try choose(property, value, key)
+        case .engine(let property): try choose(property, value, key)
+        case .sandbox(let property): try choose(property, value, key)
+        case .level(let property): try choose(property, value, key)
+        case .logFormat(let property): try choose(property, value, key)
+        case .provider(let property): try choose(property, value, key)
+        }
+    }
+
+    private mutating func set(_ option: Profile.Option, _ value: TOMLValue, _ key: ConfigurationKey)
+        throws(ConfigurationError)
+    {
+        let text: String
+        switch option.kind {
+        case .flag:
+            guard let flag = value.bool else { throw wrongType(value, key, option.expected) }
+            text = String(flag)
+        case .integer(let isOptional):
+            func written(_ number: Int) -> String { isOptional && number == 0 ? "" : String(number) }
+            text = written(
+                try integer(value, key, (isOptional ? "0 or " : "") + option.expected) { option.accepts(written($0)) })
+        case .choice, .list, .text: text = try converted(value, key, option.expected) { option.accepts($0) ? $0 : nil }
+        }
+        configuration.ocr.profile =
+            (try? configuration.ocr.profile.applying([option.name: text])) ?? configuration.ocr.profile
+    }
+
+    /// Sets a property whose values are a few names.
+    private mutating func choose<Choice: CaseIterable & RawRepresentable<String>>(
+        _ property: ConfigurationKey.Property<Choice>, _ value: TOMLValue, _ key: ConfigurationKey
+    ) throws(ConfigurationError) {
+        let expected = Self.alternatives(Choice.allCases.map(\.rawValue))
+        configuration[keyPath: property] = try converted(value, key, expected) { Choice(rawValue: $0) }
+    }
+
+    private static func alternatives(_ names: [String]) -> String {
+        let quoted = names.map { "\"\($0)\"" }
+        return quoted.count == 2 ? quoted.joined(separator: " or ") : "one of " + quoted.joined(separator: ", ")
+    }
+
+    private func integer(
+        _ value: TOMLValue, _ key: ConfigurationKey, _ expected: String, isAllowed: (Int) -> Bool
+    ) throws(ConfigurationError) -> Int {
+        guard let number = value.int else { throw wrongType(value, key, "an integer, \(expected)") }
+        guard isAllowed(number) else { throw refusal(key, "is \(number)", expected) }
+        return number
+    }
+
+    private func decimal(
+        _ value: TOMLValue, _ key: ConfigurationKey, _ range: ClosedRange<Double>
+    ) throws(ConfigurationError) -> Double {
+        let expected = "\(range.lowerBound)...\(range.upperBound)"
+        guard let number = value.double ?? value.int.map(Double.init) else {
+            throw wrongType(value, key, "a number, \(expected)")
+        }
+        guard range.contains(number) else { throw refusal(key, "is \(number)", expected) }
+        return number
+    }
+
+    /// The elements of an array; an error names the line of its element, and the element counted from 1.
+    private func texts(
+        _ value: TOMLValue, _ key: ConfigurationKey, _ kind: ConfigurationKey.Text, atMost limit: Int
+    ) throws(ConfigurationError) -> [String] {
+        let expected = "an array of at most \(limit) strings, each \(kind.expected)"
+        guard let array = value.array else { throw wrongType(value, key, expected) }
+        guard array.count <= limit else { throw refusal(key, "has \(array.count) elements", expected) }
+        var texts: [String] = []
+        for index in 0..<array.count {
+            let element = array[index]
+            guard let text = element.string, kind.accepts(text) else {
+                let problem = element.string.map { "\"\(Suggestion.cut($0))\"" } ?? Self.article(element)
+                throw ConfigurationError(
+                    path: path, line: lines.line(of: place(of: key) + [LineIndex.element(index)]),
+                    key: key.qualifiedName, problem: "element \(index + 1) is \(problem)", expected: kind.expected)
+            }
+            texts.append(text)
+        }
+        return texts
+    }
+
+    private func place(of key: ConfigurationKey) -> [String] { (key.table.map(Self.names(of:)) ?? []) + [key.name] }
+
+    private static func names(of table: String) -> [String] { table.split(separator: ".").map(String.init) }
+
+    private func converted<Value>(
+        _ value: TOMLValue, _ key: ConfigurationKey, _ expected: String, _ convert: (String) -> Value?
+    ) throws(ConfigurationError) -> Value {
+        guard let text = value.string else { throw wrongType(value, key, expected) }
+        guard let converted = convert(text) else { throw refusal(key, "is \"\(Suggestion.cut(text))\"", expected) }
+        return converted
+    }
+
+    private func wrongType(
+        _ value: TOMLValue, _ key: ConfigurationKey, _ expected: String
+    ) -> ConfigurationError {
+        refusal(key, "is \(Self.article(value))", expected)
+    }
+
+    private func refusal(_ key: ConfigurationKey, _ problem: String, _ expected: String) -> ConfigurationError {
+        refusal(place(of: key), key.qualifiedName, problem, expected)
+    }
+
+    func refusal(
+        _ place: [String], _ key: String, _ problem: String, _ expected: String
+    ) -> ConfigurationError {
+        ConfigurationError(
+            path: path, line: lines.line(of: place), key: key, problem: problem, expected: expected)
+    }
+
+    /// - Parameter keys: those that the file may have there.
+    func unknown(
+        _ name: String, table: String?, among keys: [ConfigurationKey] = ConfigurationKey.all
+    ) -> ConfigurationError {
+        let shown = Suggestion.cut(name)
+        var hint: String?
+        let siblings = keys.filter { $0.table == table }.map(\.name)
+        if let elsewhere = ConfigurationKey.all.first(where: { $0.name == name }) {
+            hint = elsewhere.table.map { "\(name) belongs under [\($0)]" } ?? "\(name) belongs above all tables"
+        } else if let near = Suggestion.nearest(to: name, among: siblings) {
+            hint = "did you mean \(near)?"
+        } else if let near = Suggestion.nearest(to: name, among: ConfigurationKey.all.map(\.name)),
+            let key = ConfigurationKey.all.first(where: { $0.name == near })
+        {
+            hint = "did you mean \(key.qualifiedName)?"
+        }
+        return ConfigurationError(
+            path: path, line: lines.line(of: (table.map(Self.names(of:)) ?? []) + [name]),
+            key: ConfigurationKey.qualifiedName(table: table, shown), problem: "unknown key",
+            hint: hint ?? "cluster.conf.example explains every key")
+    }
+
+    private static func article(_ value: TOMLValue) -> String {
+        switch value {
+        case .members: "a table"
+        case .elements: "an array"
+        case .text: "a text"
+        case .integer: "an integer"
+        case .fraction: "a fraction"
+        case .flag: "true or false"
+        case .time: "a date or time"
+        }
+    }
+}

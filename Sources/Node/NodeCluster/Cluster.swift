@@ -1,0 +1,382 @@
+// The node's part in the cluster: its keys, its sockets, its membership core, and the calls to other nodes.
+//
+// Order of the start: keys; the TCP port, then the UDP port of the same number; the gossip thread; seeds. Of the end:
+// good-bye by gossip; then the server and the connections.
+
+import ClusterModel
+import Coordination
+import Dispatch
+import FoundationEssentials
+import Glibc
+import Logging
+import Membership
+import NodeSupport
+import Synchronization
+import Transport
+import Wire
+
+/// What the rest of the node gives to its cluster part.
+package struct ClusterParts: Sendable {
+    package let costs: CostBook
+    package let departure: Departure
+    package let tell: @Sendable (CoordinatorInput) -> Void
+    let onTurn: @Sendable (Membership, Instant) -> Void
+    package let answers: PeerAnswers
+    package let open: @Sendable (PeerAccess) -> Void
+
+    /// - Parameters:
+    ///   - tell: posts to the coordination core.
+    ///   - onTurn: called after every turn of the gossip thread.
+    ///   - answers: the handlers of calls from other nodes.
+    ///   - open: called once, as soon as those handlers can work.
+    package init(
+        costs: CostBook, departure: Departure, tell: @escaping @Sendable (CoordinatorInput) -> Void,
+        onTurn: @escaping @Sendable (Membership, Instant) -> Void, answers: PeerAnswers,
+        open: @escaping @Sendable (PeerAccess) -> Void
+    ) {
+        self.costs = costs
+        self.departure = departure
+        self.tell = tell
+        self.onTurn = onTurn
+        self.answers = answers
+        self.open = open
+    }
+}
+
+/// What the handlers of calls from other nodes need of the cluster part.
+package struct PeerAccess: Sendable {
+    package let cluster: ClusterIdentity
+    package let loop: GossipLoop
+    package let keys: KeyringStore
+    package let feed: MemberFeed
+    package let address: AddressWatch
+    /// Counts requests and messages that could not be decoded.
+    package let malformed: Tally
+}
+
+/// What the cluster part is made with; from the options and the ledger.
+package struct ClusterSettings: Sendable {
+    package var identity: MemberIdentity
+    package var facts: NodeFacts
+    package var options: NodeOptions
+}
+
+package final class Cluster: Sendable {
+    static let defaultPort: UInt16 = 7_400
+    static let protocolVersions: ClosedRange<UInt32> = 1...1
+
+    package let identity: MemberIdentity
+    let clusterIdentity: ClusterIdentity
+    /// Where other nodes reach this one.
+    package var endpoint: Endpoint { address.endpoint }
+    package let loop: GossipLoop
+    package let clients: PeerClients
+    package let keys: KeyringStore
+    package let feed: MemberFeed
+
+    private let server: PeerServer
+    private let malformed: Tally
+    private let calls: PeerCalls
+    private let options: NodeOptions
+    private let logger: Logger
+    private let joinState: JoinState
+    private let search: SeedSearch
+    private let address: AddressWatch
+    private let keyless = KeylessMembers()
+
+    // MARK: Start
+
+    /// Binds the ports and begins to gossip.
+    ///
+    /// - Parameters:
+    ///   - parts: what answers other nodes.
+    ///   - onFatal: called when the node has to end: another process has its identity, or `node join` was refused.
+    package static func start(
+        _ settings: ClusterSettings, logger: Logger,
+        parts: ClusterParts,
+        onFatal: @escaping @Sendable (OperationError) -> Void
+    ) async throws -> Cluster {
+        let options = settings.options
+        let seeds = try await SeedSearch.Seeds(options, logger)
+        let remembered = ClusterFiles.members(directory: options.dataDirectory)
+        let expected = seeds.addresses + remembered.map(\.endpoint).filter { !$0.isLoopback }
+        let listening = try await ListenAddress.choose(options, seeds: expected)
+        let (keyring, warning) = try ClusterFiles.keyring(
+            directory: options.dataDirectory, file: options.keyFile, makesKey: listening.endpoint.isLoopback)
+        if let warning { logger.warning("\(warning)") }
+        if let exposure = ClusterFiles.exposure(directory: options.dataDirectory, file: options.keyFile) {
+            logger.warning("\(exposure)")
+        }
+        let clusterIdentity = ClusterIdentity(
+            name: options.clusterName, shardCount: options.layout.count, protocolVersions: protocolVersions)
+        let clients: PeerClients
+        do throws(TransportFailure) {
+            clients = try PeerClients(node: settings.identity.id, keyring: keyring)
+        } catch {
+            throw OperationError(error.message, hint: error.hint)
+        }
+
+        let (server, socket, bound) = try await listening.bind { endpoint throws(TransportFailure) in
+            try PeerServer(endpoint: endpoint, node: settings.identity.id, keyring: keyring, answers: parts.answers)
+        }
+        let address = try await AddressWatch(
+            listen: bound, configured: options.advertise, seeds: expected, node: settings.identity.id, logger)
+        let advertised = address.endpoint
+        let joinState = JoinState(isJoining: options.isJoining, onFatal: onFatal)
+        let calls = PeerCalls(
+            clients: clients, cluster: clusterIdentity, directory: options.dataDirectory, logger: logger)
+        let posting = PostBox()
+
+        let feed = MemberFeed(
+            isAlone: options.seeds.isEmpty && remembered.isEmpty, costs: parts.costs,
+            departure: parts.departure,
+            now: { posting.loop?.now ?? .origin }, tell: parts.tell)
+        let seedCheck = SeedCheck(clients: clients, cluster: clusterIdentity, identity: settings.identity, feed: feed)
+        let loop = GossipLoop(
+            socket: socket,
+            hooks: GossipHooks(
+                carryOut: { effect in
+                    guard let refusal = address.refusal(of: effect) else {
+                        return calls.carryOut(effect) { posting.loop?.post($0) }
+                    }
+                    posting.loop?.post(refusal)
+                },
+                onEvent: { event, names in
+                    MembershipLog.note(event, names, to: logger)
+                    address.note(event)
+                    joinState.note(event)
+                    if case .joined(let endpoint, _) = event {
+                        feed.open()
+                        Task {
+                            let problem = await seedCheck.problem(of: endpoint, until: .now + SeedCheck.patience)
+                            if let problem { logger.error("\(problem). Restart it with --advertise \(endpoint)") }
+                        }
+                        calls.dropSeeds()
+                    }
+                },
+                onMembers: { feed.take($0) },
+                onTurn: parts.onTurn,
+                onRefusal: { duplicate in
+                    do throws(OperationError) {
+                        try ClusterFiles.write(double: duplicate.otherEndpoint, directory: options.dataDirectory)
+                    } catch {
+                        logger.warning("\(error.message)")
+                    }
+                    onFatal(Self.failure(duplicate, options.dataDirectory))
+                }, maySend: { address.maySend($0, to: $1) }))
+        posting.set(loop)
+        let keys = KeyringStore(keyring, directory: options.dataDirectory) { ring in
+            loop.replace(keyring: ring)
+            do throws(TransportFailure) {
+                try clients.replace(keyring: ring)
+                try server.replace(keyring: ring)
+            } catch {
+                logger.error("the new keys cannot be used over TCP: \(error)")
+            }
+        }
+        let access = PeerAccess(
+            cluster: clusterIdentity, loop: loop, keys: keys, feed: feed, address: address, malformed: Tally())
+        let identity = settings.identity
+        address.start(
+            AddressWatch.Parts(
+                gossip: loop,
+                callBack: {
+                    await CallBack.ask($0, clients: clients, cluster: clusterIdentity, identity: identity, at: $1)
+                },
+                reconnect: { await keys.withCurrent { try? clients.replace(keyring: $0) } }))
+        parts.open(access)
+        let configuration = options.membership
+        let facts = MemberFacts(
+            name: settings.facts.name, endpoint: advertised, zone: options.zone, version: NodeFacts.version)
+        loop.start(keyring: keyring, cluster: clusterIdentity) { now in
+            Membership(
+                configuration: configuration, cluster: clusterIdentity, identity: identity, facts: facts,
+                seed: identity.session ^ identity.id.bits.low, at: now)
+        }
+        if options.isJoining { await calls.keep(seeds: options.seeds) }
+        let cluster = Cluster(
+            identity: identity, clusterIdentity: clusterIdentity, loop: loop, clients: clients,
+            keys: keys, feed: feed, server: server,
+            malformed: access.malformed, calls: calls, options: options, logger: logger, joinState: joinState,
+            search: SeedSearch(
+                seeds, cluster: options.clusterName, identity: identity, endpoint: { address.endpoint }, logger),
+            address: address)
+        cluster.begin(remembering: remembered)
+        logger.info("listening at \(bound) (UDP and TCP), advertised as \(advertised)")
+        return cluster
+    }
+
+    private init(
+        identity: MemberIdentity, clusterIdentity: ClusterIdentity, loop: GossipLoop,
+        clients: PeerClients, keys: KeyringStore, feed: MemberFeed, server: PeerServer,
+        malformed: Tally, calls: PeerCalls, options: NodeOptions,
+        logger: Logger, joinState: JoinState, search: SeedSearch, address: AddressWatch
+    ) {
+        self.address = address
+        self.identity = identity
+        self.clusterIdentity = clusterIdentity
+        self.loop = loop
+        self.clients = clients
+        self.keys = keys
+        self.feed = feed
+        self.server = server
+        self.malformed = malformed
+        self.calls = calls
+        self.options = options
+        self.logger = logger
+        self.joinState = joinState
+        self.search = search
+    }
+
+    /// - Parameter remembered: the members of the previous run; a restarted node needs no seed.
+    private func begin(remembering remembered: [RememberedMember]) {
+        search.start(loop, keys: keys, joinState: joinState)
+        if !remembered.isEmpty { loop.post(.rejoin(remembered)) }
+        feed.start(loop)
+        if options.isJoining, let timeout = options.joinTimeout { joinState.giveUp(after: timeout, options.seeds) }
+    }
+
+    // MARK: Messages
+
+    /// How long one delivery may take; what it carries is of some seconds' use.
+    private static let deliveryTimeout = Duration.seconds(10)
+
+    /// One delivery of messages of this node's core.
+    package func deliver(_ messages: [CoordinationMessage], to peer: NodeID) async -> PeerPost.Answer {
+        guard let endpoint = feed.endpoint(of: peer) else { return .failed }
+        // Each chunk of a submission goes to all primaries.
+        for case .admit in messages { clients.reserveConnections(feed.memberCount) }
+        var request = Ocr_V1_DeliverRequest()
+        request.messages = messages.map { CoordinationCodec.encode($0) }
+        // A probe tests the link, so it must not queue behind a stream that is stuck.
+        let result = await clients.deliver(
+            request, estimatedByteCount: messages.reduce(0) { $0 + $1.approximateByteCount },
+            mayStream: !messages.contains(where: \.isLinkProbe), at: endpoint, member: peer,
+            timeout: Self.deliveryTimeout)
+        switch result {
+        case .success(let answer):
+            keyless.note(peer, isKeyless: false)
+            return answer.busy ? .busy : .taken
+        case .failure(let failure):
+            keyless.note(peer, isKeyless: failure.kind == .wrongKey)
+            return .failed
+        }
+    }
+
+    // MARK: Figures
+
+    /// Why this node is alone although it was told to join others; nil when it is not.
+    package var joinTrouble: String? { joinState.trouble ?? search.trouble }
+    /// Why the others do not reach it at the address that it tells them; nil when they do, or nobody has tried.
+    package var addressTrouble: String? { address.problem }
+
+    /// Whether that problem is only that datagrams are lost.
+    package var lacksOnlyDatagrams: Bool { address.lacksOnlyDatagrams }
+    /// Members with which it has no key in common.
+    package var keylessMembers: [String] { keyless.members.map { feed.name(of: $0) }.sorted() }
+
+    /// Requests and messages that were not within the rules.
+    package var malformedCount: Int { Int(clamping: malformed.value) }
+
+    /// Connections that were refused or failed, by reason.
+    package var refusedConnections: [String: UInt64] {
+        let statistics = server.statistics
+        return [
+            "wrong key": UInt64(statistics.wrongKeyCount),
+            "failed handshake": UInt64(statistics.failedHandshakeCount),
+            "handshake timed out": UInt64(statistics.timedOutHandshakeCount),
+            "too many connections": UInt64(statistics.overLimitCount),
+        ]
+    }
+
+    /// Says good-bye. Ends within the good-bye's own time limit.
+    ///
+    /// - Parameter comesBack: the node keeps its data and will be started again.
+    package func leave(comesBack: Bool) async {
+        async let withdrawal: Void = search.stop()
+        address.stop()
+        feed.stop()
+        await loop.leave(comesBack: comesBack)
+        await withdrawal
+        await calls.finishWriting()
+    }
+
+    /// Closes the sockets, after the calls that are under way have ended or had their time.
+    package func close() async {
+        await server.stop()
+        await clients.close()
+    }
+
+    // MARK: Join
+
+    private static let addressHint =
+        "start the node with an address that other nodes can reach: --listen or --advertise HOST:PORT"
+
+    /// Joins through any of the seeds while running; returns when one has answered.
+    package func join(_ seeds: [String], within timeout: Duration) async throws -> (through: Endpoint, members: Int) {
+        let endpoints = try await Self.resolve(seeds, logger)
+        guard !endpoints.isEmpty else {
+            throw OperationError.badUsage("none of the seeds can be resolved: \(seeds.joined(separator: ", "))")
+        }
+        if endpoints.allSatisfy({ address.obstacle(toward: $0, isOutgoing: true) != nil }),
+            let problem = address.problem
+        {
+            throw OperationError(problem, hint: Self.addressHint, kind: .incomplete, code: "address")
+        }
+        let deadline = ContinuousClock.now + timeout
+        let joined = try await joinState.join(within: timeout) { [loop] in loop.post(.join(endpoints)) }
+        await calls.finishWriting()
+        if let problem = await address.verify(until: deadline) {
+            throw OperationError(
+                "joined through \(joined.through), but \(problem)", hint: Self.addressHint, kind: .incomplete,
+                code: "address")
+        }
+        let seedCheck = SeedCheck(clients: clients, cluster: clusterIdentity, identity: identity, feed: feed)
+        if let problem = await seedCheck.problem(of: joined.through, until: min(deadline, .now + SeedCheck.patience)) {
+            throw OperationError(
+                "joined through \(joined.through), but \(problem)",
+                hint: "restart that node with --advertise \(joined.through)", kind: .incomplete, code: "address")
+        }
+        return joined
+    }
+
+    /// All addresses of all seeds. A name that is not known is said and left out.
+    static func resolve(_ seeds: [String], _ logger: Logger) async throws -> [Endpoint] {
+        var endpoints: [Endpoint] = []
+        for seed in seeds where !SeedRegistries.isRegistry(seed) {
+            do throws(TransportFailure) {
+                for endpoint in try await HostAddress(seed, defaultPort: defaultPort).resolve().get()
+                where !endpoints.contains(endpoint) { endpoints.append(endpoint) }
+            } catch {
+                if error.kind == .invalidAddress {
+                    throw OperationError(error.message, hint: error.hint, kind: .badUsage)
+                }
+                logger.warning("seed \(seed): \(error.message)")
+            }
+        }
+        return Array(endpoints.prefix(Limits.seedCount))
+    }
+
+    private static func failure(_ duplicate: DuplicateIdentity, _ directory: String) -> OperationError {
+        OperationError(
+            "another node with the same id \(duplicate.id) runs at \(duplicate.otherEndpoint), for \(Int(duplicate.otherUptime.inSeconds)) s: the data directory \(directory) is a copy of that node's",
+            hint: "restart it: this machine then gets a new node ID and its share of the work", kind: .refused)
+    }
+}
+
+extension ClusterSettings {
+    /// Those of a process that has just started: its identity is new.
+    package init(_ facts: NodeFacts, _ options: NodeOptions) {
+        var random = SystemRandomNumberGenerator()
+        self.init(
+            identity: MemberIdentity(id: facts.id, boot: facts.boot, session: random.next()), facts: facts,
+            options: options)
+    }
+}
+
+/// Lets the loop's own effects post back to it. That is a circle: the loop is made with what carries its effects out.
+private final class PostBox: Sendable {
+    private let box = Mutex<GossipLoop?>(nil)
+    func set(_ loop: GossipLoop) { box.withLock { $0 = loop } }
+    var loop: GossipLoop? { box.withLock { $0 } }
+}

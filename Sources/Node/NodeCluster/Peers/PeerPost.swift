@@ -1,0 +1,188 @@
+// Messages of this node's coordination core on their way to those of other nodes
+// (docs/internals/protocol.md#coordination-messages).
+//
+// Invariants:
+// - `post` never waits: a queue that is full loses its oldest messages. The cores ask again for what they miss.
+// - One call to a peer at a time, with all that has gathered meanwhile: a slow peer costs few calls, a fast one no wait.
+// - What a call that failed carried is not sent again.
+
+import ClusterModel
+import Coordination
+import Membership
+import Synchronization
+import Transport
+
+/// What became of the messages since the start.
+package struct PostCounts: Sendable {
+    var delivered = 0
+    var deliveries = 0
+    /// Dropped because a queue was full, nobody knew where the peer is, or a call failed.
+    package var dropped = 0
+}
+
+/// Queues and delivers messages, by peer.
+package final class PeerPost: Sendable {
+    struct Letter: Sendable {
+        let message: CoordinationMessage
+        let byteCount: Int
+    }
+
+    /// How one delivery ended.
+    package enum Answer: Sendable {
+        case taken, busy, failed
+    }
+
+    private struct Outbox {
+        var letters: [Letter] = []
+        var byteCount = 0
+        /// Link probes go with the next delivery, however long the queue is. One of each kind.
+        var probes: [CoordinationMessage] = []
+        var isDelivering = false
+    }
+
+    private struct State {
+        var outboxes: [NodeID: Outbox] = [:]
+        var counts = PostCounts()
+    }
+
+    private let state = Mutex(State())
+    private let deliver: @Sendable ([CoordinationMessage], NodeID) async -> Answer
+
+    /// Pauses before a delivery that was refused as busy is tried again; then its messages are dropped.
+    private static let busyPauses: [Duration] = [50, 100, 200, 400, 800].map { .milliseconds($0) }
+
+    /// - Parameter deliver: makes one call; bounded in time.
+    package init(deliver: @escaping @Sendable ([CoordinationMessage], NodeID) async -> Answer) {
+        self.deliver = deliver
+    }
+
+    package var counts: PostCounts { state.withLock { $0.counts } }
+
+    /// Queues messages together, so that they share a call. Called on the step loop's thread.
+    package func post(_ messages: [CoordinationMessage], to peer: NodeID) {
+        let letters = messages.map { Letter(message: $0, byteCount: $0.approximateByteCount) }
+        let starts = state.withLock { state in
+            for letter in letters {
+                if !letter.message.isLinkProbe {
+                    state.outboxes[peer, default: Outbox()].letters.append(letter)
+                    state.outboxes[peer]?.byteCount += letter.byteCount
+                } else if state.outboxes[peer]?.probes.contains(letter.message) != true {
+                    state.outboxes[peer, default: Outbox()].probes.append(letter.message)
+                }
+            }
+            state.counts.dropped += Self.shorten(&state.outboxes[peer, default: Outbox()])
+            let starts = state.outboxes[peer]?.isDelivering == false
+            state.outboxes[peer]?.isDelivering = true
+            return starts
+        }
+        if starts { Task { await run(peer) } }
+    }
+
+    /// Drops the oldest until the limits are kept; the newest stays. Returns how many were dropped.
+    private static func shorten(_ outbox: inout Outbox) -> Int {
+        var count = 0
+        var byteCount = outbox.byteCount
+        while outbox.letters.count - count > Limits.postMessageCount
+            || (byteCount > Limits.postByteCount && outbox.letters.count - count > 1)
+        {
+            byteCount -= outbox.letters[count].byteCount
+            count += 1
+        }
+        outbox.letters.removeFirst(count)
+        outbox.byteCount = byteCount
+        return count
+    }
+
+    /// Repeats a delivery after each of a few pauses for as long as it is refused as busy.
+    package static func retryWhileBusy(_ deliver: () async throws -> Answer) async rethrows -> Answer {
+        var answer = try await deliver()
+        for pause in busyPauses where answer == .busy {
+            // A sleep that is cut short is a process that ends.
+            guard (try? await Task.sleep(for: pause)) != nil else { break }
+            answer = try await deliver()
+        }
+        return answer
+    }
+
+    private func run(_ peer: NodeID) async {
+        while let batch = take(for: peer) {
+            let answer = await Self.retryWhileBusy { await deliver(batch, peer) }
+            state.withLock { state in
+                state.counts.deliveries += 1
+                if answer == .taken {
+                    state.counts.delivered += batch.count
+                } else {
+                    state.counts.dropped += batch.count
+                }
+            }
+        }
+    }
+
+    /// The next delivery; nil, and nobody delivers any more, when nothing waits.
+    private func take(for peer: NodeID) -> [CoordinationMessage]? {
+        state.withLock { state in
+            guard var outbox = state.outboxes[peer], !outbox.letters.isEmpty || !outbox.probes.isEmpty else {
+                state.outboxes[peer] = nil
+                return nil
+            }
+            var count = 0
+            var byteCount = 0
+            while count < min(outbox.letters.count, Limits.deliveryMessageCount - outbox.probes.count),
+                count == 0 || byteCount + outbox.letters[count].byteCount <= Limits.deliveryByteCount
+            {
+                byteCount += outbox.letters[count].byteCount
+                count += 1
+            }
+            let taken = outbox.probes + outbox.letters[..<count].map(\.message)
+            outbox.probes = []
+            outbox.letters.removeFirst(count)
+            outbox.byteCount -= byteCount
+            state.outboxes[peer] = outbox
+            return taken
+        }
+    }
+}
+
+extension CoordinationMessage {
+    package var isLinkProbe: Bool { if case .linkProbe = self { true } else { false } }
+
+    /// What it takes on the wire, about; for limits of memory.
+    package var approximateByteCount: Int {
+        switch self {
+        case .copies(let batch):
+            batch.copies.reduce(256 * batch.batches.count) {
+                $0 + 256 + $1.record.specification.source.bytes.count + ($1.result?.body.count ?? 0)
+            }
+        case .receipts(let receipts): 40 * receipts.count
+        case .digests(let offer): 32 + 16 * offer.shards.count
+        case .comparison(let answer):
+            32 + 4 * answer.equal.count + answer.differing.count * (8 + 12 * ShardLayout.bucketCount)
+        case .keys(let list): 64 + 24 * list.stamps.count
+        case .keyAnswer(let answer): 32 + 16 * answer.wanted.count
+        case .catalogueDigest, .catalogueConfirmation, .steal: 128
+        case .admitted(let answer): 128 + 24 * answer.marks.cells.count
+        case .inventory(let message): message.approximateByteCount
+        case .catalogue(let catalogue, _):
+            64 + 256 * (catalogue.batches.count + catalogue.settings.count) + 48 * catalogue.pauses.count
+                + catalogue.watches.reduce(0) { $0 + $1.approximateByteCount }
+        case .admit(let request):
+            request.entries.reduce(256) { sum, entry in
+                let job = 128 + entry.specification.source.bytes.count
+                return sum + job + (entry.sunk.map { job + ($0.result?.body.count ?? 0) } ?? 0)
+            }
+        case .grant(let grant):
+            grant.jobs.reduce(256 * (1 + grant.batches.count)) {
+                $0 + 192 + $1.record.specification.source.bytes.count
+            }
+        case .renew(let jobs), .lost(let jobs), .giveBack(let jobs): 32 + 32 * jobs.count
+        case .sunk(let stamps), .unsunk(let stamps): 32 + 24 * stamps.count
+        case .operate(let request):
+            if case .jobs(let keys) = request.operation.selection { 512 + 16 * keys.count } else { 1_024 }
+        case .operated(let answer): 256 + 16 * answer.found.count
+        case .improve(let request):
+            256 + request.specification.source.bytes.count + request.result.body.count
+        case .improved: 128
+        case .linkProbe: LinkProbe.paddingByteCount
+        }
+    }
+}

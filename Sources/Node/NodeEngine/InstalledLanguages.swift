@@ -1,0 +1,85 @@
+// The models of this machine, and what to tell a user who asks for others.
+
+import ClusterModel
+import NodeSupport
+import OCR
+
+/// The models in the directories of a node, as submissions are checked against them.
+package struct InstalledLanguages: LanguageCatalogue {
+    /// Models that a message names.
+    private static let shownCount = 40
+
+    private let directory: String
+    private let best: String?
+
+    /// - Parameter best: directory of the better models; nil where there are none.
+    package init(directory: String, best: String? = nil) {
+        self.directory = directory
+        self.best = best
+    }
+
+    package func installed() -> [String] { ModelDirectory.installed(in: directory).sorted() }
+
+    package func complaint(
+        about specification: String, models: Profile.ModelSet
+    ) -> (message: String, hint: String)? {
+        guard let names = LanguageSpecification.names(in: specification) else {
+            return ("'\(specification)' is not valid", "join language codes with '+', for example deu+eng")
+        }
+        let isAutomatic = LanguageSpecification.isAutomatic(specification)
+        if isAutomatic, !ModelDirectory.hasOrientationModel(in: directory) {
+            return missingDetector("--language auto", in: directory)
+        }
+        guard let directory = models == .best ? best : directory else {
+            return (
+                "no tessdata_best models are installed",
+                "install models from github.com/tesseract-ocr/tessdata_best on each node and set their directory: "
+                    + "[ocr] tessdata_best"
+            )
+        }
+        let installed = ModelDirectory.installed(in: directory)
+        let missing = names.dropFirst(isAutomatic ? 1 : 0).filter { !installed.contains($0) }
+        guard !missing.isEmpty else { return nil }
+        let list = missing.map { "'\($0)'" }.joined(separator: ", ")
+        let meant = missing.map { name in
+            LanguageWords.isModel(name) ? [name] : LanguageWords.models(for: name, installed: installed.sorted())
+        }
+        let question =
+            zip(missing, meant).contains { $0 != $1.first }
+            ? meant.map { $0.joined(separator: " or ") }.filter { !$0.isEmpty }.joined(separator: ", ") : ""
+        let packages = Set(meant.joined()).subtracting(installed).sorted().map(ModelDirectory.debianPackage(for:))
+        let cures = [
+            question.isEmpty ? nil : "did you mean \(question)?",
+            packages.isEmpty
+                ? nil
+                : models == .best
+                    ? "download it from github.com/tesseract-ocr/tessdata_best"
+                    : "on Debian: apt-get install \(packages.joined(separator: " "))",
+            "installed: \(installed.sorted().prefix(Self.shownCount).joined(separator: ", "))"
+                + (installed.count > Self.shownCount ? ", …" : ""),
+        ]
+        return (
+            "the model for \(list) is not installed in \(directory)",
+            cures.compactMap(\.self).joined(separator: "; ")
+        )
+    }
+
+    package func complaint(about profile: Profile) -> (message: String, hint: String)? {
+        if profile.needsDetector, !ModelDirectory.hasOrientationModel(in: directory) {
+            return missingDetector(profile.rotatesPages ? "--rotate-pages" : "--quality better", in: directory)
+        }
+        // Tesseract looks for it beside the models of the language.
+        guard [1, 12].contains(profile.pageSegmentationMode),
+            let directory = profile.models == .best ? best : directory,
+            !ModelDirectory.hasOrientationModel(in: directory)
+        else { return nil }
+        return missingDetector("--psm \(profile.pageSegmentationMode)", in: directory)
+    }
+
+    private func missingDetector(_ option: String, in directory: String) -> (message: String, hint: String) {
+        (
+            "\(option) needs the osd model, which is not installed in \(directory)",
+            "on Debian: apt-get install tesseract-ocr-osd"
+        )
+    }
+}

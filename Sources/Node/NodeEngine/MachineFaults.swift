@@ -1,0 +1,263 @@
+// What keeps this machine from recognising: models that fail the test page, and workers that cannot start
+// (docs/internals/workers.md#machine-faults). Such faults use no attempt of a job.
+
+import ClusterModel
+import Coordination
+import Dispatch
+import Logging
+import OCR
+import Synchronization
+import Wire
+import WorkerPool
+
+package final class MachineFaults: Sendable {
+    private struct Model: Hashable {
+        let name: String
+        let set: Profile.ModelSet
+    }
+
+    private struct Finding {
+        let test: ModelTest
+        /// The state of the file, and the time, when the test began.
+        let facts: ModelFacts?
+        let began: ContinuousClock.Instant
+        let failure: Failure?
+    }
+
+    private struct State {
+        var passed: [Model: Finding] = [:]
+        var broken: [Model: Finding] = [:]
+        /// Why the latest worker of a slot did not start.
+        var closed: [SlotIndex: Failure] = [:]
+        var isWatching = false
+        var isStopped = false
+    }
+
+    /// A broken model is tested again when its file has changed, and after `retestInterval` in any case.
+    private static let watchIntervalSeconds: Int = 5
+    private static let retestInterval: Duration = .seconds(60)
+    /// Failed starts in a row that close a slot. The first may be the fast engine's fault.
+    private static let failedStartCount: Int = 2
+
+    package let usedModels: UsedModels
+    private let workers: WorkerPoolConfiguration
+    private let installed: ModelFiles
+    private let logger: Logger
+    private let onSlotChange: @Sendable (_ hasNoWorker: Bool) -> Void
+    private let state = Mutex(State())
+    /// Runs one test at a time.
+    private let tests = DispatchQueue(label: "model-tests")
+
+    init(
+        _ workers: WorkerPoolConfiguration, logger: Logger,
+        onSlotChange: @escaping @Sendable (_ hasNoWorker: Bool) -> Void
+    ) {
+        self.workers = workers
+        self.logger = logger
+        self.onSlotChange = onSlotChange
+        var directories: [Profile.ModelSet: String] = [.fast: workers.tessdata]
+        directories[.best] = workers.bestTessdata
+        installed = ModelFiles(directories)
+        usedModels = UsedModels(directory: workers.tessdata, best: workers.bestTessdata)
+    }
+
+    // MARK: Questions
+
+    /// The models and slots that work now. Does not wait.
+    var abilities: NodeAbilities {
+        let (broken, closed) = state.withLock { (Array($0.broken.keys), Set($0.closed.keys)) }
+        var abilities = NodeAbilities()
+        abilities.closedSlots = closed
+        var usable = closed.count < workers.slots ? installed.listings.mapValues(\.readable) : [:]
+        let automatic = LanguageSpecification.automatic
+        for model in broken {
+            usable[model.set]?.remove(model.name)
+            if model == Model(name: JobNeed.orientationModel, set: .fast) {
+                usable = usable.mapValues { $0.subtracting([automatic]) }
+            }
+            if models(of: automatic, model.set).contains(model) { abilities.lacked[model.set] = [automatic] }
+        }
+        abilities.models = usable
+        return abilities
+    }
+
+    /// Whether jobs of a language can run here now. Does not wait.
+    func canRead(_ language: String, _ set: Profile.ModelSet) -> Bool { abilities.canRead(language, set) }
+
+    /// An entry of kind "model" for each unusable file, and one of kind "workers" if some cannot start.
+    ///
+    /// - Parameter failure: see `CoordinatorSnapshot.machineFault`. It adds an entry of kind "jobs".
+    /// - Parameter needs: what jobs wait for. Unreadable files that no job needs are not reported.
+    package func status(failing failure: Failure?, needs: [JobNeed]) -> [Ocr_V1_WaitingStatus] {
+        func entry(_ kind: String, _ what: String, _ reason: String) -> Ocr_V1_WaitingStatus {
+            var status = Ocr_V1_WaitingStatus()
+            (status.kind, status.what, status.reason) = (kind, what, reason)
+            return status
+        }
+        let (broken, closed) = state.withLock { ($0.broken, $0.closed) }
+        var reasons: [String: String] = [:]
+        for (model, finding) in broken { reasons[path(of: model)] = finding.failure?.detail }
+        let listings = installed.listings
+        for case .language(let language, let set) in needs {
+            for name in LanguageSpecification.names(in: language) ?? [] {
+                let model = Model(
+                    name: name == LanguageSpecification.automatic ? JobNeed.orientationModel : name, set: set)
+                if listings[set]?.unreadable.contains(model.name) == true {
+                    reasons[path(of: model)] = "the file cannot be read"
+                }
+            }
+        }
+        var entries = reasons.sorted { $0.key < $1.key }.map { entry("model", $0.key, $0.value) }
+        if let reason = closed.values.map(\.detail).min() {
+            entries.append(entry("workers", "\(closed.count) of \(workers.slots)", reason))
+        }
+        if let failure { entries.append(entry("jobs", failure.code.name, failure.detail)) }
+        return entries
+    }
+
+    // MARK: Events
+
+    package func note(_ event: WorkerEvent) {
+        switch event {
+        case .started(let slot, _, _, _): set(slot, closedBecause: nil)
+        case .startFailed(let slot, let failure, let consecutive, _):
+            if consecutive >= Self.failedStartCount { set(slot, closedBecause: failure) }
+        case .died, .recycled, .fastEngineTurnedOff: break
+        }
+    }
+
+    private func set(_ slot: SlotIndex, closedBecause reason: Failure?) {
+        state.withLock { state in
+            let hasChanged = state.closed[slot]?.code != reason?.code
+            state.closed[slot] = reason
+            // Overload makes workers slow to start on all machines at once. Their jobs are stolen, and the shards stay.
+            if hasChanged { onSlotChange(state.closed.values.count { $0.code != .timeout } >= workers.slots) }
+        }
+    }
+
+    /// The outcome that counts: `returned` for a failure that is this machine's fault. Blocks while models are tested.
+    func judge(_ outcome: WorkOutcome, of assignment: Assignment) -> WorkOutcome {
+        if case .recognised = outcome {
+            for model in models(of: assignment.specification.language, assignment.profile.models) {
+                usedModels.note(model.name, model.set)
+            }
+        }
+        guard case .failed(let failure) = outcome else { return outcome }
+        switch failure.code {
+        case .workerCrashed, .workerKilled, .workerProtocol, .engineError, .outOfMemory, .timeout, .cpuLimit,
+            .languageUnavailable:
+            break
+        default: return outcome
+        }
+        let failedAt = ContinuousClock.now
+        let isFullSize = failure.code == .outOfMemory || failure.code == .workerKilled
+        installed.forget()
+        if canRun(assignment) { tests.sync { examine(assignment, failedAt: failedAt, isFullSize: isFullSize) } }
+        return canRun(assignment) && !isStopped ? outcome : .returned
+    }
+
+    /// Cancels tests.
+    package func stop() { state.withLock { $0.isStopped = true } }
+
+    // MARK: Tests
+
+    private var isStopped: Bool { state.withLock { $0.isStopped } }
+
+    private func canRun(_ assignment: Assignment) -> Bool {
+        for case .language(let name, let set) in JobNeed.support(for: assignment.profile) where !canRead(name, set) {
+            return false
+        }
+        return canRead(assignment.specification.language, assignment.profile.models)
+    }
+
+    /// Tests the models of a job until one fails. The orientation model comes last: its test needs a working language.
+    private func examine(_ assignment: Assignment, failedAt: ContinuousClock.Instant, isFullSize: Bool) {
+        let (language, set) = (assignment.specification.language, assignment.profile.models)
+        var needed = models(of: language, set)
+        for case .language(JobNeed.orientationModel, let own) in JobNeed.support(for: assignment.profile) {
+            needed.append(Model(name: JobNeed.orientationModel, set: own))
+        }
+        guard let first = needed.first else { return }
+        for model in needed where canRun(assignment) {
+            if let known = state.withLock({ $0.passed[model] }), known.facts == facts(of: model) {
+                // One test of the first model shows that the machine works; the others only have to be unchanged.
+                if model != first || known.began >= failedAt { continue }
+            }
+            var profile = Profile(models: set)
+            let isDetector = model.name == JobNeed.orientationModel
+            if isDetector, model.set == .fast { profile.rotatesPages = true }
+            if isDetector, model.set == .best { profile.pageSegmentationMode = 1 }
+            var test = ModelTest(language: isDetector ? first.name : model.name, profile: profile)
+            test.isFullSize = isFullSize
+            run(test, of: model)
+        }
+    }
+
+    private func run(_ test: ModelTest, of model: Model) {
+        guard !isStopped else { return }
+        let (before, began) = (facts(of: model), ContinuousClock.now)
+        let failure: Failure?
+        switch test.run(workers, isCancelled: { isStopped }) {
+        case .unknown: return
+        case .passed: failure = nil
+        case .failed(let reason): failure = reason
+        }
+        let finding = Finding(test: test, facts: before, began: began, failure: failure)
+        let wasBroken: Bool = state.withLock { state in
+            let wasBroken = state.broken[model] != nil
+            state.passed[model] = failure == nil ? finding : nil
+            state.broken[model] = failure == nil ? nil : finding
+            return wasBroken
+        }
+        if let failure, !wasBroken {
+            logger.error("\(path(of: model)) fails the test page; its jobs wait or go to other nodes: \(failure.text)")
+        } else if failure == nil, wasBroken {
+            logger.notice("\(path(of: model)) works again")
+        }
+        watch()
+    }
+
+    /// Schedules the next look at the broken models, if there are any.
+    private func watch() {
+        let isWanted: Bool = state.withLock { state in
+            guard !state.isWatching, !state.broken.isEmpty, !state.isStopped else { return false }
+            state.isWatching = true
+            return true
+        }
+        guard isWanted else { return }
+        tests.asyncAfter(deadline: .now() + .seconds(Self.watchIntervalSeconds)) { [self] in
+            for (model, finding) in state.withLock({ $0.broken }) {
+                let current = facts(of: model)
+                if current == nil {
+                    state.withLock { $0.broken[model] = nil }
+                } else if current != finding.facts || ContinuousClock.now - finding.began >= Self.retestInterval {
+                    run(finding.test, of: model)
+                }
+            }
+            state.withLock { $0.isWatching = false }
+            watch()
+        }
+    }
+
+    // MARK: Files
+
+    private func models(of language: String, _ set: Profile.ModelSet) -> [Model] {
+        guard LanguageSpecification.isAutomatic(language) else {
+            return (LanguageSpecification.names(in: language) ?? []).map { Model(name: $0, set: set) }
+        }
+        return LanguageCandidates.names(language, in: directory(of: Model(name: language, set: set))).map {
+            Model(name: $0, set: set)
+        }
+            + [Model(name: JobNeed.orientationModel, set: .fast)]
+    }
+
+    private func directory(of model: Model) -> String {
+        (model.set == .best ? workers.bestTessdata : nil) ?? workers.tessdata
+    }
+
+    private func path(of model: Model) -> String { ModelDirectory.path(of: model.name, in: directory(of: model)) }
+
+    private func facts(of model: Model) -> ModelFacts? {
+        ModelDirectory.facts(of: model.name, in: directory(of: model))
+    }
+}

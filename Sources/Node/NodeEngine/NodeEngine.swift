@@ -1,0 +1,262 @@
+// The first stage of a node: its ledger, the step loop over it, and the workers (ARCHITECTURE.md#life-of-a-job). All
+// others
+// are made of it.
+
+import ClusterModel
+import Coordination
+import Glibc
+import ImageSources
+import Ledger
+import Logging
+import NodeCluster
+import NodeSupport
+import OCR
+import Synchronization
+import SystemSupport
+import Wire
+import WorkerMain
+import WorkerPool
+
+/// What a step loop and its workers are made with.
+package struct NodeEngineParts: Sendable {
+    package let options: NodeOptions
+    package let logger: Logger
+    /// Takes the place of worker processes; for measurements.
+    package let makeExecutor: SlotExecutorFactory?
+    /// Takes messages for other nodes.
+    package let post: PeerPost
+    package let cluster: ClusterReference
+    package let standing: OwnStanding
+    package let ending: NodeEnding
+
+    package init(
+        options: NodeOptions, logger: Logger, makeExecutor: SlotExecutorFactory?, post: PeerPost,
+        cluster: ClusterReference, standing: OwnStanding, ending: NodeEnding
+    ) {
+        self.options = options
+        self.logger = logger
+        self.makeExecutor = makeExecutor
+        self.post = post
+        self.cluster = cluster
+        self.standing = standing
+        self.ending = ending
+    }
+}
+
+/// A ledger that is open, and what works on it.
+package struct NodeEngine: Sendable {
+    package let loop: StepLoop
+    package let facts: NodeFacts
+    /// Stays locked when the ledger is closed.
+    package let directory: DataDirectory
+    package let reader: LedgerReader
+    package let executor: any SlotExecutor
+    package let sources: NodeSources
+    package let workerNote: WorkerNote
+    package let secondReaders: SecondReaders
+    package let gauges: MachineGauges
+
+    /// Opens the ledger on the loop's thread and starts the workers; returns after the first commit.
+    package static func start(_ parts: NodeEngineParts) async throws -> NodeEngine {
+        let (options, logger) = (parts.options, parts.logger)
+        let loop = StepLoop(
+            send: { [post = parts.post] in post.post($1, to: $0) },
+            onEvent: { logger.note($0) },
+            onStep: { [departure = parts.ending.departure] in departure.note($0.drain) },
+            onFailing: { [standing = parts.standing] error in
+                if let error {
+                    logger.critical("the ledger cannot be written, the node is not accepting work: \(error)")
+                } else {
+                    logger.notice("the ledger is writable again")
+                }
+                standing.note(isFailing: error != nil)
+            },
+            onFailure: { [ending = parts.ending] in ending.ledgerFailed($0) })
+        let opened = Mutex<NodeEngine?>(nil)
+        // One that may find others waits for them before it claims what they may be running.
+        let isAlone = options.seeds.isEmpty && ClusterFiles.members(directory: options.dataDirectory).isEmpty
+        do {
+            try await loop.start { () throws(LedgerError) in
+                let ledger = try LedgerRenewal.open(options, logger)
+                let boot = try boot(ledger, options.dataDirectory)
+                for event in ledger.opening.events { logger.warning("ledger: \(event)") }
+                let engine = try NodeEngine(parts, loop, ledger, boot)
+                engine.executor.start()
+                opened.withLock { $0 = engine }
+                return StepLoop.Parts(
+                    ledger: ledger,
+                    coordinator: Coordinator(
+                        configuration: configuration(
+                            parts, ledger, boot, engine.secondReaders, isAlone: isAlone)),
+                    executor: engine.executor, close: { () throws(LedgerError) in try ledger.close(unlocks: false) },
+                    hasRoom: { DiskRoom.isThere(in: options.dataDirectory) },
+                    abilities: { parts.makeExecutor == nil ? engine.abilities : NodeAbilities() })
+            }
+        } catch {
+            throw OperationError(ledger: error)
+        }
+        guard let engine = opened.withLock({ $0 }) else { throw OperationError("the ledger was not opened") }
+        return engine
+    }
+
+    private init(
+        _ parts: NodeEngineParts, _ loop: StepLoop, _ ledger: SQLiteLedger, _ boot: Boot
+    ) throws(LedgerError) {
+        let options = parts.options
+        self.loop = loop
+        directory = ledger.dataDirectory
+        reader = try LedgerReader(directory: options.dataDirectory) { [ending = parts.ending] in ending.sawDamage($0) }
+        let faults = MachineFaults(options.workers, logger: parts.logger) { [standing = parts.standing] hasNoWorker in
+            standing.note(symptom: hasNoWorker ? .failingWorkers : nil)
+            // Any input makes the core look at its slots.
+            loop.post(.loads([]))
+        }
+        workerNote = WorkerNote(parts.logger, faults: faults)
+        gauges = MachineGauges(directory: options.dataDirectory) { loop.commits.value }
+        sources = try NodeSources(
+            options, node: ledger.nodeID, loop: loop, reader: reader, cluster: parts.cluster,
+            models: faults.usedModels.names, logger: parts.logger)
+        secondReaders = SecondReaders(
+            options.readers, conditions: options.readerConditions, dataDirectory: options.dataDirectory)
+        executor =
+            parts.makeExecutor?(options.workers.slots) { loop.post(.finished($0, $1, $2)) }
+            ?? PrefetchingExecutor(
+                pool: Self.pool(
+                    options, node: ledger.nodeID, loop, sources, workerNote, gauges, secondReaders, parts.logger),
+                prefetcher: sources.prefetcher, reuse: sources.reuse, secondReaders: secondReaders, faults: faults,
+                fetchCount: PrefetchingExecutor.fetchCount(slots: options.workers.slots),
+                onFetched: { loop.post(.fetched($0, $1)) })
+        var facts = NodeFacts(
+            id: ledger.nodeID, boot: boot, name: options.name, clusterName: options.clusterName,
+            dataDirectory: options.dataDirectory, layout: options.layout,
+            slotCount: options.workers.slots, defaultLanguage: options.defaultLanguage,
+            defaultProfile: options.defaultProfile, engine: Recogniser.engineVersion,
+            instructionSet: Recogniser.instructionSet,
+            processID: getpid(), startedAt: .now, stopDeadline: options.stopDeadline,
+            replicas: options.replicas)
+        facts.webAddress = options.webAddress
+        self.facts = facts
+    }
+
+    /// Claims no more, lets the slots finish or give back until the stop's deadline, and closes the ledger.
+    ///
+    /// - Parameter beforeClosing: runs when the slots have stopped.
+    package func stop(_ departure: Departure, _ logger: Logger, beforeClosing: () async -> Void = {}) async {
+        loop.post(.stop)
+        let deadline = departure.finishingTime
+        await BlockingQueue("stop").run { executor.stop(deadline: deadline) }
+        await beforeClosing()
+        await loop.stop()
+        departure.advance(to: .leaving)
+    }
+
+    // MARK: Parts
+
+    private var abilities: NodeAbilities {
+        var abilities = workerNote.faults.abilities
+        abilities.readerTurns = secondReaders.turns
+        return abilities
+    }
+
+    private static func boot(_ ledger: SQLiteLedger, _ directory: String) throws(LedgerError) -> Boot {
+        do throws(OperationError) {
+            return try ClusterFiles.boot(ledger: ledger.boot, directory: directory)
+        } catch {
+            throw LedgerError(.ioError, error.message, hint: error.hint)
+        }
+    }
+
+    private static func configuration(
+        _ parts: NodeEngineParts, _ ledger: SQLiteLedger, _ boot: Boot, _ secondReaders: SecondReaders,
+        isAlone: Bool
+    ) -> CoordinatorConfiguration {
+        let options = parts.options
+        var configuration = CoordinatorConfiguration(
+            node: ledger.nodeID, boot: boot, zone: options.zone, slotCount: options.workers.slots,
+            layout: options.layout, replicas: options.replicas, isAlone: isAlone,
+            maximumFailures: options.maximumFailures, maximumInterruptions: options.maximumInterruptions,
+            backoffBase: options.backoffBase, backoffCeiling: options.backoffCeiling,
+            seed: ledger.nodeID.bits.low ^ ledger.boot.rawValue)
+        configuration.sourcePatience = options.sourcePatience
+        if parts.makeExecutor == nil {
+            configuration.fetchCount = PrefetchingExecutor.fetchCount(slots: options.workers.slots)
+            configuration.unavailableFolder = { VanishedFolders.folder(blamedBy: $0, above: $1) }
+            configuration.isDoubtful = { result, language, reader in
+                secondReaders.mayRead(language, by: reader)
+                    && (try? ResultCodec.decode(result.body, withOutputs: false))?.isDoubtful ?? false
+            }
+        }
+        configuration.makeKey = JobKeys.key
+        configuration.makeRemainder = { ResultCodec.remainder(of: $0) }
+        configuration.betterQuality = { ResultCodec.quality(of: $0, betterThan: $1) }
+        configuration.addReadings = { ResultCodec.adding(readingsOf: $0, to: $1) }
+        configuration.damage = { result, pages in
+            (try? ResultCodec.decode(result.body, withOutputs: false))?.recordedDamage(firstPage: pages.firstPage)
+        }
+        return configuration
+    }
+
+    /// Nil for what is no result.
+    private static func pageCount(of outcome: WorkOutcome) -> Int? {
+        switch outcome {
+        case .recognised(let stored), .recognisedInPart(let stored, _):
+            (try? ResultCodec.decode(stored.body, withOutputs: false))?.pages.count
+        case .failed, .returned: nil
+        }
+    }
+
+    private static func pool(
+        _ options: NodeOptions, node: NodeID, _ loop: StepLoop, _ sources: NodeSources,
+        _ workerNote: WorkerNote, _ gauges: MachineGauges, _ secondReaders: SecondReaders, _ logger: Logger
+    ) -> WorkerPool {
+        let servesFigures = options.webAddress != nil
+        var configuration = options.workers
+        configuration.arguments = ["worker", node.description]
+        let cases = EngineCases(dataDirectory: options.dataDirectory)
+        configuration.fastEngineOff = configuration.fastEngineOff ?? cases.reason
+        return WorkerPool(
+            configuration,
+            openSource: { sources.open($0) },
+            validate: { stored in
+                guard let result = try? ResultCodec.decode(stored.body) else { return false }
+                // Only a sink makes a remainder of a result, never a worker.
+                return result.isWhole && ResultCodec.digest(of: result) == stored.digest
+            },
+            onOutcome: { slot, assignment, reported, milliseconds in
+                let outcome = workerNote.faults.judge(reported, of: assignment)
+                // Each result is read once more for them: not where nobody can see them.
+                if servesFigures, let pages = Self.pageCount(of: outcome) {
+                    gauges.note(milliseconds: milliseconds, pageCount: pages)
+                }
+                sources.ended(assignment, outcome)
+                loop.post(.finished(slot, assignment, outcome))
+            },
+            onPageCount: { _, assignment, count in loop.post(.counted(assignment, pageCount: count)) },
+            onEvent: { event in
+                workerNote.note(event)
+                logger.note(event)
+            },
+            onDifference: { assignment, image, detail in
+                do {
+                    try cases.keep(
+                        assignment, image: image, engine: workerNote.engine ?? "", detail: detail)
+                } catch {
+                    logger.error("the page that the engine read differently cannot be saved: \(error)")
+                }
+            },
+            onPicture: { secondReaders.take($0, page: $1, $2) }, complete: { secondReaders.complete($0, $1) })
+    }
+}
+
+extension JobResult {
+    /// `damage` for a record, which keeps only its beginning: where it is too long, unread pages come first, for `wait` and
+    /// `retry` know them by nothing else.
+    package func recordedDamage(firstPage: Int) -> String? {
+        guard let whole = damage(firstPage: firstPage) else { return nil }
+        guard whole.utf8.count > Limits.failureDetailByteCount, pages.count > 1 else { return whole }
+        let order =
+            pages.indices.filter { pages[$0].notes.isUnread } + pages.indices.filter { !pages[$0].notes.isUnread }
+        return order.compactMap { index in pages[index].notes.damage.map { "page \(firstPage + index): \($0)" } }
+            .joined(separator: "; ")
+    }
+}

@@ -1,0 +1,94 @@
+// With which models this node recognises a language, as results name them, without loading one.
+
+import ClusterModel
+import OCR
+import Synchronization
+
+/// What results of this node will say about their models. Digests are computed once for each state of a model's file.
+package final class ModelNames: Sendable {
+    private struct Computed {
+        let facts: ModelFacts
+        let digest: String
+    }
+
+    private struct State {
+        /// As results said: a model may bring others that the specification does not name.
+        var learned: [Wish: String] = [:]
+        var computed: [Wish: Computed] = [:]
+    }
+
+    private struct Wish: Hashable {
+        let language: String
+        let set: Profile.ModelSet
+    }
+
+    private let directory: String
+    private let best: String?
+    private let state = Mutex(State())
+
+    /// Specifications that are remembered; beyond them all are learned again.
+    private static let learnedCount = 1_024
+
+    /// - Parameter best: directory of the better models; nil where there are none.
+    init(directory: String, best: String?) {
+        self.directory = directory
+        self.best = best
+    }
+
+    /// "deu:<16 hexadecimal digits>,eng:…", or the digest of all candidates where the language is to be found out; nil when a
+    /// model is not there. Blocks while models are read (some 15 MB each).
+    ///
+    /// A guess until a result has come: then what it said.
+    package func models(of language: String, profile: Profile) -> String? {
+        let set = profile.models
+        if LanguageSpecification.isAutomatic(language) {
+            guard let directory = set == .best ? best : directory else { return nil }
+            return models(LanguageCandidates.names(language, in: directory), set, withDetector: true)
+                .map(LanguageCandidates.digest(ofModels:))
+        }
+        if let learned = state.withLock({ $0.learned[Wish(language: language, set: set)] }) {
+            return profile.needsDetector ? models([], set, withDetector: true).map { "\(learned),\($0)" } : learned
+        }
+        return LanguageSpecification.names(in: language).flatMap {
+            models($0, set, withDetector: profile.needsDetector)
+        }
+    }
+
+    /// The detector of orientation and script is always that of the ordinary models.
+    private func models(_ names: [String], _ set: Profile.ModelSet, withDetector: Bool) -> String? {
+        var parts: [String] = []
+        let wishes = names.map { Wish(language: $0, set: set) }
+        for wish in wishes + (withDetector ? [Wish(language: "osd", set: .fast)] : []) {
+            guard let digest = digest(of: wish) else { return nil }
+            parts.append("\(wish.language):\(digest)")
+        }
+        return parts.joined(separator: ",")
+    }
+
+    /// A worker of this node has recognised something.
+    func learn(_ models: String, of language: String, profile: Profile) {
+        guard !LanguageSpecification.isAutomatic(language) else { return }
+        // That of the detector is named last, and has nothing to do with the language.
+        let models =
+            profile.needsDetector ? models.split(separator: ",").dropLast().joined(separator: ",") : models
+        state.withLock { state in
+            if state.learned.count >= Self.learnedCount { state.learned = [:] }
+            state.learned[Wish(language: language, set: profile.models)] = models
+        }
+    }
+
+    /// The digest of one model; nil when it is not there. Blocks while it is read.
+    package func digest(of language: String, _ set: Profile.ModelSet) -> String? {
+        digest(of: Wish(language: language, set: set))
+    }
+
+    private func digest(of wish: Wish) -> String? {
+        guard let directory = wish.set == .best ? best : directory,
+            let facts = ModelDirectory.facts(of: wish.language, in: directory)
+        else { return nil }
+        if let known = state.withLock({ $0.computed[wish] }), known.facts == facts { return known.digest }
+        guard let digest = try? ModelDirectory.digest(of: wish.language, in: directory) else { return nil }
+        state.withLock { $0.computed[wish] = Computed(facts: facts, digest: digest) }
+        return digest
+    }
+}

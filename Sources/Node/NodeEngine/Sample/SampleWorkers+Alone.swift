@@ -1,0 +1,34 @@
+// Workers for images of this machine and of stores, without a node.
+
+import ClusterModel
+import ImageSources
+import ObjectStorage
+import Readers
+import WorkerPool
+
+extension SampleWorkers {
+    /// - Parameters:
+    ///   - configuration: of the workers, with the models' directory.
+    ///   - prefetchBytes: memory for images on their way.
+    ///   - reader: the second reader that requests may name.
+    ///   - directory: where the reader keeps what it needs while it reads.
+    package convenience init(
+        alone configuration: WorkerPoolConfiguration, stores: RemoteStores, prefetchBytes: Int,
+        reader: ReaderDefinition?, conditions: EndpointConditions, directory: String
+    ) {
+        let node = NodeID(Bits128(high: 0, low: 0))
+        let resolver = SourceResolver(
+            node: node, maximumBytes: configuration.limits.bytes, spool: nil, peers: NoPeers(),
+            remotes: StoreSources(stores: stores),
+            neighbourhood: SourceResolver.Neighbourhood(replicas: { _ in [] }, name: { $0.description }))
+        self.init(
+            configuration, node: node, resolver: resolver, prefetchBytes: prefetchBytes,
+            secondReaders: reader.map { SecondReaders([$0], conditions: conditions, dataDirectory: directory) })
+    }
+}
+
+private struct NoPeers: SourcePeers {
+    func readSource(
+        _ request: SourceRequest, from node: NodeID, cancellation: SourceCancellation, into consumer: any SourceConsumer
+    ) -> SourceReadEnd { .unreachable("this is the only node") }
+}

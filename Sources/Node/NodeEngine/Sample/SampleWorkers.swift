@@ -1,0 +1,161 @@
+// Workers beside the queue: they recognise single images as a node would, with its limits, its sandbox and images fetched
+// ahead, and no ledger hears of it. `node plan` and `node verify` look at samples with them, the web page gets its pictures.
+//
+//     waiting ──a worker is free──▶ running ──▶ ended
+//        │                            │ ▲
+//        └───────── cancelled ────────┘ └── interrupted in another one's place: waiting again
+//
+// Invariant: every request is answered exactly once.
+
+import ClusterModel
+import ImageSources
+import Synchronization
+import Wire
+import WorkerMain
+import WorkerPool
+
+package final class SampleWorkers: Sendable {
+    /// Told how a request ended, and on which slot; nil where it never began. On a slot's thread, or on that of `cancel` or
+    /// `stop`; it may ask for more.
+    package typealias End = @Sendable (SlotIndex?, WorkOutcome) -> Void
+
+    /// What is made of an image.
+    package enum Product: Hashable, Sendable {
+        case texts, pictures
+    }
+
+    private struct Request {
+        let assignment: Assignment
+        let end: End
+        var isCancelled = false
+
+        func isOf(_ other: Assignment) -> Bool { assignment.key == other.key && assignment.attempt == other.attempt }
+    }
+
+    private struct State {
+        var free: [SlotIndex]
+        var waiting: [Request] = []
+        var running: [SlotIndex: Request] = [:]
+        /// Nil before the start and after the stop.
+        var pool: WorkerPool?
+    }
+
+    private let configuration: WorkerPoolConfiguration
+    private let product: Product
+    private let prefetcher: SourcePrefetcher
+    private let secondReaders: SecondReaders?
+    private let state: Mutex<State>
+
+    /// - Parameters:
+    ///   - node: named in the results.
+    ///   - prefetchBytes: memory for images on their way.
+    ///   - secondReaders: for requests whose profile names one.
+    package init(
+        _ configuration: WorkerPoolConfiguration, node: NodeID, resolver: SourceResolver, prefetchBytes: Int,
+        product: Product = .texts, secondReaders: SecondReaders? = nil
+    ) {
+        self.secondReaders = secondReaders
+        var configuration = configuration
+        configuration.arguments =
+            ["worker", node.description] + (product == .pictures ? [PictureWorker.argument] : [])
+        self.configuration = configuration
+        self.product = product
+        prefetcher = SourcePrefetcher(resolver, budgetBytes: prefetchBytes)
+        state = Mutex(State(free: (0..<configuration.slots).reversed().map { SlotIndex($0) }))
+    }
+
+    package var slotCount: Int { configuration.slots }
+
+    /// Once.
+    package func start() {
+        let pool = WorkerPool(
+            configuration,
+            openSource: { [prefetcher] assignment in
+                prefetcher.open(assignment).map { OpenedSource(descriptor: $0.descriptor, of: $0) }
+            },
+            validate: { [product] stored in
+                guard product == .texts else { return PictureWorker.isPicture(stored) }
+                return (try? ResultCodec.decode(stored.body)).map { ResultCodec.digest(of: $0) == stored.digest }
+                    ?? false
+            },
+            onOutcome: { [self] slot, assignment, outcome, _ in end(assignment, outcome, on: slot) }, onEvent: { _ in },
+            onPicture: { [secondReaders] in secondReaders?.take($0, page: $1, $2) },
+            complete: { [secondReaders] in secondReaders?.complete($0, $1) ?? $1 })
+        state.withLock { $0.pool = pool }
+        prefetcher.start()
+        pool.start()
+    }
+
+    /// Gives back what runs and what waits, and ends the workers. Blocks: never call it on the cooperative pool, or from an
+    /// `End`.
+    package func stop() {
+        let (pool, waiting) = state.withLock { state in
+            defer { (state.pool, state.waiting) = (nil, []) }
+            return (state.pool, state.waiting)
+        }
+        for request in waiting { request.end(nil, .returned) }
+        prefetcher.stop()
+        secondReaders?.stop(after: .zero)
+        pool?.stop(deadline: .zero)
+    }
+
+    /// Recognises an image as soon as a worker is free; its bytes are fetched while it waits. Returns at once.
+    ///
+    /// - Parameter assignment: its key and attempt together are those of no other request that is under way.
+    package func recognise(_ assignment: Assignment, then end: @escaping End) {
+        prefetcher.expect(assignment)
+        let isStopped = state.withLock { state in
+            if state.pool != nil { state.waiting.append(Request(assignment: assignment, end: end)) }
+            return state.pool == nil
+        }
+        if isStopped { end(nil, .returned) } else { advance() }
+    }
+
+    /// Nobody wants it any more: it ends as `returned`, unless another end comes first.
+    package func cancel(_ assignment: Assignment) {
+        let (waiting, slot, pool) = state.withLock { state -> (Request?, SlotIndex?, WorkerPool?) in
+            if let index = state.waiting.firstIndex(where: { $0.isOf(assignment) }) {
+                return (state.waiting.remove(at: index), nil, nil)
+            }
+            let slot = state.running.first { $0.value.isOf(assignment) }?.key
+            if let slot { state.running[slot]?.isCancelled = true }
+            return (nil, slot, state.pool)
+        }
+        if let waiting {
+            prefetcher.discard(assignment)
+            waiting.end(nil, .returned)
+        }
+        // A slot that waits for an image hears of nothing else.
+        if let slot, let running = pool?.interrupt(slot) { prefetcher.discard(running) }
+    }
+
+    /// Hands what waits to workers that are free.
+    private func advance() {
+        while true {
+            let next = state.withLock { state -> (Assignment, SlotIndex, WorkerPool)? in
+                guard let pool = state.pool, !state.waiting.isEmpty, let slot = state.free.popLast() else { return nil }
+                let request = state.waiting.removeFirst()
+                state.running[slot] = request
+                return (request.assignment, slot, pool)
+            }
+            guard let (assignment, slot, pool) = next else { return }
+            pool.assign(assignment, to: slot)
+        }
+    }
+
+    private func end(_ assignment: Assignment, _ outcome: WorkOutcome, on slot: SlotIndex) {
+        prefetcher.discard(assignment)
+        let ended = state.withLock { state -> Request? in
+            let request = state.running.removeValue(forKey: slot)
+            state.free.append(slot)
+            // Interrupted while the one that was meant had just ended.
+            if let request, outcome == .returned, !request.isCancelled, state.pool != nil {
+                state.waiting.insert(request, at: 0)
+                return nil
+            }
+            return request
+        }
+        ended?.end(slot, outcome)
+        advance()
+    }
+}

@@ -1,0 +1,78 @@
+// Keeps an index of results up to date beside the work, so that whoever asks finds it complete.
+
+import ClusterModel
+import ServiceLifecycle
+import Synchronization
+import SystemSupport
+
+/// A thread that takes new results into the index, in small steps.
+///
+/// It reads the ledger as everybody does and never holds up its writer. A search completes the index by itself and waits for
+/// at most one step: so the thread has the priority of those that it may keep waiting, not a lower one.
+final class SearchIndexer: Service {
+    /// Results of one step: some 20 ms.
+    private static let stepCount = 100
+    /// Between two looks at an index that was complete. A commit costs as much as indexing many results.
+    private static let interval = Duration.seconds(5)
+    /// After an error, such as a full disk.
+    private static let patience = Duration.seconds(60)
+
+    private let name: String
+    private let isStopping: Mutex<Bool> = Mutex(false)
+    private let wakeUp = MonotonicCondition()
+    private let update: @Sendable (Int) throws(LedgerError) -> Int
+    private let mayWork: @Sendable () -> Bool
+    private let warn: @Sendable (String) -> Void
+
+    /// - Parameters:
+    ///   - name: of the index, in messages.
+    ///   - update: takes up to so many results into the index; returns how many.
+    ///   - mayWork: asked before each step; false while the node has better things to do with its disk.
+    ///   - warn: takes why results are not in the index, once until it works again.
+    init(
+        of name: String = "search", update: @escaping @Sendable (Int) throws(LedgerError) -> Int,
+        mayWork: @escaping @Sendable () -> Bool,
+        warn: @escaping @Sendable (String) -> Void
+    ) {
+        self.name = name
+        self.update = update
+        self.mayWork = mayWork
+        self.warn = warn
+    }
+
+    /// Returns when the group has stopped it and the last step has ended.
+    func run() async {
+        await withGracefulShutdownHandler {
+            await BlockingQueue("\(name)-index").run { self.index() }
+        } onGracefulShutdown: { [self] in
+            isStopping.withLock { $0 = true }
+            wakeUp.lock()
+            wakeUp.signal()
+            wakeUp.unlock()
+        }
+    }
+
+    private func index() {
+        var hasFailed = false
+        while !isStopping.withLock({ $0 }) {
+            do throws(LedgerError) {
+                // A step that is not full was the last one for now.
+                let count = mayWork() ? try update(Self.stepCount) : 0
+                hasFailed = false
+                if count < Self.stepCount { pause(for: Self.interval) }
+            } catch {
+                if !hasFailed { warn("new results are not in the \(name) index: \(error.message)") }
+                hasFailed = true
+                pause(for: Self.patience)
+            }
+        }
+    }
+
+    /// Waits for that time, or until the shutdown.
+    private func pause(for duration: Duration) {
+        let end = ContinuousClock.now + duration
+        wakeUp.lock()
+        defer { wakeUp.unlock() }
+        while !isStopping.withLock({ $0 }), wakeUp.wait(until: end) {}
+    }
+}

@@ -1,0 +1,102 @@
+// Admission to a batch with a sink: each job is looked up there first, so that none runs whose result the sink has
+// (docs/guides/sinks.md#resuming-on-a-new-cluster). Submissions, watches and repairs all come this way.
+
+import ClusterModel
+import Coordination
+import Ledger
+import Results
+import SystemSupport
+import Wire
+
+/// The entries of a chunk after the sink was consulted.
+struct AdoptedChunk: Sendable {
+    /// In the order of the chunk, each with the record that the sink has of it.
+    var entries: [Submission]
+    /// Those whose end the sink has, for the source as it is now.
+    var sunkCount = 0
+}
+
+extension AdminService {
+    /// Attaches what the sink has to the entries of a chunk, and admits the jobs that must exist before they do. Throws where
+    /// the sink cannot be read: nothing of the chunk may be admitted then.
+    func adopt(_ entries: [Submission], of batch: Batch, isDryRun: Bool) async throws -> AdoptedChunk {
+        guard let sink = batch.sink, !entries.isEmpty,
+            let contents = try await using(
+                sink,
+                { place in
+                    try await sinkIndexes.contents(of: try place.child(batch.id.name), isFresh: false)
+                })
+        else { return AdoptedChunk(entries: entries) }
+        var chunk = AdoptedChunk(entries: [])
+        while chunk.entries.count < entries.count {
+            let rest = entries.dropFirst(chunk.entries.count)
+            let adoptions = try await sinkIndexes.queue.run { try Self.adoptions(of: rest, contents) }
+            if !isDryRun {
+                try await admitAll(adoptions.flatMap(\.parts))
+                try await admitToReader(adoptions.flatMap(\.unread), of: batch)
+            }
+            chunk.entries += adoptions.map(\.first)
+            chunk.sunkCount += adoptions.count { $0.isAdopted }
+        }
+        return chunk
+    }
+
+    /// Of the first entries, until their further parts fill a chunk: a file may have a thousand. Blocks.
+    private static func adoptions(of entries: ArraySlice<Submission>, _ contents: SinkContents) throws -> [Adoption] {
+        var adoptions: [Adoption] = []
+        var partCount = 0
+        for entry in entries where partCount < Limits.submissionChunkCount {
+            let jobs = try contents.index.jobs(of: entry.specification.source)
+            let adoption = Adoption(of: entry, jobs, createdSeconds: contents.createdSeconds)
+            partCount += adoption.parts.count
+            adoptions.append(adoption)
+        }
+        return adoptions
+    }
+
+    /// Times that jobs are offered to primaries that do not answer.
+    private static let admissionTryCount = 3
+
+    /// Returns when all are jobs.
+    func admitAll(_ entries: [Submission]) async throws {
+        for start in stride(from: 0, to: entries.count, by: Limits.submissionChunkCount) {
+            let chunk = Array(entries.dropFirst(start).prefix(Limits.submissionChunkCount))
+            var tryCount = 0
+            while true {
+                let admission = try await admission(of: chunk)
+                if let refusal = admission.refusal { throw OperationError(refusal, code: "batch-removed") }
+                guard admission.unanswered > 0 else { break }
+                tryCount += 1
+                guard tryCount < Self.admissionTryCount else {
+                    throw OperationError(
+                        "no node confirmed \(admission.unanswered) jobs that were restored from the sink",
+                        hint: "check `node status`, then submit again", kind: .incomplete, code: "unanswered")
+                }
+            }
+        }
+    }
+
+    /// Gives the batch's fallback engine the adopted pages that were still waiting for it (Coordinator+Doubtful).
+    private func admitToReader(_ jobs: [JobSpecification], of batch: Batch) async throws {
+        guard let reader = batch.profile.reader else { return }
+        let readable = jobs.filter { mayRead($0.language, reader) }
+        guard !readable.isEmpty else { return }
+        let name = Batch.readerPass(of: batch.id.name, reader: reader)
+        let ledger = own.reader
+        let passes = try await own.reads.run { try ledger.batches() }
+            .filter { $0.improves == batch.id && $0.id.name == name }
+        // Whoever removed the second pass wants no more of it.
+        guard passes.isEmpty || passes.contains(where: { !$0.isRemoved }) else { return }
+        let draft = BatchDraft(
+            name: name, profile: batch.profile, language: batch.language, createdSeconds: batch.createdSeconds,
+            improves: batch.id)
+        guard case .batch(.opened(let pass, _)) = try await reply({ .openBatch($0, draft) }) else { return }
+        try await admitAll(
+            readable.map { job in
+                var job = job
+                job.batch = pass.id
+                return Submission(
+                    key: JobKeys.key(batch: pass.id, source: job.source, pages: job.pages), specification: job)
+            })
+    }
+}

@@ -1,0 +1,379 @@
+// `node drain`: refuses what would lose something, orders the rest, and tells how it goes
+// (docs/internals/coordination.md#drain).
+
+import ClusterModel
+import Coordination
+import FoundationEssentials
+import GRPCCore
+import Ledger
+import Membership
+import NodeCore
+import NodeEngine
+import NodeSupport
+import Wire
+
+extension AdminService {
+    package func drain(
+        request: Ocr_V1_DrainRequest, response: GRPCCore.RPCWriter<Ocr_V1_DrainProgress>,
+        context: GRPCCore.ServerContext
+    ) async throws {
+        guard let other = try await questions.otherNode(request.hasNode ? request.node : nil) else {
+            return try await drainHere(request) { try await response.write($0) }
+        }
+        var forwarded = request
+        forwarded.clearNode()
+        try await other.follow(PeerMethod.Drain.self, forwarded) { try await response.write($0) }
+    }
+
+    /// The same for this node, asked by its own commands or by another node.
+    func drainHere(
+        _ request: Ocr_V1_DrainRequest, _ write: @Sendable (Ocr_V1_DrainProgress) async throws -> Void
+    ) async throws {
+        if request.cancel { return try await cancelDrain(write) }
+        let isUnderWay = departure.stage != .serving
+        if request.monitor, !isUnderWay { throw OperationError.refused("drain-none", "no drain is in progress") }
+        if request.dryRun, request.wholeCluster { return try await write(try await shutdownForecast(request)) }
+        if !request.monitor {
+            if request.idle { try await checkIdleOrder(request) }
+            let refusal = isUnderWay ? nil : try await refusal(of: request)
+            if request.dryRun { return try await write(try await forecast(request, refusal)) }
+            if let refusal { throw refusal }
+            await drainControl.begin(
+                DrainWish(
+                    mode: request.restart ? .restart : .leave, deadline: deadline(of: request),
+                    endsAtDeadline: request.force,
+                    isUsualDeadline: !request.hasDeadlineMs, reason: request.reason),
+                purpose: DeparturePurpose(stopsCluster: request.wholeCluster, isIdle: request.idle))
+        }
+        var first = try await drainProgress(within: Self.progressPatience)
+        first.phase = request.monitor ? first.phase : "announcing"
+        try await write(first)
+        if request.detach { return }
+        try await departure.following { try await follow(first, write) }
+    }
+
+    /// The time that running jobs get under an order.
+    func deadline(of request: Ocr_V1_DrainRequest) -> Duration {
+        guard request.hasDeadlineMs else { return facts.stopDeadline }
+        return .milliseconds(max(0, min(request.deadlineMs, Self.drainDeadlineLimitMs)))
+    }
+
+    private static let drainDeadlineLimitMs: Int64 = 86_400_000
+    /// The shortest time between two messages of a drain, and the longest: the time that is left changes by itself.
+    private static let messagePause = Duration.milliseconds(100)
+    private static let messageInterval = Duration.seconds(1)
+    /// How long a progress message waits for the ledger, whose disk may hang, and how long a decision does.
+    private static let progressPatience = Duration.seconds(3)
+    private static let readPatience = Duration.seconds(20)
+    /// The message of a progress whose counts are unknown.
+    private static let uncounted = "the ledger does not respond, so what exists only on this node is unknown"
+
+    /// A read of the ledger that a decision depends on.
+    private func readLedger<Value: Sendable>(_ read: @escaping @Sendable () async throws -> Value) async throws -> Value
+    {
+        guard let value = try await withPatience(Self.readPatience, read) else {
+            throw OperationError(
+                Self.uncounted, hint: "check the disk of \(facts.dataDirectory)", kind: .incomplete,
+                code: "ledger-timeout")
+        }
+        return value
+    }
+
+    private func follow(
+        _ first: Ocr_V1_DrainProgress, _ write: @Sendable (Ocr_V1_DrainProgress) async throws -> Void
+    ) async throws {
+        // This node closes its sockets when all that follow it have been told.
+        var last = first
+        while true {
+            let version = departure.version
+            if let end = try await end() { return try await write(end) }
+            let now = try await drainProgress(within: Self.progressPatience)
+            if now != last { try await write(now) }
+            last = now
+            if departure.stage < .leaving { try await Task.sleep(for: Self.messagePause) }
+            await departure.change(since: version, within: Self.messageInterval)
+            try Task.checkCancellation()
+        }
+    }
+
+    /// The last message to whoever follows; nil while there is something to follow.
+    private func end() async throws -> Ocr_V1_DrainProgress? {
+        if let failure = departure.abandonment { return Self.lastWords(abandoned: failure) }
+        if departure.wasCancelled { return try await cancelled(exitCode: 2) }
+        let isOver =
+            switch departure.end {
+            // Whoever hears it may take the machine away: by then the others know that it has left.
+            case .safe, .forced: departure.stage >= .left
+            // One that will be started again has released its data directory by then.
+            case .stopped:
+                departure.mode == .restart || drainControl.purpose.stopsCluster ? departure.stage >= .left : hasStopped
+            // Ended by somebody else: a second signal, an error.
+            case nil: departure.stage >= .left
+            }
+        if isOver { return try await lastWords() }
+        return departure.isOverdue ? try await overdue() : nil
+    }
+
+    /// Nothing runs any more, and nothing will.
+    private var hasStopped: Bool {
+        if departure.stage >= .leaving { return true }
+        return loop.snapshot.map { $0.isStopping && $0.busySlots == 0 } ?? true
+    }
+
+    private func cancelled(exitCode: UInt32) async throws -> Ocr_V1_DrainProgress {
+        var progress = try await drainProgress(within: Self.progressPatience)
+        progress.phase = "cancelled"
+        progress.finished = true
+        progress.message = "the drain was cancelled; the node has resumed work"
+        progress.exitCode = exitCode
+        return progress
+    }
+
+    private func cancelDrain(_ write: @Sendable (Ocr_V1_DrainProgress) async throws -> Void) async throws {
+        guard drainControl.cancel() else {
+            guard departure.stage == .serving else {
+                throw OperationError.refused(
+                    "drain-cancel", "a shutdown in progress cannot be cancelled",
+                    hint: "restart the node: nothing is lost")
+            }
+            throw OperationError.refused("drain-none", "no drain is in progress")
+        }
+        try await write(try await cancelled(exitCode: 0))
+    }
+
+    // MARK: Checks
+
+    /// Why a drain must not be begun; nil when it may.
+    private func refusal(of request: Ocr_V1_DrainRequest) async throws -> OperationError? {
+        guard !request.restart, !request.force else { return nil }
+        let remaining = await drainControl.remainingNodes()
+        if remaining == 0 {
+            let left = try await readLedger { try await own.ownRecords() }
+            guard left.total > 0 else { return nil }
+            return OperationError.refused(
+                "last-node",
+                "this is the last node: \(left.pending) jobs and \(left.total - left.pending) results exist only on this node",
+                hint: "export them and use --force, or use `node stop` to keep them on this disk")
+        }
+        return replicaRefusal(request, remaining: remaining)
+    }
+
+    /// Refuses to go below the replication factor, unless the order accepts that.
+    func replicaRefusal(_ request: Ocr_V1_DrainRequest, remaining: Int) -> OperationError? {
+        guard remaining < facts.replicas, !request.allowFewerReplicas else { return nil }
+        return OperationError.refused(
+            "too-few-nodes",
+            "\(Self.nodeCount(remaining)) would remain, fewer than the replication factor of \(facts.replicas)",
+            hint: "add a node first, or use --allow-fewer-replicas")
+    }
+
+    /// Throws unless this node may follow another node's decision that the cluster is idle.
+    private func checkIdleOrder(_ request: Ocr_V1_DrainRequest) async throws {
+        guard drainControl.idle.policy != nil else {
+            throw OperationError.refused("not-idle", "[work] exit_when_idle is not set on this node")
+        }
+        guard request.wholeCluster else { return }
+        let holdings = try await readLedger { try await own.holdings() }
+        guard holdings.isEmpty else { throw OperationError.refused("not-idle", "it holds \(holdings.text)") }
+    }
+
+    /// What a node that prepares to stop the whole cluster needs to know of this one.
+    private func shutdownForecast(_ request: Ocr_V1_DrainRequest) async throws -> Ocr_V1_DrainProgress {
+        if let checker = Bits128(hex: request.idleChecker) { drainControl.idle.noteCheck(by: NodeID(checker)) }
+        var progress = Ocr_V1_DrainProgress()
+        progress.finished = true
+        progress.holdings = try await readLedger { try await own.holdings() }.message
+        if let seconds = departure.remainingSeconds { progress.remainingSeconds = seconds }
+        if let policy = drainControl.idle.policy {
+            progress.exitWhenIdleMs = policy.idleTime.nanoseconds / 1_000_000
+            if let time = policy.firstWorkTime { progress.waitForWorkMs = time.nanoseconds / 1_000_000 }
+        }
+        return progress
+    }
+
+    /// The verdict of a dry run whose drain would be refused.
+    static func refusalText(_ refusal: OperationError) -> String {
+        "NOT safe to terminate: a drain would be refused: \(refusal)"
+    }
+
+    /// How many nodes would remain, and what that means for the replicas.
+    func remainderText(_ remaining: Int) -> String {
+        let shortage =
+            (1..<facts.replicas).contains(remaining) ? ", fewer than the \(facts.replicas) replicas wanted" : ""
+        return "\(Self.nodeCount(remaining)) would remain\(shortage)"
+    }
+
+    /// What `--dry-run` says.
+    private func forecast(
+        _ request: Ocr_V1_DrainRequest, _ refusal: OperationError?
+    ) async throws -> Ocr_V1_DrainProgress {
+        var progress = try await drainProgress(within: Self.progressPatience)
+        progress.phase = "announcing"
+        progress.finished = true
+        progress.message = ""
+        let remaining = await drainControl.remainingNodes()
+        progress.remainingNodes = UInt64(remaining)
+        var silent: [NodeID] = []
+        if remaining == 0 {
+            let left = try await readLedger { try await own.ownRecords() }
+            progress.jobsLeft = UInt64(left.pending)
+            progress.resultsLeft = UInt64(left.total - left.pending)
+        } else {
+            let proof = try await lastingProof()
+            progress.jobsLeft = UInt64(proof.jobs)
+            progress.resultsLeft = UInt64(proof.results)
+            silent = proof.silent
+            // Without an answer nobody can say that he reads a file.
+            if let files = try await drainControl.spooling?.look(within: Self.fileLookTime) {
+                progress.filesLeft = UInt64(files.filesLeft)
+                progress.files = files.examples.map { Data($0.bytes) }
+            }
+        }
+        if let refusal {
+            progress.refused = true
+            progress.exitCode = 3
+            progress.message = Self.refusalText(refusal)
+            return progress
+        }
+        progress.safe = progress.jobsLeft == 0 && progress.resultsLeft == 0 && progress.filesLeft == 0
+        progress.exitCode = progress.safe || request.restart ? 0 : 3
+        progress.message = Self.summary(progress, "exist")
+        if remaining > 0 { progress.message += "; " + remainderText(remaining) }
+        if !silent.isEmpty {
+            progress.message +=
+                "; no response from \(silent.prefix(5).map { own.nodeName($0) }.joined(separator: ", "))"
+        }
+        if !progress.safe, silent.count < remaining {
+            progress.message += "; `node drain` copies them first"
+        }
+        return progress
+    }
+
+    private static let fileLookTime = Duration.seconds(10)
+    /// Looks at where the copies are, and the time between them: what is on its way arrives meanwhile.
+    private static let proofLookCount = 5
+    private static let proofPause = Duration.milliseconds(250)
+
+    /// What exists only here, and not just for a moment.
+    private func lastingProof() async throws -> CopyProof.Outcome {
+        var lasting = try await proof()
+        for _ in 1..<Self.proofLookCount {
+            // Beyond the records that are named there are too many to be on their way.
+            guard !lasting.stamps.isEmpty, lasting.stamps.count == lasting.jobs + lasting.results,
+                !lasting.answered.isEmpty
+            else { break }
+            try await Task.sleep(for: Self.proofPause)
+            let next = try await proof()
+            lasting.stamps = lasting.stamps.filter { next.stamps[$0.key] != nil }
+            lasting.jobs = lasting.stamps.values.count { $0 }
+            lasting.results = lasting.stamps.count - lasting.jobs
+            lasting.silent = next.silent
+            lasting.answered = next.answered
+        }
+        return lasting
+    }
+
+    private func proof() async throws -> CopyProof.Outcome {
+        guard case .proof(let outcome) = try await reply({ .prove($0) }) else {
+            throw OperationError("the node did not report where its records are replicated", code: "internal")
+        }
+        return outcome
+    }
+
+    // MARK: Messages
+
+    /// How the drain stands now.
+    private func drainProgress(within patience: Duration) async throws -> Ocr_V1_DrainProgress {
+        var progress = Ocr_V1_DrainProgress()
+        progress.phase = "finishing"
+        progress.running = UInt64(loop.snapshot?.runningCount ?? 0)
+        if let seconds = departure.remainingSeconds { progress.remainingSeconds = seconds }
+        let spooling = departure.spooling
+        progress.filesLeft = UInt64(spooling.filesLeft)
+        progress.files = spooling.examples.map { Data($0.bytes) }
+        guard let core = departure.progress else {
+            if let left = try await withPatience(patience, { try await own.ownRecords() }) {
+                progress.jobsLeft = UInt64(left.pending)
+                progress.resultsLeft = UInt64(left.total - left.pending)
+            } else {
+                progress.message = Self.uncounted
+            }
+            progress.outboxLeft = UInt64(loop.snapshot?.outboxCount ?? 0)
+            return progress
+        }
+        progress.phase =
+            switch core.phase {
+            case .finishing: "finishing"
+            case .pushing: "pushing"
+            case .safe: spooling.filesLeft > 0 ? "pushing" : "verifying"
+            case .cancelled: "cancelled"
+            }
+        if departure.end != nil { progress.phase = "leaving" }
+        progress.running = UInt64(core.running)
+        progress.jobsLeft = UInt64(core.jobsLeft)
+        progress.resultsLeft = UInt64(core.resultsLeft)
+        progress.outboxLeft = UInt64(core.outboxLeft)
+        progress.remainingNodes = UInt64(core.remainingNodes)
+        return progress
+    }
+
+    private func lastWords() async throws -> Ocr_V1_DrainProgress {
+        var last = try await drainProgress(within: Self.readPatience)
+        let isCounted = last.message != Self.uncounted
+        last.phase = "done"
+        last.finished = true
+        if drainControl.purpose.stopsCluster {
+            last.holdings = try await readLedger { try await own.holdings() }.message
+        }
+        if departure.mode == .restart {
+            last.message = "stopped; everything is in \(facts.dataDirectory) for the next start"
+            last.exitCode = 0
+            last.safe = last.jobsLeft == 0 && last.resultsLeft == 0 && isCounted
+            return last
+        }
+        let isProven = isCounted && (departure.end.map { $0 != .forced } ?? false)
+        last.safe = last.jobsLeft == 0 && last.resultsLeft == 0 && last.filesLeft == 0 && isProven
+        last.message = Self.summary(last, "exist")
+        last.exitCode = last.safe ? 0 : 2
+        return last
+    }
+
+    private static func lastWords(abandoned failure: OperationError) -> Ocr_V1_DrainProgress {
+        var last = Ocr_V1_DrainProgress()
+        last.phase = "done"
+        last.finished = true
+        last.safe = failure.kind == .harmless
+        last.exitCode = last.safe ? 0 : 2
+        last.message = "\(failure.message); \(last.safe ? "safe to terminate" : "NOT safe to terminate")"
+        return last
+    }
+
+    private func overdue() async throws -> Ocr_V1_DrainProgress {
+        var late = try await drainProgress(within: Self.progressPatience)
+        late.finished = true
+        late.safe = false
+        // Jobs and results will go; files for which nobody has room may never do.
+        let onlyFiles = late.jobsLeft == 0 && late.resultsLeft == 0 && late.outboxLeft == 0 && late.filesLeft > 0
+        late.exitCode = onlyFiles ? 3 : 2
+        let copies = late.outboxLeft > 0 ? ", \(late.outboxLeft) records are awaiting replication" : ""
+        late.message =
+            "the deadline has passed: \(Self.summary(late, "exist"))\(copies); the node stays up and continues draining "
+            + "(node drain --monitor, --cancel, or --force to stop it)"
+        return late
+    }
+
+    /// Files that a message names; the JSON has `Limits.spoolReportCount`.
+    private static let namedFileCount = 5
+
+    private static func summary(_ progress: Ocr_V1_DrainProgress, _ verb: String) -> String {
+        guard progress.message != uncounted else { return "\(uncounted); NOT safe to terminate" }
+        var left = "\(progress.jobsLeft) jobs and \(progress.resultsLeft) results \(verb) only on this node"
+        if progress.filesLeft > 0 {
+            left += ", \(progress.filesLeft) files are readable only on this node"
+            let named = progress.files.prefix(namedFileCount).map { SourceReference(bytes: Array($0)).text }
+            let rest = Int(clamping: progress.filesLeft) - named.count
+            if !named.isEmpty { left += " (\(named.joined(separator: ", "))\(rest > 0 ? " and \(rest) more" : ""))" }
+        }
+        return progress.safe ? "\(left); safe to terminate" : "\(left); NOT safe to terminate"
+    }
+}

@@ -1,0 +1,298 @@
+// `node drain` and `node stop` for several nodes or the whole cluster: one check for all of them, one order to each, one verdict.
+
+import ClusterModel
+import GRPCCore
+import Membership
+import NodeCluster
+import NodeCore
+import NodeSupport
+import Synchronization
+import Transport
+import Wire
+
+/// The nodes that an order goes to.
+struct DrainTargets: Sendable {
+    var others: [OtherNode]
+    var includesSelf: Bool
+
+    var count: Int { others.count + (includesSelf ? 1 : 0) }
+}
+
+/// How one node answered an order.
+struct DrainOutcome: Sendable {
+    let id: NodeID
+    /// Its last message, with its name. A failure to ask it is a message with an exit code.
+    let last: Ocr_V1_DrainProgress
+    let hasAnswered: Bool
+}
+
+extension AdminService {
+    /// Between two checks while the last results are on their way to a sink.
+    private static let flushPause = Duration.milliseconds(500)
+    /// Node names that a verdict lists.
+    private static let listedNameCount = 5
+
+    package func drainGroup(
+        request: Ocr_V1_DrainGroupRequest, response: GRPCCore.RPCWriter<Ocr_V1_DrainProgress>,
+        context: GRPCCore.ServerContext
+    ) async throws {
+        guard request.cluster == request.nodes.isEmpty, request.nodes.count <= Limits.memberCount else {
+            throw OperationError.badUsage("name either some nodes or the whole cluster")
+        }
+        var order = request.order
+        order.clearNode()
+        let write: @Sendable (Ocr_V1_DrainProgress) async throws -> Void = { try await response.write($0) }
+        // If this node is among them, it closes its sockets only after the verdict.
+        try await departure.following {
+            if request.cluster {
+                try await write(try await stopCluster(order, write))
+            } else {
+                try await write(try await drainNodes(request.nodes, order, write))
+            }
+        }
+    }
+
+    // MARK: Several nodes
+
+    private func drainNodes(
+        _ names: [String], _ order: Ocr_V1_DrainRequest, _ write: @Sendable (Ocr_V1_DrainProgress) async throws -> Void
+    ) async throws -> Ocr_V1_DrainProgress {
+        var targets = DrainTargets(others: [], includesSelf: false)
+        for name in names {
+            guard let other = try await questions.otherNode(name) else {
+                targets.includesSelf = true
+                continue
+            }
+            if !targets.others.contains(where: { $0.member.identity == other.member.identity }) {
+                targets.others.append(other)
+            }
+        }
+        let remaining = await remainingCount(without: targets)
+        if !order.cancel, !order.monitor, let refusal = groupRefusal(order, remaining: remaining) {
+            guard order.dryRun else { throw refusal }
+            return Self.verdict(Self.refusalText(refusal), exitCode: 3, remaining: remaining)
+        }
+        if order.dryRun { return try await forecast(order, targets, remaining: remaining) }
+        if !order.cancel, !order.detach { try await write(Self.announcement(order, targets)) }
+        let outcomes = await send(order, to: targets)
+        if !order.detach { for outcome in outcomes { try await write(outcome.last) } }
+        let failed = outcomes.filter { $0.last.exitCode != 0 }
+        if order.detach { for outcome in failed { try await write(outcome.last) } }
+        let isLeaving = !order.restart && !order.cancel && !order.detach
+        guard failed.isEmpty else {
+            return Self.verdict(
+                "\(isLeaving ? "NOT safe to terminate" : "failed"): \(Self.names(failed))",
+                exitCode: outcomes.allSatisfy { $0.last.exitCode == 3 } ? 3 : 2, remaining: remaining)
+        }
+        let count = Self.nodeCount(outcomes.count)
+        let text =
+            if order.cancel {
+                "the drain of \(count) was cancelled"
+            } else if order.detach {
+                "\(count) received the order"
+            } else {
+                order.restart ? "\(count) stopped; keep the disks" : "\(count) drained; safe to terminate"
+            }
+        return Self.verdict(text, exitCode: 0, isSafe: isLeaving, remaining: remaining)
+    }
+
+    /// Nodes that could take over once the targets are gone.
+    private func remainingCount(without targets: DrainTargets) async -> Int {
+        let leaving = Set(targets.others.map(\.member.identity.id) + (targets.includesSelf ? [facts.id] : []))
+        let members = await cluster.value?.loop.inspect { core, _ in core.members } ?? []
+        return members.count {
+            $0.status.isPresent && $0.facts.standing == .serving && !leaving.contains($0.identity.id)
+        }
+    }
+
+    private func groupRefusal(_ order: Ocr_V1_DrainRequest, remaining: Int) -> OperationError? {
+        guard !order.restart, !order.force else { return nil }
+        guard remaining > 0 else {
+            return OperationError.refused(
+                "last-node", "no node would remain to take over the data", hint: "use `node drain --cluster`")
+        }
+        return replicaRefusal(order, remaining: remaining)
+    }
+
+    private func forecast(
+        _ order: Ocr_V1_DrainRequest, _ targets: DrainTargets, remaining: Int
+    ) async throws -> Ocr_V1_DrainProgress {
+        if order.restart {
+            let text = "\(Self.nodeCount(targets.count)) would stop and keep their data"
+            return Self.verdict(text, exitCode: 0, remaining: remaining)
+        }
+        // Each node proves only that some other node has its records, and that one may be leaving too.
+        let status = try await questions.status(Ocr_V1_StatusRequest())
+        let keepsReplica =
+            status.work.complete && status.cluster.underReplicatedShards == 0 && remaining > 0
+            && targets.count < facts.replicas
+        var isSafe = keepsReplica
+        if keepsReplica { isSafe = await send(order, to: targets).allSatisfy(\.last.safe) }
+        let text =
+            isSafe
+            ? "safe to terminate"
+            : "NOT safe to terminate: some records may exist only on these nodes until they are drained"
+        return Self.verdict(
+            "\(text); \(remainderText(remaining))", exitCode: isSafe ? 0 : 3, isSafe: isSafe, remaining: remaining)
+    }
+
+    // MARK: The whole cluster
+
+    /// Stops every node where it is. With `restart` the verdict is only about the stop, otherwise about the disks.
+    private func stopCluster(
+        _ request: Ocr_V1_DrainRequest, _ write: @Sendable (Ocr_V1_DrainProgress) async throws -> Void
+    ) async throws -> Ocr_V1_DrainProgress {
+        guard !request.detach, !request.monitor, !request.cancel else {
+            throw OperationError.badUsage("stopping the whole cluster cannot be detached, monitored or cancelled")
+        }
+        var obstacle = try await fleetState(asIdleCheck: false).obstacle
+        let end = ContinuousClock.now + deadline(of: request)
+        while obstacle == .unsunk, !request.dryRun, !request.restart, ContinuousClock.now < end {
+            try await Task.sleep(for: Self.flushPause)
+            obstacle = try await fleetState(asIdleCheck: false).obstacle
+        }
+        // A sink that stays open only makes `export --from` ask for --partial; no result depends on it.
+        if obstacle == nil, !request.dryRun { _ = await closeSinks() }
+        let targets = DrainTargets(others: await questions.otherNodes(), includesSelf: true)
+        var reason = obstacle.map(Self.text(of:))
+        var lead = "\(Self.nodeCount(targets.count)) would stop"
+        if !request.dryRun {
+            var order = request
+            (order.wholeCluster, order.restart, order.force) = (true, true, true)
+            try await write(Self.announcement(order, targets))
+            let outcomes = await send(order, to: targets)
+            let failed = outcomes.filter { $0.last.exitCode != 0 }
+            for outcome in failed { try await write(outcome.last) }
+            guard failed.isEmpty else {
+                return Self.verdict("\(Self.names(failed)) did not confirm the stop; KEEP THE DISKS", exitCode: 2)
+            }
+            lead = "\(Self.nodeCount(outcomes.count)) stopped"
+            // Each node counted again after closing its ledger.
+            let changed = outcomes.filter { !$0.last.hasHoldings || !NodeHoldings($0.last.holdings).isEmpty }
+            if reason == nil, !changed.isEmpty { reason = "new work reached \(Self.names(changed)) during the stop" }
+        }
+        guard let reason else {
+            return Self.verdict(
+                "\(lead); all work is complete and every result is in a sink: safe to terminate, disks included",
+                exitCode: 0, isSafe: true)
+        }
+        return Self.verdict(
+            "\(lead); KEEP THE DISKS: \(reason)", exitCode: request.restart ? 0 : request.dryRun ? 3 : 2)
+    }
+
+    private static func text(of obstacle: FleetState.Obstacle) -> String {
+        switch obstacle {
+        case .unanswered: "some nodes did not say what they hold"
+        case .incomplete: "the work is not proven complete (`node status` says why)"
+        case .pendingJobs: "some jobs are unfinished"
+        case .unverifiable: "some nodes run an older release that cannot say what is in a sink"
+        case .noSink: "some results belong to a batch without a sink"
+        case .unsunk: "some results have not been written to their sink yet"
+        }
+    }
+
+    /// Asks every live node what its disk holds, and the cluster whether its work is complete.
+    ///
+    /// - Parameter asIdleCheck: tells the other nodes that they need not check for themselves.
+    func fleetState(asIdleCheck: Bool) async throws -> FleetState {
+        var question = Ocr_V1_DrainRequest()
+        (question.dryRun, question.wholeCluster, question.restart) = (true, true, true)
+        if asIdleCheck { question.idleChecker = facts.id.description }
+        let outcomes = await send(question, to: DrainTargets(others: await questions.otherNodes(), includesSelf: true))
+        let status = try await questions.status(Ocr_V1_StatusRequest())
+        let nodes = outcomes.filter(\.hasAnswered).map { outcome in
+            let last = outcome.last
+            let firstWorkTime: Duration? = last.hasWaitForWorkMs ? .milliseconds(last.waitForWorkMs) : nil
+            let policy = IdlePolicy(idleTime: .milliseconds(last.exitWhenIdleMs), firstWorkTime: firstWorkTime)
+            return FleetState.Node(
+                id: outcome.id, holdings: last.hasHoldings ? NodeHoldings(last.holdings) : nil,
+                policy: last.hasExitWhenIdleMs ? policy : nil, isLeaving: last.hasRemainingSeconds)
+        }
+        var fleet = FleetState(nodes: nodes, isComplete: status.work.complete, replicas: facts.replicas)
+        // A node that joined between the two questions has not been asked.
+        fleet.unansweredCount = max(outcomes.count, Int(clamping: status.cluster.nodesAlive)) - nodes.count
+        fleet.pendingCount = status.work.pending + status.work.running
+        fleet.jobCount = status.work.total
+        fleet.batchCount = status.batches.count
+        fleet.watchCount = status.work.watches
+        return fleet
+    }
+
+    // MARK: Orders
+
+    /// Gives the order to all targets at once and waits for their last messages; by name.
+    func send(_ order: Ocr_V1_DrainRequest, to targets: DrainTargets) async -> [DrainOutcome] {
+        let follows = !order.detach && !order.dryRun && !order.cancel
+        // This node may finish first, and must then keep relaying the others' progress.
+        if follows, targets.includesSelf { drainControl.relay(for: deadline(of: order)) }
+        let outcomes = await departure.following {
+            await withTaskGroup(of: DrainOutcome.self) { group in
+                for other in targets.others {
+                    group.addTask {
+                        await Self.outcome(of: order, id: other.member.identity.id, name: other.name) { take in
+                            try await other.follow(PeerMethod.Drain.self, order) { take($0) }
+                        }
+                    }
+                }
+                if targets.includesSelf {
+                    group.addTask {
+                        await Self.outcome(of: order, id: facts.id, name: facts.name) { take in
+                            try await drainHere(order) { take($0) }
+                        }
+                    }
+                }
+                var outcomes: [DrainOutcome] = []
+                for await outcome in group { outcomes.append(outcome) }
+                return outcomes
+            }
+        }
+        return outcomes.sorted { ($0.last.node, $0.id) < ($1.last.node, $1.id) }
+    }
+
+    private static func outcome(
+        of order: Ocr_V1_DrainRequest, id: NodeID, name: String,
+        _ call: (@escaping @Sendable (Ocr_V1_DrainProgress) -> Void) async throws -> Void
+    ) async -> DrainOutcome {
+        let latest = Mutex<Ocr_V1_DrainProgress?>(nil)
+        var failure = verdict("the node exited before its drain was verified", exitCode: 2)
+        do {
+            try await call { progress in latest.withLock { $0 = progress } }
+        } catch {
+            failure = verdict("\(error)", exitCode: (error as? OperationError)?.kind == .refused ? 3 : 2)
+        }
+        let answer = latest.withLock { $0 }.flatMap { $0.finished || order.detach ? $0 : nil }
+        var last = answer ?? failure
+        last.node = name
+        return DrainOutcome(id: id, last: last, hasAnswered: answer != nil)
+    }
+
+    // MARK: Messages
+
+    private static func announcement(_ order: Ocr_V1_DrainRequest, _ targets: DrainTargets) -> Ocr_V1_DrainProgress {
+        var progress = Ocr_V1_DrainProgress()
+        progress.phase = "announcing"
+        progress.message = "\(order.restart ? "stopping" : "draining") \(nodeCount(targets.count))"
+        return progress
+    }
+
+    private static func verdict(
+        _ text: String, exitCode: UInt32, isSafe: Bool = false, remaining: Int = 0
+    ) -> Ocr_V1_DrainProgress {
+        var progress = Ocr_V1_DrainProgress()
+        progress.phase = "done"
+        progress.finished = true
+        progress.safe = isSafe
+        progress.message = text
+        progress.exitCode = exitCode
+        progress.remainingNodes = UInt64(remaining)
+        return progress
+    }
+
+    static func nodeCount(_ count: Int) -> String { count == 1 ? "1 node" : "\(count) nodes" }
+
+    private static func names(_ outcomes: [DrainOutcome]) -> String {
+        let rest = outcomes.count - listedNameCount
+        return outcomes.prefix(listedNameCount).map(\.last.node).joined(separator: ", ")
+            + (rest > 0 ? " and \(rest) more" : "")
+    }
+}

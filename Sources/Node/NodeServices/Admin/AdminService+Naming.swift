@@ -1,0 +1,75 @@
+// Which batch a submission belongs to: the one that it names, the earlier one of the same sources, or a new one.
+
+import ClusterModel
+import FoundationEssentials
+import Ledger
+import NodeEngine
+import NodeSupport
+import Submission
+import SystemSupport
+import Wire
+
+extension AdminService {
+    /// The batch of a submission: its name, and the batch itself where it is there.
+    func naming(_ header: Ocr_V1_SubmitHeader) async throws -> (name: String, existing: Batch?) {
+        let reader = own.reader
+        let all = try await own.reads.run { try reader.batches() }
+        let live = all.filter { !$0.isRemoved }
+        guard header.batch.isEmpty else {
+            // Two ways to write "é" are one name; keys are made of its bytes.
+            let name = header.batch.normalised(.nfc)
+            let existing = live.last { $0.id.name == name } ?? live.first { $0.id.selector == name }
+            return (existing?.id.name ?? name, existing)
+        }
+        let date = Date().formatted(.iso8601.year().month().day())
+        guard !header.sources.isEmpty else {
+            return ("\(date)-\(String(UInt32.random(in: 0...0xFF_FFFF) | 0x100_0000, radix: 16).dropFirst())", nil)
+        }
+        let sources = header.sources.map { SourceReference(bytes: Array($0)) }
+        let origin = facts.id.bits.bytes
+        let key = await own.reads.run {
+            SubmissionKeys.text(
+                of: sources.map { ($0, $0.isPath ? MountedPlace.text(of: $0.bytes) ?? origin : []) })
+        }
+        let earlier = live.filter { Self.isNamed($0.id.name, by: key) }.sorted {
+            ($0.createdSeconds, $0.id) > ($1.createdSeconds, $1.id)
+        }
+        for batch in earlier where try agrees(batch, with: header) {
+            if try await hasRules(header.recipe.languageRules, batch) { return (batch.id.name, batch) }
+        }
+        // A sink may still hold the results of a batch that was removed: no name is used twice.
+        let taken = Set(all.map(\.id.name))
+        if let name = try await nameInSink(header, where: { Self.isNamed($0, by: key) && !taken.contains($0) }) {
+            return (name, nil)
+        }
+        let name = "\(date)-\(key)"
+        let further = (2...(taken.count + 2)).lazy.map { "\(name)-\($0)" }.first { !taken.contains($0) }
+        return (taken.contains(name) ? further ?? name : name, nil)
+    }
+
+    /// Whether a name was made from a key: "2026-11-24-3fa9c1d07b", or that with "-2".
+    private static func isNamed(_ name: String, by key: String) -> Bool {
+        let rest = name.dropFirst("2026-11-24-".count)
+        return rest == key || rest.hasPrefix(key + "-")
+    }
+
+    /// Whether a batch was submitted with these `--language-for` rules, as far as it records that. Its jobs keep their
+    /// languages, so other rules need another batch.
+    private func hasRules(_ rules: [Data], _ batch: Batch) async throws -> Bool {
+        guard !rules.isEmpty else { return true }
+        let recipes: [Ocr_V1_SubmitRecipe] = try await inventory(of: batch.id).submissions.values
+            .compactMap { SubmissionCodec.recipe($0.recipe) }.filter { !$0.unspecified }
+        return recipes.isEmpty || recipes.contains { $0.languageRules == rules }
+    }
+
+    /// Whether a submission asks for nothing that a batch has not.
+    private func agrees(_ batch: Batch, with header: Ocr_V1_SubmitHeader) throws -> Bool {
+        let sink = header.sink.isEmpty ? batch.sink : try sink(header, nil)
+        let language = LanguageSpecification.written(header.language) ?? header.language
+        let meant = LanguageWords.specification(language, installed: own.languages.installed()) ?? language
+        guard sink == batch.sink, header.language.isEmpty || [language, meant].contains(batch.language) else {
+            return false
+        }
+        return try header.profile.applied(to: batch.profile) == batch.profile
+    }
+}

@@ -1,0 +1,235 @@
+// Second passes: what was recognised poorly is found and submitted again, to a batch of its own that knows which one it
+// betters (docs/guides/accuracy.md). What is better then replaces the first result: Coordinator+Improving.
+
+import ClusterModel
+import Coordination
+import FoundationEssentials
+import GRPCCore
+import Ledger
+import NodeSupport
+import Wire
+
+/// What somebody wants to have recognised again, and how.
+package struct RedoWish: Hashable, Sendable {
+    package let belowConfidence: Float
+    /// Nil: each job keeps its own.
+    package let language: String?
+    /// What differs from the first pass, by the names of `Profile.options`; all are valid.
+    private let options: [String: String]
+
+    /// The second reader that is to read the pages; nil: none does.
+    package var reader: String? { options["reader"].flatMap { $0.isEmpty ? nil : $0 } }
+    var usesBestModels: Bool { options["models"] == Profile.ModelSet.best.rawValue }
+    /// Whether it changes more than the models and the reader.
+    var changesPages: Bool { options.keys.contains { $0 != "models" && $0 != "reader" } }
+
+    /// Throws bad usage, and for what is not there.
+    init(_ request: Ocr_V1_RedoRequest) throws {
+        guard !request.jobs.isEmpty || (request.belowConfidence > 0 && request.belowConfidence <= 100) else {
+            throw OperationError.badUsage("a confidence must be more than 0 and at most 100")
+        }
+        belowConfidence = request.belowConfidence
+        language = request.hasLanguage ? request.language : nil
+        // The same again would give the same.
+        options = language == nil && request.asked.isEmpty ? ["models": Profile.ModelSet.best.rawValue] : request.asked
+        guard options["outputs"] == nil else {
+            throw OperationError.badUsage("a second pass has the outputs of the first")
+        }
+        do {
+            _ = try Profile.standard.applying(options)
+        } catch {
+            throw error.code == "models-unknown" ? OperationError.badUsage(error.message, hint: error.hint) : error
+        }
+    }
+
+    func profile(of first: Batch) -> Profile {
+        var profile = first.profile
+        profile.reader = nil
+        return (try? profile.applying(options)) ?? profile
+    }
+
+    /// "letters.redo-best-deu", "letters.redo-better-psm6": the same wish again finds the same batch.
+    package func name(of first: Batch) -> String {
+        // Release 0.1 has named these; a wish must find the batch that it made.
+        var others: [String: String] = options
+        let isTurned: Bool = others["rotate_pages"] == "true" && others.removeValue(forKey: "rotate_pages") != nil
+        let named: [String?] = [
+            first.id.name + ".redo", others.removeValue(forKey: "models"), others.removeValue(forKey: "quality"),
+            language?.replacing("/", with: "-"), others.removeValue(forKey: "reader"), isTurned ? "turned" : nil,
+        ]
+        let parts: [String] = Profile.options.compactMap { option in
+            others[option.name].map {
+                option.kind == .flag ? ($0 == "true" ? "" : "no-") + option.flag : option.flag + $0
+            }
+        }
+        return (named.compactMap(\.self).filter { !$0.isEmpty } + parts).joined(separator: "-")
+    }
+}
+
+extension AdminService {
+    package func redo(
+        request: Ocr_V1_RedoRequest, response: GRPCCore.RPCWriter<Ocr_V1_RedoProgress>,
+        context: GRPCCore.ServerContext
+    ) async throws {
+        var request = request
+        if request.hasLanguage {
+            let reading = try await read(language: request.language, models: .fast)
+            if reading.complaint == nil { request.language = reading.specification }
+        }
+        let wish = try RedoWish(request)
+        guard request.jobs.isEmpty else { return try await redo(request.jobs, wish, request.dryRun, response) }
+        let named = try await own.batches(named: request.hasBatch ? request.batch : nil)
+        if request.hasBatch, let batch = named.first, let first = batch.improves {
+            throw OperationError.refused(
+                "second-pass", "the batch \(batch.id.name) is a second pass itself",
+                hint: "specify the original batch: --batch \(first.name)")
+        }
+        let firsts = named.filter { $0.improves == nil }
+        for batch in firsts {
+            if let reader = wish.reader { try await require(reader: reader, language: wish.language ?? batch.language) }
+            try checkModels(for: wish, of: batch)
+        }
+        for batch in firsts where wish.language != nil || request.hasBatch || firsts.count == 1 || wish.usesBestModels {
+            let language = wish.language ?? batch.language
+            if let complaint = try await complaint(about: language, models: wish.profile(of: batch).models) {
+                throw OperationError.refused("language-not-installed", complaint.message, hint: complaint.hint)
+            }
+        }
+        let survey = try await questions.survey()
+        guard survey.coversAllShards else { throw questions.incomplete(survey, "nothing was changed") }
+        for first in firsts {
+            var pass = try await SecondPass(of: first, wish, isDryRun: request.dryRun, self)
+            var part = Ocr_V1_PeerExportRequest()
+            part.batch = first.id.name
+            part.generation = first.id.generation
+            part.outcomes = [Outcome.done.name]
+            part.belowConfidence = wish.belowConfidence
+            try await questions.merged(part, questions.chosenNodes(survey)) { row in
+                if try await pass.take(row) { try await response.write(pass.progress) }
+            }
+            try await pass.submit()
+            pass.progress.finished = true
+            try await response.write(pass.progress)
+        }
+    }
+
+    /// Throws where this node lacks a model that the wish needs besides those of its languages.
+    func checkModels(for wish: RedoWish, of first: Batch) throws {
+        guard wish.changesPages,
+            let complaint = own.languages.complaint(about: wish.profile(of: first))
+        else { return }
+        throw OperationError.refused("model-not-installed", complaint.message, hint: complaint.hint)
+    }
+}
+
+/// The submission of one batch's poor results, a chunk at a time.
+struct SecondPass {
+    private let first: Batch
+    private let wish: RedoWish
+    private let profile: Profile
+    private let isDryRun: Bool
+    private let service: AdminService
+    /// Made with the first job that is submitted; of a dry run, the one that is there.
+    private var second: BatchID?
+    private var submissions: [JobSpecification] = []
+    private var complaints: [String: String] = [:]
+    var progress = Ocr_V1_RedoProgress()
+
+    init(of first: Batch, _ wish: RedoWish, isDryRun: Bool, _ service: AdminService) async throws {
+        self.first = first
+        self.wish = wish
+        self.isDryRun = isDryRun
+        self.service = service
+        profile = wish.profile(of: first)
+        try await service.requireReleases(for: profile)
+        progress.batch = first.id.name
+        progress.secondBatch = wish.name(of: first)
+        second = try await service.own.secondPasses(of: [first.id]).last { $0.id.name == wish.name(of: first) }?.id
+    }
+
+    /// Takes a job; returns whether a chunk was submitted.
+    mutating func take(_ row: Ocr_V1_ExportRow) async throws -> Bool {
+        let specification: JobSpecification
+        do throws(PacketError) {
+            specification = try CoordinationCodec.decode(row.specification)
+        } catch {
+            throw OperationError("a node returned an invalid job: \(error)", code: "internal")
+        }
+        return try await take(specification, filePageCount: row.hasFilePages ? Int(row.filePages) : nil)
+    }
+
+    /// - Parameter filePageCount: of a file whose result is that of its first pages.
+    mutating func take(_ job: JobSpecification, filePageCount: Int?) async throws -> Bool {
+        var specification = job
+        progress.found += 1
+        let language = wish.language ?? specification.language
+        guard language != specification.language || profile != first.jobProfile else {
+            progress.same += 1
+            return false
+        }
+        if complaints[language] == nil {
+            complaints[language] =
+                try await service.complaint(about: language, models: profile.models)?.message ?? ""
+        }
+        if let complaint = complaints[language], !complaint.isEmpty {
+            progress.skipped += 1
+            progress.skippedReason = complaint
+            return false
+        }
+        specification.language = language
+        // The first part of a file alone: its further parts may be good enough.
+        if specification.pages == .all, let filePageCount {
+            specification.pages = PageSplit.firstPart(pageCount: filePageCount)
+        }
+        submissions.append(specification)
+        guard submissions.count == Limits.submissionChunkCount else { return false }
+        try await submit()
+        return true
+    }
+
+    /// Submits what was found; answered when it is committed.
+    mutating func submit() async throws {
+        guard !submissions.isEmpty else { return }
+        defer { submissions = [] }
+        if second == nil, isDryRun {
+            progress.newCount += UInt64(submissions.count)
+            return
+        }
+        let batch = if let second { second } else { try await open() }
+        second = batch
+        let entries = submissions.map { specification in
+            var specification = specification
+            specification.batch = batch
+            return Submission(
+                key: JobKeys.key(batch: batch, source: specification.source, pages: specification.pages),
+                specification: specification)
+        }
+        let admission =
+            isDryRun ? try await service.preview(entries) : try await service.admission(of: entries)
+        if let refusal = admission.refusal { throw OperationError(refusal, code: "batch-removed") }
+        progress.newCount += UInt64(admission.new + admission.changed)
+        progress.knownCount += UInt64(admission.known)
+        progress.unanswered += UInt64(admission.unanswered)
+        guard !isDryRun else { return }
+        let copies = UInt32(admission.copies)
+        progress.copies = progress.wantedCopies == 0 ? copies : min(progress.copies, copies)
+        progress.wantedCopies = UInt32(admission.wantedCopies)
+    }
+
+    private func open() async throws -> BatchID {
+        let draft = BatchDraft(
+            name: wish.name(of: first), profile: profile, language: wish.language ?? first.language,
+            createdSeconds: Int64(Date().timeIntervalSince1970), improves: first.id)
+        switch try await service.reply({ .openBatch($0, draft) }) {
+        case .batch(.opened(let batch, _)): return batch.id
+        case .batch(.invalidName(let complaint)):
+            throw OperationError.refused("batch-name", "the second pass cannot be called \(draft.name): \(complaint)")
+        case .batch(.profileDiffers), .batch(.passDiffers):
+            throw OperationError.refused(
+                "batch-exists",
+                "there is another batch \(draft.name), which is not a matching second pass of \(first.id.name)",
+                hint: "remove it: node batch rm \(draft.name)")
+        default: throw OperationError("the node did not confirm the batch", code: "internal")
+        }
+    }
+}

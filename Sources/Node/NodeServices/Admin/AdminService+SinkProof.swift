@@ -1,0 +1,229 @@
+// Opening and closing the sink of a batch, so that the sink alone tells whether it is complete (`SinkProof`).
+//
+// Invariants:
+// - A submission or watch is in the catalogue before the sink is opened for it, and admits no job before that.
+// - The token is read before the survey that allows closing it.
+
+import ClusterModel
+import Coordination
+import Ledger
+import NodeEngine
+import NodeSupport
+import Results
+import SystemSupport
+import Wire
+
+extension AdminService {
+    // MARK: Opening
+
+    /// Records in the sink of a batch that jobs are being added, unless this node has done so for the same submissions and
+    /// watches. Does nothing for a batch without a sink.
+    func openSink(of id: BatchID) async throws {
+        let reader = own.reader
+        // Again after each write: a submission on another node may have written before it, and must stay listed.
+        while true {
+            let (batch, inventory) = try await own.reads.run {
+                (try reader.batches().first { $0.id == id && !$0.isRemoved }, try reader.inventory(of: id))
+            }
+            guard let batch, let sink = batch.sink else { return }
+            let reasons = SinkKeeper.Reasons(submissions: Self.listed(inventory), watches: watches(of: id))
+            guard !sinkKeeper.isOpened(id, for: reasons) else { return }
+            try await using(sink) { root in
+                let place = try root.child(id.name)
+                let inherited = Self.inherited(try await place.proof(), by: inventory, facts)
+                guard inherited.isEmpty else {
+                    return try await announce(ClusterModel.Inventory(submissions: inherited), in: id)
+                }
+                let token = Bits128(high: .random(in: 0 ... .max), low: .random(in: 0 ... .max)).hex
+                try await place.write(
+                    SinkOpening.name, SinkOpening(token: token, submissions: reasons.submissions).json)
+                try await correctLabel(of: batch, in: place)
+                sinkKeeper.noteOpened(id, for: reasons)
+            }
+        }
+    }
+
+    /// Opens the sink after a chunk of `submit --watch -` was committed. Such a stream counts as finished all the time, so its
+    /// sink may have been closed since the chunk before.
+    func reopenSink(of id: BatchID, afterChunkOf submission: UInt64) async throws {
+        sinkKeeper.forgetOpening(of: id)
+        try await openSink(of: id)
+        guard var record = try await inventory(of: id).submissions[submission] else { return }
+        // A change of the inventory tells the other nodes to close the sink again.
+        record.step += 1
+        checkpoint(record, in: id)
+    }
+
+    private static func listed(_ inventory: ClusterModel.Inventory) -> [SinkSubmission] {
+        inventory.submissions.values.filter { $0.kind != .repair }.sorted { $0.id < $1.id }.map(SinkSubmission.init)
+    }
+
+    private func watches(of id: BatchID) -> [Watch] { loop.snapshot?.watches.filter { $0.batch == id } ?? [] }
+
+    /// What an earlier cluster left unfinished and this one has not been given, as interrupted submissions. Any real run of
+    /// one supersedes it.
+    private static func inherited(
+        _ proof: SinkProof, by inventory: ClusterModel.Inventory, _ facts: NodeFacts
+    ) -> [SubmissionRecord] {
+        // A batch that has forgotten submissions would take its own for those of another cluster.
+        guard inventory.horizon == 0 else { return [] }
+        return proof.unfinished.compactMap { submission in
+            guard let id = UInt64(submission.id, radix: 16), inventory.submissions[id] == nil else { return nil }
+            return SubmissionRecord(
+                id: id, run: 0, state: .interrupted, owner: facts.id, boot: facts.boot, command: submission.command)
+        }
+    }
+
+    /// Replaces the label of an earlier release, or that of a simultaneous submission whose options were refused.
+    private func correctLabel(of batch: Batch, in place: any SinkStorage) async throws {
+        let found = try await place.label()
+        var label = SinkLabel(
+            batch: batch.id.name, created: found?.created ?? batch.createdSeconds, profile: batch.profile,
+            language: batch.language)
+        label.resumed = found?.resumed
+        if label != found { try await place.write(SinkLabel.name, label.json) }
+    }
+
+    // MARK: Closing
+
+    /// The batches whose sinks this node does not know to be closed, and that have no running watch.
+    ///
+    /// - Parameter name: nil for all.
+    func unclosedSinks(named name: String? = nil) async throws -> [SinkKeeper.Unclosed] {
+        let wanted = name == nil ? nil : try await own.batches(named: name).map(\.id)
+        let (reader, running) = (own.reader, own.watchCounts)
+        return try await own.reads.run { try reader.sinkBatches() }.compactMap { found in
+            let id = found.batch.id
+            guard wanted?.contains(id) ?? true, running[id, default: 0] == 0 else { return nil }
+            let entry = SinkKeeper.Unclosed(found: found, watches: watches(of: id))
+            return sinkKeeper.isClosed(entry) ? nil : entry
+        }
+    }
+
+    /// Closes the sinks of batches that have finished. Returns why one of them is still open; nil when none is, except under a
+    /// running watch.
+    ///
+    /// - Parameter name: nil for all.
+    func closeSinks(named name: String? = nil) async -> String? {
+        do {
+            return try await closeSinks(try await unclosedSinks(named: name))
+        } catch {
+            return "the sink cannot be marked complete: \(error)"
+        }
+    }
+
+    /// The same for some batches. A sink that fails does not keep the others open.
+    func closeSinks(_ entries: [SinkKeeper.Unclosed]) async throws -> String? {
+        var obstacle: String?
+        func note(_ error: any Error, _ entry: SinkKeeper.Unclosed) {
+            let reason = (error as? OperationError)?.message ?? "\(error)"
+            obstacle = "the sink of batch \(entry.found.batch.id.name) cannot be marked complete: \(reason)"
+        }
+        var read: [(entry: SinkKeeper.Unclosed, state: SinkState)] = []
+        for entry in entries {
+            do {
+                if let state = try await state(of: entry) { read.append((entry, state)) }
+            } catch {
+                note(error, entry)
+            }
+        }
+        guard !read.isEmpty else { return obstacle }
+        let survey = try await questions.survey()
+        for (entry, state) in read {
+            do {
+                if let reason = try await closeSink(of: entry.found.batch, state, survey) {
+                    obstacle = obstacle ?? reason
+                } else {
+                    sinkKeeper.noteClosed(entry)
+                }
+            } catch {
+                note(error, entry)
+            }
+        }
+        return obstacle
+    }
+
+    private struct SinkState {
+        let place: any SinkStorage
+        let label: SinkLabel
+        let proof: SinkProof
+    }
+
+    /// Nil where there is nothing to close: the sink is gone, or only earlier releases have submitted to it.
+    private func state(of entry: SinkKeeper.Unclosed) async throws -> SinkState? {
+        let (reader, batch) = (own.reader, entry.found.batch)
+        guard let sink = batch.sink else { return nil }
+        // Such a sink may have become unreadable long ago, which must not keep `wait` from returning.
+        if batch.creations.isEmpty, entry.watches.isEmpty,
+            try await !own.reads.run({ try reader.inventory(of: batch.id).hasSubmissions })
+        {
+            sinkKeeper.noteClosed(entry)
+            return nil
+        }
+        let place = try Sink.storage(sink, stores).child(batch.id.name)
+        guard let label = try await place.label(), label.options != nil else { return nil }
+        return SinkState(place: place, label: label, proof: try await place.proof())
+    }
+
+    /// Returns why the sink stays open.
+    private func closeSink(of batch: Batch, _ state: SinkState, _ survey: ClusterSurvey) async throws -> String? {
+        let ids = try await [batch.id] + own.secondPasses(of: [batch.id]).map(\.id)
+        guard survey.completeness(of: ids) == .complete, survey.choice.inherited.isEmpty,
+            ids.allSatisfy({ survey.counts[$0]?.pending ?? 0 == 0 }), survey.unsunk[batch.id, default: 0] == 0,
+            own.watchCounts[batch.id, default: 0] == 0
+        else { return "batch \(batch.id.name) has not finished" }
+        let total = survey.counts[batch.id]?.total ?? 0
+        let submissions = survey.submissions[batch.id] ?? []
+        let mayHaveMore =
+            state.label.resumed == true || submissions.contains { $0.kind == .repair || $0.state == .accepted }
+        let held = survey.held[batch.id] ?? KeyTally()
+        let inventory = SinkInventory(
+            token: state.proof.token, generation: batch.id.generation, jobs: total,
+            checksum: held.count == total ? held.checksum : nil,
+            submissions: Self.listed(ClusterModel.Inventory(submissions: submissions)))
+        guard inventory != state.proof.inventory else { return nil }
+        if mayHaveMore, try await adoptRest(of: batch, in: state.place, jobCount: total) {
+            return "restoring the jobs of batch \(batch.id.name) that only its sink has"
+        }
+        try await state.place.write(SinkInventory.name, inventory.json)
+        return nil
+    }
+
+    /// Adopts the jobs of the sink that no submission to this cluster has named, so that the batch and its sink agree. Returns
+    /// whether there were any.
+    private func adoptRest(of batch: Batch, in place: any SinkStorage, jobCount: Int) async throws -> Bool {
+        guard let index = try await sinkIndexes.contents(of: place, isFresh: true)?.index,
+            try await sinkIndexes.queue.run({ try index.jobCount() }) > jobCount
+        else { return false }
+        var didAdopt = false
+        var last: SourceReference?
+        while true {
+            let after = last
+            let page = try await sinkIndexes.queue.run {
+                try index.sources(after: after, limit: Limits.submissionChunkCount)
+            }
+            guard let end = page.last else { return didAdopt }
+            last = end.source
+            let keys = page.map { source, pages in pages.map { JobKeys.key(batch: batch.id, source: source, pages: $0) }
+            }
+            let known = try await knownKeys(among: keys.flatMap(\.self))
+            let entries = zip(page, keys).filter { !$1.allSatisfy(known.contains) }.map { found, _ in
+                Submission(
+                    key: JobKeys.key(batch: batch.id, source: found.source, pages: .all),
+                    specification: JobSpecification(
+                        batch: batch.id, source: found.source, language: batch.language, origin: facts.id))
+            }
+            try await admitAll(try await adopt(entries, of: batch, isDryRun: false).entries)
+            didAdopt = didAdopt || !entries.isEmpty
+        }
+    }
+
+    private func knownKeys(among keys: [JobKey]) async throws -> Set<JobKey> {
+        var known: Set<JobKey> = []
+        for start in stride(from: 0, to: keys.count, by: Limits.submissionChunkCount) {
+            let chunk = Array(keys[start...].prefix(Limits.submissionChunkCount))
+            known.formUnion(try await questions.details(of: chunk).0.keys)
+        }
+        return known
+    }
+}

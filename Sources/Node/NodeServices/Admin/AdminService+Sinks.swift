@@ -1,0 +1,113 @@
+// The sink of a batch when a submission begins: what cannot work is refused before anything is changed, and a sink that
+// another cluster left is taken over (docs/guides/sinks.md#resuming-on-a-new-cluster).
+
+import ClusterModel
+import Coordination
+import Ledger
+import NodeSupport
+import Results
+import SystemSupport
+import Wire
+
+extension AdminService {
+    /// The sink that a submission goes with: that which it names, or that of the batch.
+    package func sink(_ header: Ocr_V1_SubmitHeader, _ existing: Batch?) throws -> String? {
+        guard !header.sink.isEmpty else { return existing?.sink }
+        guard let sink = Sink.normalised(header.sink) else {
+            throw OperationError.refused(
+                "sink", "'\(header.sink)' is not a sink", hint: "specify a folder or s3://bucket/prefix")
+        }
+        if let existing, existing.sink != sink { throw sinkDiffers(existing) }
+        return sink
+    }
+
+    func sinkDiffers(_ existing: Batch) -> OperationError {
+        let place = existing.sink.map { "its results go to \($0)" } ?? "its results stay in the cluster"
+        return OperationError.refused(
+            "sink-differs", "the batch \(existing.id.name) exists, and \(place)",
+            hint: "submit without --sink, or to another --batch")
+    }
+
+    /// Runs something on a sink; its failure refuses the submission.
+    func using<Value>(_ sink: String, _ body: (any SinkStorage) async throws -> Value) async throws -> Value {
+        do {
+            return try await body(try Sink.storage(sink, stores))
+        } catch let error as SinkError {
+            throw OperationError.refused(
+                "sink", "results cannot be written to \(sink): \(error.message)",
+                hint: error.hint.isEmpty ? "fix it and submit again" : error.hint)
+        }
+    }
+
+    /// Reads what the sink has of the batch, for its jobs to be adopted. Of a new batch it writes the label, which proves that
+    /// the sink can be written, after checking that results which are there already were made with the same options.
+    func beginSink(_ draft: BatchDraft, existing: Batch?, isDryRun: Bool = false) async throws {
+        guard let sink = draft.sink, BatchName.complaint(about: draft.name) == nil else { return }
+        try await using(sink) { root in
+            let place = try root.child(draft.name)
+            var label = SinkLabel(
+                batch: draft.name, created: draft.createdSeconds, profile: draft.profile, language: draft.language)
+            if existing != nil {
+                _ = try await sinkIndexes.contents(of: place, isFresh: true)
+                return
+            }
+            if let found = try await place.label(), try await !place.segmentNames().isEmpty {
+                try await checkTakeOver(of: place, found, draft)
+                label.created = found.created
+                label.resumed = true
+            }
+            if !isDryRun { try await place.begin(label.json, name: SinkLabel.name) }
+            _ = try await sinkIndexes.contents(of: place, isFresh: true)
+        }
+    }
+
+    /// Throws unless a new batch may continue the results that a place has.
+    private func checkTakeOver(of place: any SinkStorage, _ found: SinkLabel, _ draft: BatchDraft) async throws {
+        let reader = own.reader
+        let known = try await own.reads.run { try reader.batches() }
+        // Whoever removes a batch and submits it again may want new results.
+        guard !known.contains(where: { $0.isRemoved && $0.id.name == draft.name && $0.sink == draft.sink }) else {
+            throw OperationError.refused(
+                "sink-taken", "\(place.text) has the results of an earlier batch \(draft.name), which was removed",
+                hint: "submit to another --batch or --sink, or remove them")
+        }
+        var differences = found.differences(from: draft.profile, language: draft.language)
+        if differences.isEmpty, found.options == nil,
+            let index = try await sinkIndexes.contents(of: place, isFresh: true)?.index
+        {
+            var profile = draft.profile
+            profile.reader = nil
+            let wanted = profile
+            if try await !sinkIndexes.queue.run({ try index.agrees(with: wanted, language: draft.language) }) {
+                differences = ["--psm, --dpi, --models, …"]
+            }
+        }
+        guard differences.isEmpty else {
+            throw OperationError.refused(
+                "sink-taken",
+                "\(place.text) has the results of an earlier batch \(draft.name) with other options "
+                    + "(\(differences.joined(separator: "; ")))",
+                hint: "submit with the same options to resume it, or to another --batch or --sink")
+        }
+    }
+
+    /// Batches of a sink among which a submission without a name looks for its earlier one.
+    private static let searchedBatchCount = 1_000
+
+    /// The latest batch in the sink of a submission that has a matching name and the submission's options. Automatic names
+    /// begin with the date, so the same command would otherwise begin a new batch on the next day.
+    func nameInSink(_ header: Ocr_V1_SubmitHeader, where matches: (String) -> Bool) async throws -> String? {
+        guard let sink = try sink(header, nil), let root = try? Sink.storage(sink, stores),
+            // `beginSink` says what is wrong with a sink that cannot be listed.
+            let names = try? await root.children(limit: Self.searchedBatchCount)
+        else { return nil }
+        let profile = try header.profile.applied(to: facts.defaultProfile)
+        let wanted = header.language.isEmpty ? facts.defaultLanguage : header.language
+        for name in names.filter(matches).reversed() {
+            let language = try await read(language: wanted, models: profile.models).specification
+            let label = try await using(sink) { try await $0.child(name).label() }
+            if label?.differences(from: profile, language: language).isEmpty == true { return name }
+        }
+        return nil
+    }
+}

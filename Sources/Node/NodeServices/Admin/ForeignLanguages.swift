@@ -1,0 +1,58 @@
+// Languages that this node has no models for, and others have: jobs in them go there.
+
+import ClusterModel
+import NodeEngine
+import NodeSupport
+import Synchronization
+import Wire
+
+/// Remembers for a while who can read what: a submission of many chunks asks the others once.
+final class ForeignLanguages: Sendable {
+    private static let lifetime = Duration.seconds(30)
+    private static let count = 1_024
+
+    private let known = Mutex<[String: (isRead: Bool, until: ContinuousClock.Instant)]>([:])
+
+    /// Whether another node reads a language; `ask` finds that out where it is not known.
+    func isRead(_ language: String, _ ask: () async throws -> Bool) async rethrows -> Bool {
+        if let answer = known.withLock({ $0[language] }), .now < answer.until { return answer.isRead }
+        let isRead = try await ask()
+        known.withLock { known in
+            if known.count >= Self.count { known = [:] }
+            known[language] = (isRead, .now + Self.lifetime)
+        }
+        return isRead
+    }
+}
+
+extension AdminService {
+    /// What is wrong with a language; nil when this node or another one has its models.
+    package func complaint(
+        about specification: String, models: Profile.ModelSet
+    ) async throws -> (message: String, hint: String)? {
+        guard let complaint = own.languages.complaint(about: specification, models: models) else { return nil }
+        // Nobody tells which models of tessdata_best he has.
+        guard models == .fast, let names = LanguageSpecification.names(in: specification) else { return complaint }
+        let wanted = names.filter { $0 != LanguageSpecification.automatic }
+        let isRead = try await foreignLanguages.isRead(specification) {
+            try await questions.survey().nodes.contains { id, report in
+                id != facts.id && wanted.allSatisfy { report.node.languages.contains($0) }
+            }
+        }
+        return isRead ? nil : complaint
+    }
+
+    /// A language as somebody has written it, in the names of models, where nodes have these: "de" is deu. What is wrong with
+    /// it otherwise.
+    package func read(
+        language text: String, models: Profile.ModelSet
+    ) async throws -> (specification: String, complaint: (message: String, hint: String)?) {
+        let written = LanguageSpecification.written(text) ?? text
+        guard let complaint = try await complaint(about: written, models: models) else { return (written, nil) }
+        guard let meant = LanguageWords.specification(written, installed: own.languages.installed()) else {
+            return (written, complaint)
+        }
+        let other = try await self.complaint(about: meant, models: models)
+        return (meant, other.map { ("'\(written)' is \(meant), and \($0.message)", $0.hint) })
+    }
+}

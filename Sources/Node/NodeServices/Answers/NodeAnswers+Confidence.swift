@@ -1,0 +1,90 @@
+// Poorly read pages of this node's jobs: how many there are, and which.
+
+import ClusterModel
+import Ledger
+import NodeEngine
+import NodeSupport
+import SystemSupport
+import Wire
+
+extension NodeAnswers {
+    /// For how long a status may look at new results, and a list of jobs between two of its lines.
+    private static let catchUpPatience = Duration.milliseconds(50)
+    /// Jobs that are looked up at once.
+    private static let poorChunkCount = 50
+
+    /// The poor pages of this node's copies of some shards by batch, and whether every result has been looked at. Nil while the
+    /// index cannot be used, as with a full disk: that is no reason not to answer.
+    package func poorPages(_ shards: ShardSet) async -> (pages: [BatchID: Int], isComplete: Bool)? {
+        let confidence = indexes.confidence
+        return try? await ratings.run {
+            let isComplete = (try? confidence.catchUp(within: Self.catchUpPatience)) ?? false
+            return (pages: try confidence.poorPages(shards: shards), isComplete: isComplete)
+        }
+    }
+
+    /// This node's jobs of the named shards that have a page below a confidence, in order of arrival.
+    func listPoorHere(
+        _ request: Ocr_V1_PeerListRequest, _ write: @Sendable (Ocr_V1_JobLine) async throws -> Void
+    ) async throws {
+        let shards = try shards(request.shards)
+        let limit = request.belowConfidence
+        guard limit > 0, limit <= 100 else {
+            throw OperationError.badUsage("a confidence must be more than 0 and at most 100")
+        }
+        let batch =
+            request.hasBatch
+            ? try await batchID(request.batch, request.hasGeneration ? request.generation : nil) : nil
+        let (confidence, reader) = (indexes.confidence, reader)
+        while try await !ratings.run({ try confidence.catchUp(within: Self.catchUpPatience) }) {}
+        var sent: UInt64 = 0
+        var place: Int64 = 0
+        while true {
+            let after = place
+            let found = try await ratings.run {
+                try confidence.records(
+                    below: limit, batch: batch, shards: shards, after: after, limit: Self.poorChunkCount)
+            }
+            guard let last = found.last else { return }
+            place = last
+            let lines = try await reads.run {
+                // One after the other: with outputs, results have megabytes.
+                try found.compactMap { try reader.records(at: [$0]).first.flatMap { Self.poorLine($0, below: limit) } }
+            }
+            for line in lines {
+                if request.limit > 0, sent >= request.limit { return }
+                try await write(line)
+                sent += 1
+            }
+        }
+    }
+
+    /// How many done jobs of the named shards there are by their confidence. Newer results than the index may be left out.
+    func distributionHere(_ request: Ocr_V1_PeerListRequest) async throws -> Ocr_V1_JobLine {
+        let shards = try shards(request.shards)
+        let batch =
+            request.hasBatch
+            ? try await batchID(request.batch, request.hasGeneration ? request.generation : nil) : nil
+        let confidence = indexes.confidence
+        var line = Ocr_V1_JobLine()
+        line.distribution = try await ratings.run {
+            _ = try confidence.catchUp(within: Self.catchUpPatience)
+            return try confidence.distribution(batch: batch, shards: shards)
+        }
+        return line
+    }
+
+    /// Nil for a job of which no page is below the confidence any more.
+    private static func poorLine(_ entry: ReadRecord, below limit: Float) -> Ocr_V1_JobLine? {
+        guard let stored = entry.result, let result = try? ResultCodec.decode(stored.body, withOutputs: false) else {
+            return nil
+        }
+        let poor = result.poorPages(below: limit)
+        guard let worst = poor.map(\.confidence).min() else { return nil }
+        var line = line(entry.record)
+        line.confidence = worst
+        let first = if case .pages(let first, _) = entry.record.specification.pages { first } else { 1 }
+        if result.pages.count > 1 || first > 1 { line.poorPages = poor.map { UInt32(clamping: first + $0.index) } }
+        return line
+    }
+}

@@ -1,0 +1,144 @@
+// This node's part of an export: the jobs of the shards that fall to it, in order and with flat memory.
+
+import ClusterModel
+import Coordination
+import FoundationEssentials
+import Ledger
+import SystemSupport
+import Transport
+import Wire
+
+extension NodeAnswers {
+    /// Rows, with their results, that are in memory at once.
+    private static let exportPageCount = 64
+    private static let quietPageCount = 256
+
+    /// This node's jobs of the named shards: rows in order, small ones together, and the summary.
+    func exportHere(
+        _ request: Ocr_V1_PeerExportRequest, _ write: @Sendable (Ocr_V1_ExportMessage) async throws -> Void
+    ) async throws {
+        let shards = try shards(request.shards)
+        let wanted = Set(try request.outcomes.map { try Self.outcome(named: $0) })
+        let batch = try await batchID(request.batch, request.hasGeneration ? request.generation : nil)
+        let after = request.hasAfter ? try Self.position(request.after) : nil
+        let below = request.hasBelowConfidence ? request.belowConfidence : nil
+        let reader = reader
+        var rows: UInt64 = 0
+        var message = Ocr_V1_ExportMessage()
+        var byteCount = 0
+        // One that has not heard of the batch yet has no jobs of it.
+        if try await reads.run({ try reader.batches() }).contains(where: { $0.id == batch }) {
+            // Sorting a large batch takes a while: on a queue of its own, so that `status` does not wait for it.
+            let queue = BlockingQueue("ledger-export")
+            let order = try await queue.run {
+                try ExportCursor(
+                    reader.makeExportOrder(
+                        batch, shards: shards, after: after, order: request.natural ? .natural : .bytes))
+            }
+            var pages = 0
+            while true {
+                let page = try await queue.run { try order.next(limit: Self.exportPageCount) }
+                if page.isEmpty { break }
+                if below != nil || request.splitFiles {
+                    pages += 1
+                    // Where few jobs are wanted, the other node is told now and then that there is somebody.
+                    if pages % Self.quietPageCount == 0 {
+                        var sign = Ocr_V1_ExportMessage()
+                        sign.header = .init()
+                        try await write(sign)
+                    }
+                }
+                for entry in page where wanted.isEmpty || wanted.contains(entry.record.outcome) {
+                    let row: Ocr_V1_ExportRow
+                    if let below {
+                        guard let poor = poorRow(entry, below: below) else { continue }
+                        row = poor
+                    } else if request.splitFiles {
+                        guard let first = try firstPartRow(entry) else { continue }
+                        row = first
+                    } else {
+                        row = self.row(entry.record, entry.result)
+                    }
+                    if byteCount + row.weight > TransportLimits.writeAheadByteCount, !message.rows.isEmpty {
+                        try await write(message)
+                        message.rows = []
+                        byteCount = 0
+                    }
+                    message.rows.append(row)
+                    byteCount += row.weight
+                    rows += 1
+                }
+            }
+            if !message.rows.isEmpty { try await write(message) }
+        }
+        var summary = Ocr_V1_ExportMessage()
+        summary.summary.rows = rows
+        try await write(summary)
+    }
+
+    /// Throws bad usage for what is no place.
+    static func position(_ after: Ocr_V1_ExportAfter) throws -> ExportPosition {
+        let key = after.job.isEmpty ? JobKey(Bits128(high: 0, low: 0)) : Bits128(hex: after.job).map(JobKey.init)
+        guard let key, after.source.count <= Limits.sourceByteCount, (after.firstPage == 0) == (after.lastPage == 0)
+        else { throw OperationError.badUsage("the position from which to resume the export is invalid") }
+        let pages: PageRange =
+            after.firstPage == 0 ? .all : .pages(first: Int(after.firstPage), last: Int(after.lastPage))
+        return ExportPosition(source: SourceReference(bytes: Array(after.source)), pages: pages, key: key)
+    }
+
+    func row(_ record: Record, _ result: StoredResult?) -> Ocr_V1_ExportRow {
+        var row = Ocr_V1_ExportRow()
+        row.job = record.key.description
+        row.source = Data(record.specification.source.bytes)
+        row.batch = record.specification.batch.name
+        if case .pages(let first, let last) = record.specification.pages {
+            row.firstPage = UInt32(first)
+            row.lastPage = UInt32(last)
+        }
+        row.outcome = record.outcome.name
+        row.language = record.specification.language
+        row.attempts = record.attempts
+        if let reason = record.reason { row.failure = Self.message(reason) }
+        if let result {
+            row.result = Data(result.body)
+            if let name = recogniser(of: result) { row.node = name }
+        }
+        return row
+    }
+
+    /// A job as a second pass looks for it; nil where it is good enough. An empty page has no confidence, and is not looked
+    /// at again.
+    func poorRow(_ entry: ReadRecord, below limit: Float) -> Ocr_V1_ExportRow? {
+        guard let stored = entry.result, let result = try? ResultCodec.decode(stored.body, withOutputs: false),
+            let confidence = result.confidence, confidence < limit
+        else { return nil }
+        var row = row(entry.record, nil)
+        row.specification = CoordinationCodec.encode(entry.record.specification)
+        if let pages = result.filePageCount { row.filePages = UInt32(clamping: pages) }
+        return row
+    }
+
+    /// A done job from which a repair derives the further parts of its file; nil for any other job.
+    private func firstPartRow(_ entry: ReadRecord) throws -> Ocr_V1_ExportRow? {
+        guard entry.record.specification.pages == .all, let stored = entry.result,
+            let pages = try ResultCodec.decode(stored.body, withOutputs: false).filePageCount,
+            PageSplit.isSplit(pageCount: pages)
+        else { return nil }
+        var row = row(entry.record, nil)
+        row.specification = CoordinationCodec.encode(entry.record.specification)
+        row.filePages = UInt32(clamping: pages)
+        row.epoch = entry.record.epoch
+        return row
+    }
+}
+
+/// An export's place in its batch.
+///
+/// `@unchecked Sendable`: used only by the blocks of one serial `BlockingQueue`, one after the other.
+private final class ExportCursor: @unchecked Sendable {
+    private let order: ExportOrder
+
+    init(_ order: ExportOrder) { self.order = order }
+
+    func next(limit: Int) throws -> [ReadRecord] { try order.next(limit: limit) }
+}

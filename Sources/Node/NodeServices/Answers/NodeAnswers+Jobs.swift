@@ -1,0 +1,211 @@
+// This node's jobs: its part of `node jobs`, and its copies of single ones for `node show`.
+
+import ClusterModel
+import Coordination
+import FoundationEssentials
+import Ledger
+import NodeEngine
+import NodeSupport
+import Reports
+import SystemSupport
+import Transport
+import Wire
+
+extension NodeAnswers {
+    /// This node's jobs of the named shards, in order of arrival.
+    func listHere(
+        _ request: Ocr_V1_PeerListRequest, _ write: @Sendable (Ocr_V1_JobLine) async throws -> Void
+    ) async throws {
+        if request.distribution { return try await write(try await distributionHere(request)) }
+        if request.hasBelowConfidence { return try await listPoorHere(request, write) }
+        if request.outcome == Self.damagedOutcome { return try await listDamagedHere(request, write) }
+        let shards = try shards(request.shards)
+        let outcome = request.hasOutcome ? try Self.outcome(named: request.outcome) : nil
+        let wanted: [BatchID] =
+            request.hasBatch
+            ? [try await batchID(request.batch, request.hasGeneration ? request.generation : nil)]
+            : try await batches(named: nil).map(\.id)
+        if let form = JobPrinter.Form(request.form) {
+            return try await printHere(wanted, outcome, shards, request, form, write)
+        }
+        let places = failingPlaces
+        var sent: UInt64 = 0
+        for batch in wanted {
+            var after: Int64 = 0
+            while true {
+                let reader = reader
+                let start = after
+                let page = try await reads.run {
+                    try reader.records(
+                        batch: batch, outcome: outcome, afterSequence: start, limit: Limits.listingPageCount,
+                        shards: shards)
+                }
+                guard let last = page.last else { break }
+                after = last.sequence
+                for record in page.map(\.record) {
+                    if request.limit > 0, sent >= request.limit { return }
+                    try await write(Self.line(places.explaining(record)))
+                    sent += 1
+                }
+            }
+        }
+    }
+
+    private var failingPlaces: FailingPlaces { FailingPlaces(loop.snapshot?.waits ?? [], at: facts.id) }
+
+    /// What a request names as the outcome to get the done jobs that have a damaged page.
+    static let damagedOutcome = "damaged"
+
+    /// Those of a second pass only where it is named.
+    private func listDamagedHere(
+        _ request: Ocr_V1_PeerListRequest, _ write: @Sendable (Ocr_V1_JobLine) async throws -> Void
+    ) async throws {
+        let shards = try shards(request.shards)
+        let wanted: [BatchID] =
+            request.hasBatch
+            ? [try await batchID(request.batch, request.hasGeneration ? request.generation : nil)]
+            : try await batches(named: nil).filter { $0.improves == nil }.map(\.id)
+        let reader = reader
+        var sent: UInt64 = 0
+        for batch in wanted {
+            for place in try await reads.run({ try reader.damagedPlaces(batch: batch, shards: shards) }) {
+                if request.limit > 0, sent >= request.limit { return }
+                let found = try await reads.run {
+                    try reader.records(batch: batch, outcome: nil, afterSequence: place - 1, limit: 1)
+                }
+                // It may have been begun again since.
+                guard let entry = found.first, entry.sequence == place, entry.record.damage != nil else { continue }
+                try await write(Self.line(entry.record))
+                sent += 1
+            }
+        }
+    }
+
+    /// Jobs as printed lines, many in a message.
+    private func printHere(
+        _ batches: [BatchID], _ outcome: Outcome?, _ shards: ShardSet, _ request: Ocr_V1_PeerListRequest,
+        _ form: JobPrinter.Form, _ write: @Sendable (Ocr_V1_JobLine) async throws -> Void
+    ) async throws {
+        let keys = [UInt8](request.running)
+        let running = stride(from: 0, to: keys.count, by: 16).compactMap { Bits128(bytes: keys[$0...].prefix(16)) }
+        let printer = JobPrinter(form, running: Set(running.map(JobKey.init)))
+        let reader = reader
+        @Sendable func page(
+            of batch: BatchID, after sequence: Int64, _ count: Int
+        ) async throws -> [(sequence: Int64, record: Record)] {
+            guard count > 0 else { return [] }
+            return try await reads.run {
+                try reader.records(
+                    batch: batch, outcome: outcome, afterSequence: sequence,
+                    limit: min(count, Limits.printedPageCount), shards: shards)
+            }
+        }
+        let places = failingPlaces
+        var left = request.limit == 0 ? Int.max : Int(clamping: request.limit)
+        for batch in batches {
+            var current = try await page(of: batch, after: 0, left)
+            while let last = current.last?.sequence {
+                left -= current.count
+                // The next page is read while this one is printed and sent.
+                let rest = left
+                async let next = page(of: batch, after: last, rest)
+                let records = current.map { places.explaining($0.record) }
+                for message in printer.messages(records) { try await write(message) }
+                current = try await next
+            }
+        }
+    }
+
+    package static func line(_ record: Record) -> Ocr_V1_JobLine {
+        var line = Ocr_V1_JobLine()
+        line.job = record.key.description
+        line.source = Data(record.specification.source.bytes)
+        line.batch = record.specification.batch.name
+        if case .pages(let first, let last) = record.specification.pages {
+            line.firstPage = UInt32(first)
+            line.lastPage = UInt32(last)
+        }
+        line.outcome = record.outcome.name
+        line.language = record.specification.language
+        line.priority = Int32(record.specification.priority)
+        line.attempts = record.attempts
+        line.epoch = record.epoch
+        if let reason = record.reason { line.failure = message(reason) }
+        if let damage = record.damage { line.damage = damage }
+        return line
+    }
+
+    static func message(_ failure: Failure) -> Ocr_V1_FailureMessage {
+        var message = Ocr_V1_FailureMessage()
+        message.code = failure.code.name
+        message.detail = failure.detail
+        return message
+    }
+
+    /// This node's copies of some jobs.
+    func lookUpHere(_ keys: [JobKey], withResult: Bool) async throws -> [Ocr_V1_JobDetail] {
+        guard keys.count <= Limits.lookUpCount else {
+            throw OperationError.badUsage("at most \(Limits.lookUpCount) jobs can be looked up at once")
+        }
+        let (reader, places) = (reader, failingPlaces)
+        let entries = try await reads.run { try reader.records(keys) }
+        return entries.map { entry in
+            let record = entry.record
+            var detail = Ocr_V1_JobDetail()
+            detail.line = Self.line(places.explaining(record))
+            detail.shard = UInt64(facts.layout.shard(of: record.key).rawValue)
+            if let fingerprint = record.specification.fingerprint {
+                detail.byteCount = fingerprint.byteCount
+                detail.modifiedNanoseconds = fingerprint.modifiedNanoseconds
+                if let tag = fingerprint.tag { detail.tag = Data(tag) }
+            }
+            if let origin = record.specification.origin {
+                detail.origin = nodeName(origin)
+                detail.originID = origin.description
+            }
+            if let digest = record.resultDigest { detail.resultDigest = digest.hex }
+            if let result = entry.result, let decoded = try? ResultCodec.decode(result.body, withOutputs: false) {
+                detail.node = nodeName(decoded.node)
+                if let reused = decoded.reused { detail.reused = reused.description }
+            }
+            if let last = record.lastFailure, record.damage == nil {
+                detail.failedAttempt = last.attempt
+                detail.lastFailure = Self.message(last.failure)
+            }
+            if let result = entry.result, withResult { detail.result = Data(result.body) }
+            return detail
+        }
+    }
+}
+
+extension JobPrinter.Form {
+    /// Nil where jobs are not to be printed, or in a form that is not known here.
+    fileprivate init?(_ form: Ocr_V1_JobForm) {
+        switch form {
+        case .text: self = .text
+        case .json: self = .json
+        case .fields, .UNRECOGNIZED: return nil
+        }
+    }
+}
+
+extension JobPrinter {
+    /// Lines of jobs in messages of a bounded size.
+    fileprivate func messages(_ records: [Record]) -> [Ocr_V1_JobLine] {
+        var messages: [Ocr_V1_JobLine] = []
+        var text: [UInt8] = []
+        var count: UInt64 = 0
+        for (index, record) in records.enumerated() {
+            print(record, to: &text)
+            count += 1
+            guard text.count >= Limits.printedByteCount || index == records.count - 1 else { continue }
+            var message = Ocr_V1_JobLine()
+            message.printed.text = Data(text)
+            message.printed.count = count
+            messages.append(message)
+            text.removeAll(keepingCapacity: true)
+            count = 0
+        }
+        return messages
+    }
+}

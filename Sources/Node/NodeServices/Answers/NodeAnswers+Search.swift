@@ -1,0 +1,73 @@
+// This node's part of a search: the texts of the shards that fall to it.
+
+import ClusterModel
+import FoundationEssentials
+import Ledger
+import NodeEngine
+import Synchronization
+import SystemSupport
+import Wire
+
+extension NodeAnswers {
+    private static let searchHitCount = 50
+    private static let searchHitCeiling = 10_000
+    /// Results that the index takes in at once while somebody waits.
+    private static let indexStepCount = 1_000
+    /// Between two words about an index that is being completed.
+    static let progressInterval = Duration.seconds(1)
+
+    static func hitCount(_ wanted: UInt32) -> Int {
+        wanted == 0 ? searchHitCount : min(Int(wanted), searchHitCeiling)
+    }
+
+    /// This node's hits in the named shards, the best first.
+    func searchHere(
+        _ request: Ocr_V1_PeerSearchRequest, _ write: @Sendable (Ocr_V1_SearchHit) async throws -> Void
+    ) async throws {
+        let shards = try shards(request.shards)
+        let batch =
+            request.hasBatch
+            ? try await batchID(request.batch, request.hasGeneration ? request.generation : nil) : nil
+        try await completeIndex(write)
+        let limit = Self.hitCount(request.limit)
+        let query = request.query
+        let search = indexes.search
+        let hits: [SearchHit]
+        do {
+            hits = try await searches.run { try search.search(query, batch: batch, limit: limit, shards: shards) }
+        } catch let error as LedgerError {
+            throw OperationError(error.message, hint: error.hint, code: "search")
+        }
+        for hit in hits {
+            var message = Ocr_V1_SearchHit()
+            message.job = hit.record.key.description
+            message.source = Data(hit.record.specification.source.bytes)
+            message.batch = hit.record.specification.batch.name
+            message.page = UInt32(clamping: hit.page)
+            message.pages = UInt32(clamping: hit.pageCount)
+            message.snippet = hit.snippet
+            try await write(message)
+        }
+    }
+
+    /// Takes what was stored before this moment into the index, in bounded steps: what `wait` has shown as done is found.
+    /// Where it takes long, it tells how much is left.
+    private func completeIndex(_ write: @Sendable (Ocr_V1_SearchHit) async throws -> Void) async throws {
+        let search = indexes.search
+        let newest = try await searches.run { try search.newestResult() }
+        var told = ContinuousClock.now
+        while true {
+            let missing = try await searches.run {
+                let missing = try search.missingCount(upTo: newest)
+                if missing == 0 { return 0 }
+                return try search.update(limit: Self.indexStepCount) == 0 ? 0 : missing
+            }
+            if missing == 0 { return }
+            guard .now - told >= Self.progressInterval else { continue }
+            told = .now
+            var progress = Ocr_V1_SearchHit()
+            progress.indexing = UInt64(missing)
+            try await write(progress)
+        }
+    }
+}

@@ -1,0 +1,157 @@
+// What a node knows, of itself and of the jobs in its ledger. Its own commands ask for it, other nodes do (PeerService),
+// and whatever else shows a node. Reads come from the ledger's reader, on threads of their own; nothing here changes
+// anything.
+
+import ClusterModel
+import Coordination
+import FoundationEssentials
+import ImageSources
+import Ledger
+import NodeCluster
+import NodeEngine
+import NodeSupport
+import SystemSupport
+import Wire
+
+/// What the workers of a node say of themselves.
+package struct WorkerFigures: Sendable {
+    package let reports: @Sendable () -> [SlotReport]
+    package let slots: @Sendable () -> SlotFigures
+    let prefetch: @Sendable () -> PrefetchStatistics
+    package let note: WorkerNote
+    package let readers: @Sendable () -> [Ocr_V1_ReaderStatus]
+
+    package init(
+        reports: @escaping @Sendable () -> [SlotReport], slots: @escaping @Sendable () -> SlotFigures,
+        prefetch: @escaping @Sendable () -> PrefetchStatistics, note: WorkerNote,
+        readers: @escaping @Sendable () -> [Ocr_V1_ReaderStatus]
+    ) {
+        self.reports = reports
+        self.slots = slots
+        self.prefetch = prefetch
+        self.note = note
+        self.readers = readers
+    }
+}
+
+/// Answers about this node.
+package struct NodeAnswers: Sendable {
+    package let facts: NodeFacts
+    package let loop: StepLoop
+    package let reader: LedgerReader
+    let indexes: LedgerIndexes
+    package let languages: any LanguageCatalogue
+    package let workers: WorkerFigures
+    /// What the cloud announces to this machine; nil when nothing.
+    package let notice: @Sendable () -> String?
+    package let departure: Departure
+    /// Set once the node's ports are open.
+    package let cluster: ClusterReference
+    package let watches: WatchSupervisor
+    package let sinks: SinkWriter
+    package let costs: CostBook
+    package let verifyWorkers: VerifyWorkers
+    let reads = BlockingQueue("ledger-reads")
+    let searches = BlockingQueue("ledger-search")
+    let ratings = BlockingQueue("ledger-confidence")
+
+    package init(
+        facts: NodeFacts, loop: StepLoop, reader: LedgerReader, indexes: LedgerIndexes,
+        languages: any LanguageCatalogue, workers: WorkerFigures, notice: @escaping @Sendable () -> String?,
+        departure: Departure, cluster: ClusterReference, watches: WatchSupervisor, sinks: SinkWriter, costs: CostBook,
+        verifyWorkers: VerifyWorkers
+    ) {
+        self.facts = facts
+        self.loop = loop
+        self.reader = reader
+        self.indexes = indexes
+        self.languages = languages
+        self.workers = workers
+        self.notice = notice
+        self.departure = departure
+        self.cluster = cluster
+        self.watches = watches
+        self.sinks = sinks
+        self.costs = costs
+        self.verifyWorkers = verifyWorkers
+    }
+}
+
+extension NodeAnswers {
+    /// The live batch of a name. Where merged clusters have several, the name must be given as NAME#N.
+    package func batch(named name: String) async throws -> Batch {
+        let live = try await batches(named: nil)
+        let named = live.filter { $0.id.name == name }
+        guard named.count <= 1 else {
+            throw OperationError.refused(
+                "batch-ambiguous", "\(named.count) batches are named \(name)",
+                hint:
+                    "name one of \(named.map(\.id.selector).joined(separator: ", ")); `node batches --json` shows their options"
+            )
+        }
+        guard let found = named.first ?? live.first(where: { $0.id.selector == name }) else {
+            throw OperationError.notFound("there is no batch \(name)", hint: "see `node batches`")
+        }
+        return found
+    }
+
+    /// The batches that a request means: the named one, or all that are not removed.
+    package func batches(named name: String?) async throws -> [Batch] {
+        if let name { return [try await batch(named: name)] }
+        let reader = reader
+        return try await reads.run { try reader.batches() }.filter { !$0.isRemoved }
+    }
+
+    /// The batches that recognise jobs of these again.
+    func secondPasses(of batches: [BatchID]) async throws -> [Batch] {
+        try await self.batches(named: nil).filter { $0.improves.map(batches.contains) ?? false }
+    }
+
+    static func outcome(named name: String) throws -> Outcome {
+        guard let outcome = Outcome(name: name) else {
+            throw OperationError.badUsage(
+                "unknown outcome '\(name)'", hint: "expected one of pending, running, failed, cancelled, done")
+        }
+        return outcome
+    }
+
+    /// The shards of another node's question.
+    package func shards(_ words: [UInt64]) throws -> ShardSet {
+        guard let shards = ShardSet(words: words, layout: facts.layout) else {
+            throw OperationError.badUsage("the requested shards do not belong to this cluster")
+        }
+        return shards
+    }
+
+    /// The batch of another node's question; one that is not known here yet has no jobs here either.
+    func batchID(_ name: String, _ generation: UInt32?) async throws -> BatchID {
+        if let generation { return BatchID(name: name, generation: generation) }
+        return try await batch(named: name).id
+    }
+
+    /// The label of a node, as far as this one knows it.
+    func nodeName(_ id: NodeID) -> String {
+        id == facts.id ? facts.name : cluster.name(of: id)
+    }
+
+    /// The label of the node that recognised a job.
+    func recogniser(of result: StoredResult?) -> String? {
+        result.flatMap { ResultCodec.node(of: $0.body) }.map(nodeName)
+    }
+
+    /// Everything that this machine holds.
+    func ownRecords() async throws -> OutcomeCounts {
+        let reader = reader
+        let totals = try await reads.run { try reader.totals() }
+        var counts = OutcomeCounts()
+        for entry in totals.batches where !entry.batch.isRemoved { counts += entry.counts }
+        return counts
+    }
+
+    /// Running watches by batch.
+    var watchCounts: [BatchID: Int] {
+        (loop.snapshot?.watches ?? []).reduce(into: [:]) { counts, watch in
+            if watch.isRunning { counts[watch.batch, default: 0] += 1 }
+        }
+    }
+}

@@ -1,0 +1,77 @@
+// What a cloud's notices do to this node (docs/operating/scaling-down.md#spot-interruptions): one of an end drains it
+// as SIGTERM does, in the time
+// that is left; a mere recommendation stops it from taking others' work.
+
+import CloudMetadata
+import ClusterModel
+import Coordination
+import Logging
+import NodeEngine
+import NodeSupport
+import ServiceLifecycle
+import Synchronization
+
+/// Listens to the machine's cloud while the node runs.
+package final class CloudNotices: Service {
+    private struct State {
+        /// What holds now, for people: an end, which is never taken back, and advice.
+        var end: String?
+        var caution: String?
+    }
+
+    private let state = Mutex(State())
+    private let settings: CloudSettings?
+    private let seed: UInt64
+    private let loop: StepLoop
+    private let drainControl: DrainControl
+    private let logger: Logger
+
+    /// - Parameter settings: nil on no cloud: nothing is asked of anybody.
+    package init(_ settings: CloudSettings?, seed: UInt64, loop: StepLoop, drainControl: DrainControl, logger: Logger) {
+        self.settings = settings
+        self.seed = seed
+        self.loop = loop
+        self.drainControl = drainControl
+        self.logger = logger
+    }
+
+    /// "EC2 rebalance recommendation at 12:34:56"; nil when the cloud announces nothing.
+    package var text: String? { state.withLock { $0.end ?? $0.caution } }
+
+    /// Polls until the group stops it.
+    package func run() async {
+        guard let settings else { return }
+        let place = settings.place
+        logger.info("polling \(place.cloud.title) for interruption notices at \(place.endpoint) (\(place.evidence))")
+        let watch = NoticeWatch(settings.place, interval: settings.poll, seed: seed)
+        let time = NoticeWatch.systemTime()
+        await runUntilShutdown { [self] in
+            await watch.run(now: time) { await take($0, settings, at: time().instant) }
+        }
+    }
+
+    private func take(_ change: NoticeChange, _ settings: CloudSettings, at now: Instant) async {
+        switch change {
+        case .ends(let notice):
+            state.withLock { $0.end = notice.reason }
+            let left = notice.deadline - now
+            logger.notice("\(notice.reason): the machine has \(Int(left.inSeconds)) s")
+            // A machine that is taken away does not come back with its data.
+            if drainControl.departure.mode == .restart { _ = drainControl.cancel() }
+            await drainControl.begin(
+                DrainWish(
+                    deadline: settings.deadline(within: left), endsAtDeadline: true, isFinal: true,
+                    reason: notice.reason))
+        case .caution(let text):
+            state.withLock { $0.caution = text }
+            logger.notice("\(text): no longer taking work from other nodes")
+            loop.post(.setStealing(false))
+        case .cautionWithdrawn:
+            state.withLock { $0.caution = nil }
+            logger.notice("the recommendation was withdrawn: taking work from other nodes again")
+            loop.post(.setStealing(true))
+        case .unanswered(let why): logger.warning("interruption notices would be missed: \(why)")
+        case .answeredAgain: logger.notice("the cloud metadata service is reachable again")
+        }
+    }
+}

@@ -1,0 +1,126 @@
+// Runs `[work] exit_when_idle`: gives `IdleWatch` what the cluster says, and orders the exits that it decides.
+
+import ClusterModel
+import Coordination
+import Logging
+import Membership
+import NodeCluster
+import NodeCore
+import NodeEngine
+import NodeSupport
+import Synchronization
+import Wire
+
+/// The idle timer of one node; does nothing for a node without the setting.
+package final class IdleExit: Sendable {
+    private struct State {
+        var watch: IdleWatch?
+    }
+
+    /// How often the members' loads are read. That costs no message.
+    private static let tick = Duration.seconds(1)
+    /// Rounds of stop orders: a machine may join, or miss its order, while the others stop.
+    private static let stopRoundCount = 5
+
+    private let node: NodeID
+    private let loop: StepLoop
+    private let logger: Logger
+    private let state: Mutex<State>
+
+    package init(_ policy: IdlePolicy?, node: NodeID, loop: StepLoop, logger: Logger) {
+        self.node = node
+        self.loop = loop
+        self.logger = logger
+        state = Mutex(State(watch: policy.map { IdleWatch(node: node, policy: $0, at: loop.now) }))
+    }
+
+    /// Nil for a node that never exits by itself.
+    var policy: IdlePolicy? { state.withLock { $0.watch?.policy } }
+
+    /// Another node is checking the cluster, so this one need not.
+    func noteCheck(by other: NodeID) {
+        let now = loop.now
+        state.withLock { $0.watch?.noteCheck(by: other, at: now) }
+    }
+
+    /// Runs until its group stops it.
+    package func run(_ service: AdminService) async {
+        guard policy != nil else { return }
+        await runUntilShutdown { [self] in
+            while (try? await Task.sleep(for: Self.tick)) != nil { await step(service) }
+        }
+    }
+
+    private func step(_ service: AdminService) async {
+        guard service.departure.stage == .serving else { return await stayIfNeeded(service) }
+        guard let members = await service.cluster.value?.loop.inspect({ core, _ in core.members }) else { return }
+        let present = members.filter(\.status.isPresent)
+        let isBusy = present.contains { member in
+            member.load.map { $0.figures.busy > 0 || $0.figures.backlog > 0 } ?? false
+        }
+        let (rank, begin) = (present.count { $0.identity.id < node }, loop.now)
+        let isDue = state.withLock { state in
+            if isBusy { state.watch?.noteWork(at: begin) }
+            return state.watch?.beginCheck(rank: rank, at: begin) ?? false
+        }
+        guard isDue, let fleet = try? await service.fleetState(asIdleCheck: true) else { return }
+        let end = loop.now
+        switch state.withLock({ $0.watch?.decide(fleet, at: end) }) {
+        case .stay, nil: break
+        case .drain(let nodes): await drain(Set(nodes), service)
+        case .stopCluster:
+            if let obstacle = await service.closeSinks() { return logger.warning("not exiting yet: \(obstacle)") }
+            await stopCluster(service)
+        }
+    }
+
+    /// Calls off an idle drain when the nodes that were to take the records have gone.
+    private func stayIfNeeded(_ service: AdminService) async {
+        let control = service.drainControl
+        guard control.purpose.isIdle, service.departure.mode == .leave, await control.remainingNodes() == 0 else {
+            return
+        }
+        _ = control.cancel()
+    }
+
+    private static var order: Ocr_V1_DrainRequest {
+        var order = Ocr_V1_DrainRequest()
+        order.idle = true
+        order.detach = true
+        order.reason = "exit_when_idle"
+        return order
+    }
+
+    private func drain(_ nodes: Set<NodeID>, _ service: AdminService) async {
+        logger.info("the cluster is idle: draining \(nodes.count) of its nodes; the others keep the results")
+        var order = Self.order
+        order.allowFewerReplicas = true
+        let others = await service.questions.otherNodes().filter { nodes.contains($0.member.identity.id) }
+        _ = await send(order, to: DrainTargets(others: others, includesSelf: nodes.contains(node)), service)
+    }
+
+    private func stopCluster(_ service: AdminService) async {
+        logger.info("the cluster is idle and no result exists only on its disks: stopping all nodes")
+        var order = Self.order
+        (order.wholeCluster, order.restart, order.force) = (true, true, true)
+        var stopping: Set<NodeID> = []
+        for _ in 0..<Self.stopRoundCount {
+            let others = await service.questions.otherNodes().filter { !stopping.contains($0.member.identity.id) }
+            if others.isEmpty { break }
+            stopping.formUnion(await send(order, to: DrainTargets(others: others, includesSelf: false), service))
+            // Time for the news of a machine that joined through one of them.
+            guard (try? await Task.sleep(for: Self.tick)) != nil else { return }
+        }
+        _ = await send(order, to: DrainTargets(others: [], includesSelf: true), service)
+    }
+
+    /// Returns the nodes that accepted the order.
+    private func send(_ order: Ocr_V1_DrainRequest, to targets: DrainTargets, _ service: AdminService) async -> [NodeID]
+    {
+        let outcomes = await service.send(order, to: targets)
+        for outcome in outcomes where outcome.last.exitCode != 0 {
+            logger.warning("node \(outcome.last.node) does not exit: \(outcome.last.message)")
+        }
+        return outcomes.filter { $0.last.exitCode == 0 }.map(\.id)
+    }
+}

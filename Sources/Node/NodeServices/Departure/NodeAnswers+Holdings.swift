@@ -1,0 +1,42 @@
+// What would be lost with this node's disk if every other node were gone too.
+
+import ClusterModel
+import Ledger
+import NodeCore
+import NodeSupport
+import SystemSupport
+import Wire
+
+extension NodeAnswers {
+    /// Counts the records of this ledger, of all shards, that no sink has. Works after the ledger is closed for writing.
+    func holdings() async throws -> NodeHoldings {
+        let (reader, all) = (reader, ShardSet.all(facts.layout))
+        // In this order, a job that ends in between is counted twice and never missed.
+        let (totals, unsunk) = try await reads.run { (try reader.totals(), try reader.unsunk(shards: all)) }
+        var holdings = NodeHoldings(unsunkCount: UInt64(unsunk.reduce(0) { $0 + $1.count }))
+        for entry in totals.batches where !entry.batch.isRemoved {
+            holdings.pendingCount += UInt64(entry.counts.pending)
+            // The results of a second pass are kept in the batch that it improves.
+            guard entry.batch.sink == nil, entry.batch.improves == nil else { continue }
+            holdings.sinklessCount += UInt64(entry.counts.total - entry.counts.pending)
+        }
+        return holdings
+    }
+}
+
+extension NodeHoldings {
+    init(_ message: Ocr_V1_DiskHoldings) {
+        self.init(pendingCount: message.pending, sinklessCount: message.sinkless, unsunkCount: message.unsunk)
+    }
+
+    package var message: Ocr_V1_DiskHoldings {
+        var message = Ocr_V1_DiskHoldings()
+        (message.pending, message.sinkless, message.unsunk) = (pendingCount, sinklessCount, unsunkCount)
+        return message
+    }
+
+    /// For people.
+    package var text: String {
+        "\(pendingCount) unfinished jobs and \(sinklessCount &+ unsunkCount) results that are in no sink"
+    }
+}

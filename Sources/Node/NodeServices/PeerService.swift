@@ -1,0 +1,239 @@
+// What this node answers to its peers over TCP: a handler for each call of `Protos/peer.proto`, which decodes, asks the cores
+// or the node's own services, and encodes. A new call is a handler here, and `clients.ask` or `follow` where it is made.
+
+import ClusterModel
+import Coordination
+import Membership
+import NodeCluster
+import NodeEngine
+import NodeSupport
+import Synchronization
+import Transport
+import Wire
+
+/// What the answers to other nodes are made of.
+struct PeerService: Sendable {
+    let cluster: ClusterIdentity
+    let loop: GossipLoop
+    let keys: KeyringStore
+    /// What this node knows.
+    let own: NodeAnswers
+    /// What other nodes pass on.
+    let commands: AdminService
+    let work: StepLoop
+    let feed: MemberFeed
+    let address: AddressWatch
+    let sources: SourcePeerAnswers
+    let reuse: ResultReuse?
+    /// Requests and messages that could not be decoded.
+    let malformed: Tally
+}
+
+/// Lets the calls of others in once there is a service. That is a circle: the datagrams, which the service answers as well,
+/// have the port that the server was given when it began to listen.
+package final class PeerReception: Sendable {
+    private let held = Mutex<PeerService?>(nil)
+
+    package init() {}
+
+    /// Lets calls in, and has them answered by these parts of the node.
+    package func open(_ access: PeerAccess, commands: AdminService, sources: NodeSources) {
+        let service = PeerService(
+            cluster: access.cluster, loop: access.loop, keys: access.keys, own: commands.own, commands: commands,
+            work: commands.loop, feed: access.feed, address: access.address, sources: sources.answers,
+            reuse: sources.reuse, malformed: access.malformed)
+        held.withLock { $0 = service }
+    }
+
+    private var present: PeerService? { held.withLock { $0 } }
+
+    private var service: PeerService {
+        get throws {
+            guard let present else {
+                throw OperationError("the node is starting", kind: .unavailable, code: "starting")
+            }
+            return present
+        }
+    }
+
+    /// Messages of a stream that are small, and may be written before the connection has looked at them.
+    private static let linePace = 64
+
+    /// All handlers.
+    package var answers: PeerAnswers {
+        var answers = PeerAnswers()
+        addMembership(to: &answers)
+        addWork(to: &answers)
+        addQuestions(to: &answers)
+        return answers
+    }
+
+    // MARK: Membership and keys
+
+    private func addMembership(to answers: inout PeerAnswers) {
+        answers.answer(PeerMethod.Exchange.self) { [self] request, peer in
+            guard let present else { return GossipCodec.encode(.refused(.unavailable)) }
+            guard let state = try? GossipCodec.decode(request), state.sender.identity.id == peer else {
+                present.malformed.add(1)
+                return GossipCodec.encode(.refused(.unavailable))
+            }
+            if let asker = state.sender.facts?.endpoint,
+                present.address.obstacle(toward: asker, isOutgoing: false) != nil
+            {
+                return GossipCodec.encode(.refused(.unavailable))
+            }
+            return GossipCodec.encode(await present.loop.answer(state))
+        }
+        answers.answer(PeerMethod.Probe.self) { [self] request, peer in
+            guard let present else { return Ocr_V1_ProbeResponse() }
+            let cluster = present.cluster
+            guard let packet = try? GossipCodec.decode(request, cluster: cluster), packet.sender.id == peer else {
+                present.malformed.add(1)
+                return GossipCodec.probeResponse(packet: nil, cluster: cluster)
+            }
+            var response = GossipCodec.probeResponse(packet: await present.loop.answer(packet), cluster: cluster)
+            if request.hasCallBack {
+                await CallBack.carryOut(
+                    request.callBack, of: peer, await present.keys.current, cluster, into: &response)
+            }
+            return response
+        }
+        answers.answer(PeerMethod.Keyring.self) { [self] request, _ in
+            if let present { return await present.keys.answer(request) }
+            var response = Ocr_V1_KeyringResponse()
+            response.refusal = "the node is starting"
+            return response
+        }
+    }
+
+    // MARK: Coordination and files
+
+    private func addWork(to answers: inout PeerAnswers) {
+        var busy = Ocr_V1_DeliverResponse()
+        busy.busy = true
+        answers.answer(PeerMethod.Deliver.self, busy: busy) { [self, busy] request, peer in
+            guard let present else { return busy }
+            return try present.deliver(request, from: peer)
+        }
+        answers.receive(PeerMethod.DeliverStream.self, isOpenEnded: true) { [self, busy] requests, peer in
+            let service = try service
+            for try await request in requests {
+                let answer = try await PeerPost.retryWhileBusy {
+                    try service.deliver(request, from: peer).busy ? .busy : .taken
+                }
+                // What follows would be stale by the time there is room.
+                if answer == .busy { return busy }
+            }
+            return Ocr_V1_DeliverResponse()
+        }
+        answers.stream(PeerMethod.ReadSource.self) { [self] request, _, send in
+            try await service.sources.readSource(request, send: send)
+        }
+        answers.answer(PeerMethod.OfferSpool.self) { [self] offer, _ in
+            try await service.sources.offerSpool(offer)
+        }
+        answers.receive(PeerMethod.WriteSpool.self) { [self] chunks, _ in
+            try await service.sources.writeSpool(chunks)
+        }
+        answers.answer(PeerMethod.Contents.self) { [self] request, _ in
+            let service = try service
+            let letter: ContentLetter
+            do {
+                letter = try ContentCodec.decode(request)
+            } catch {
+                service.malformed.add(1)
+                throw error
+            }
+            // A node that reuses nothing remembers nothing.
+            return ContentCodec.encode(found: service.reuse?.answer(letter) ?? [])
+        }
+    }
+
+    // MARK: Questions about jobs, and commands
+
+    private func addQuestions(to answers: inout PeerAnswers) {
+        answers.answer(PeerMethod.Report.self) { [self] request, _ in
+            let own = try service.own
+            let none = ShardSet(layout: own.facts.layout)
+            return try await own.ownReport(request.shards.isEmpty ? none : try own.shards(request.shards))
+        }
+        // Printed lines come thousands in a message.
+        answers.stream(PeerMethod.ListJobs.self, pace: { $0.form == .fields ? Self.linePace : 1 }) {
+            [self] request, _, send in try await service.own.listHere(request, send)
+        }
+        answers.stream(PeerMethod.ExportShards.self) { [self] request, _, send in
+            try await service.own.exportHere(request, send)
+        }
+        answers.stream(PeerMethod.SearchShards.self, pace: { _ in Self.linePace }) { [self] request, _, send in
+            try await service.own.searchHere(request, send)
+        }
+        answers.answer(PeerMethod.LookUp.self) { [self] request, _ in
+            let service = try service
+            let keys = request.keys.prefix(Limits.lookUpCount + 1).compactMap { Bits128(bytes: $0).map(JobKey.init) }
+            guard keys.count == request.keys.count else {
+                service.malformed.add(1)
+                throw OperationError.badUsage("invalid or too many job keys")
+            }
+            var response = Ocr_V1_PeerLookUpResponse()
+            response.jobs = try await service.own.lookUpHere(keys, withResult: request.withResult)
+            return response
+        }
+        answers.answer(PeerMethod.SampleShards.self) { [self] request, _ in
+            let page = try await service.own.sampleHere(request)
+            var response = Ocr_V1_PeerSampleResponse()
+            response.jobs = page.jobs.map { SampleCodec.encode($0) }
+            response.reusedAfter = page.reusedAfter
+            return response
+        }
+        answers.stream(PeerMethod.Recognise.self) { [self] request, _, send in
+            let service = try service
+            let question: RecogniseQuestion
+            do {
+                question = try SampleCodec.decode(request)
+            } catch {
+                service.malformed.add(1)
+                throw OperationError.badUsage("the job to be recognised is malformed: \(error)")
+            }
+            try await service.own.recogniseHere(question) {
+                try await send(SampleCodec.encode($0, known: question.knownDigest))
+            }
+        }
+        answers.stream(PeerMethod.Drain.self) { [self] request, _, send in
+            try await service.commands.drainHere(request, send)
+        }
+        answers.answer(PeerMethod.Pause.self) { [self] request, _ in
+            try await service.commands.setPausedHere(request)
+        }
+    }
+}
+
+extension PeerService {
+    /// Takes messages of a coordination core, or says that there is no room.
+    fileprivate func deliver(_ request: Ocr_V1_DeliverRequest, from peer: NodeID) throws -> Ocr_V1_DeliverResponse {
+        var response = Ocr_V1_DeliverResponse()
+        response.acceptsStream = true
+        guard request.messages.count <= Limits.deliveryMessageCount else {
+            malformed.add(1)
+            throw OperationError.badUsage(
+                "at most \(Limits.deliveryMessageCount) messages are allowed per delivery")
+        }
+        // One of whom nobody has heard yet tries again until membership knows it.
+        guard feed.knows(peer) else {
+            response.busy = true
+            return response
+        }
+        var messages: [CoordinationMessage] = []
+        messages.reserveCapacity(request.messages.count)
+        for envelope in request.messages {
+            do throws(PacketError) {
+                messages.append(try CoordinationCodec.decode(envelope, layout: own.facts.layout))
+            } catch {
+                // The others of the delivery count; what this one lacks is asked for again.
+                malformed.add(1)
+            }
+        }
+        let byteCount = messages.reduce(0) { $0 + $1.approximateByteCount }
+        response.busy = !work.deliver(messages, from: peer, byteCount: byteCount)
+        return response
+    }
+}

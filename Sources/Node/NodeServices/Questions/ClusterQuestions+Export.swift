@@ -1,0 +1,111 @@
+// What comes out: `node export`, streamed with flat memory. Each node gives the jobs of the shards that fall to it; the
+// one that was asked merges their streams.
+
+import ClusterModel
+import Coordination
+import FoundationEssentials
+import GRPCCore
+import Ledger
+import NodeSupport
+import Transport
+import Wire
+
+extension ClusterQuestions {
+    /// The results of a batch in their order: a header, the rows, a summary.
+    package func export(
+        _ request: Ocr_V1_ExportRequest, to response: GRPCCore.RPCWriter<Ocr_V1_ExportMessage>
+    ) async throws {
+        let batch = try await own.batch(named: request.batch)
+        for name in request.outcomes { _ = try NodeAnswers.outcome(named: name) }
+        if request.hasAfter { _ = try NodeAnswers.position(request.after) }
+        let survey = try await survey()
+        if !request.partial {
+            try survey.requireComplete(batch.id, "nothing was exported; use --partial to export what is available")
+        }
+        var header = Ocr_V1_ExportMessage()
+        header.header.counts = Self.status(of: batch, survey)
+        header.header.unknownShards = UInt64(survey.choice.unknown.count)
+        header.header.generation = batch.id.generation
+        header.header.createdSeconds = batch.createdSeconds
+        header.header.outputs = batch.profile.outputs.map(\.rawValue)
+        if let sink = batch.sink { header.header.sink = sink }
+        header.header.unsunk = UInt64(survey.unsunk[batch.id] ?? 0)
+        try await response.write(header)
+        if batch.sink != nil {
+            // What is here has no texts.
+            var summary = Ocr_V1_ExportMessage()
+            summary.summary.rows = 0
+            return try await response.write(summary)
+        }
+
+        let rows = Tally()
+        var part = Ocr_V1_PeerExportRequest()
+        part.batch = batch.id.name
+        part.generation = batch.id.generation
+        part.outcomes = request.outcomes
+        if request.hasAfter { part.after = request.after }
+        part.natural = request.natural
+        let pacer = LocalServer.makePacer()
+        try await merged(part, chosenNodes(survey)) { row in
+            var message = Ocr_V1_ExportMessage()
+            message.row = row
+            try await response.write(message)
+            try await pacer.pass(weight: row.weight)
+            rows.add(1)
+        }
+        var summary = Ocr_V1_ExportMessage()
+        summary.summary.rows = rows.value
+        try await response.write(summary)
+    }
+
+    /// Rows of another node, with their results, that are in memory at once.
+    private static let exportAheadCount = 16
+
+    /// Writes the rows of all nodes in their common order.
+    /// - Parameter request: of each node, without its shards.
+    func merged(
+        _ request: Ocr_V1_PeerExportRequest, _ nodes: [(node: OtherNode?, shards: ShardSet)],
+        _ write: (Ocr_V1_ExportRow) async throws -> Void
+    ) async throws {
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            var streams: [ExportStream] = []
+            // However it ends, nobody may wait for somebody to take its rows.
+            defer { for stream in streams { stream.rows.close() } }
+            for (node, shards) in nodes {
+                var part = request
+                part.shards = shards.words
+                let stream = ExportStream(
+                    name: node?.name ?? facts.name, rows: Conduit(limit: Self.exportAheadCount))
+                streams.append(stream)
+                group.addTask { [part] in
+                    do {
+                        let summary = Tally()
+                        let receive: @Sendable (Ocr_V1_ExportMessage) async throws -> Void = { message in
+                            for row in message.rows { try await stream.rows.send(row) }
+                            if case .summary = message.kind { summary.add(1) }
+                        }
+                        if let node {
+                            try await node.follow(PeerMethod.ExportShards.self, part, receive: receive)
+                        } else {
+                            try await own.exportHere(part, receive)
+                        }
+                        guard summary.value == 1 else {
+                            throw OperationError(
+                                "node \(stream.name) aborted its export", hint: "rerun the command",
+                                code: "export-broken")
+                        }
+                        stream.rows.finish(.success(()))
+                    } catch {
+                        stream.rows.finish(.failure(error))
+                    }
+                }
+            }
+            var merge = ExportMerge(request.natural ? .natural : .bytes)
+            for stream in streams { try await merge.advance(stream) }
+            while let (row, stream) = try merge.takeFirst() {
+                try await write(row)
+                try await merge.advance(stream)
+            }
+        }
+    }
+}

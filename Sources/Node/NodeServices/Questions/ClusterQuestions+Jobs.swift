@@ -1,0 +1,233 @@
+// Jobs of the whole cluster, and everything about one: `node jobs`, `node show`.
+
+import ClusterModel
+import Coordination
+import FoundationEssentials
+import GRPCCore
+import Ledger
+import NodeEngine
+import NodeSupport
+import Synchronization
+import Transport
+import Wire
+
+extension ClusterQuestions {
+    /// The jobs that are asked for, those of one node after the other.
+    package func jobs(
+        _ request: Ocr_V1_JobsRequest, to response: GRPCCore.RPCWriter<Ocr_V1_JobLine>
+    ) async throws {
+        let batch = request.hasBatch ? try await own.batch(named: request.batch).id : nil
+        let wantsDamaged = request.outcome == NodeAnswers.damagedOutcome
+        if request.hasOutcome, request.outcome != "running", !wantsDamaged {
+            _ = try NodeAnswers.outcome(named: request.outcome)
+        }
+        if request.hasBelowConfidence, request.hasOutcome, request.outcome != Outcome.done.name {
+            throw OperationError.badUsage("only jobs that are done have a confidence")
+        }
+        let survey = try await survey()
+        if request.distribution { return try await response.write(try await distribution(of: batch, survey)) }
+        let running = survey.runningKeys
+        let limit = request.limit == 0 ? UInt64.max : request.limit
+        if request.hasOutcome, request.outcome == "running" {
+            let (found, missing) = try await details(of: running.sorted())
+            var sent: UInt64 = 0
+            for (_, detail) in found.sorted(by: { $0.key < $1.key })
+            where detail.line.outcome == Outcome.pending.name && (batch == nil || detail.line.batch == batch?.name) {
+                guard sent < limit else { return }
+                var line = detail.line
+                line.running = true
+                try await response.write(line)
+                sent += 1
+            }
+            guard missing.isEmpty, survey.coversAllShards else { throw incomplete(survey, "their jobs are not listed") }
+            return
+        }
+        let sent = Tally()
+        let pacer = LocalServer.makePacer()
+        for (node, shards) in chosenNodes(survey) where sent.value < limit {
+            var part = Ocr_V1_PeerListRequest()
+            if let batch {
+                part.batch = batch.name
+                part.generation = batch.generation
+            }
+            if request.hasOutcome { part.outcome = request.outcome }
+            part.limit = limit == .max ? 0 : limit - sent.value
+            part.shards = shards.words
+            if request.hasBelowConfidence {
+                part.belowConfidence = request.belowConfidence
+            } else if running.count <= Limits.heldJobCount {
+                // More do not go into a message: then each job comes by itself.
+                part.form = request.form
+                part.running = Data(running.flatMap(\.bits.bytes))
+            }
+            let write: @Sendable (Ocr_V1_JobLine) async throws -> Void = { line in
+                guard sent.value < limit else { return }
+                if line.hasPrinted {
+                    try await response.write(line)
+                    try await pacer.pass(weight: line.printed.text.count)
+                    return sent.add(line.printed.count)
+                }
+                if request.hasBelowConfidence, !line.hasConfidence {
+                    throw OperationError(
+                        "node \(node?.name ?? facts.name) cannot list low-confidence pages",
+                        hint: "it runs an older version: upgrade it", code: "older-node")
+                }
+                var line = line
+                line.running = Bits128(hex: line.job).map { running.contains(JobKey($0)) } ?? false
+                line.running = line.running && line.outcome == Outcome.pending.name
+                try await response.write(line)
+                try await pacer.pass(weight: Self.lineByteCount)
+                sent.add(1)
+            }
+            if let node {
+                do {
+                    try await node.follow(PeerMethod.ListJobs.self, part, receive: write)
+                } catch let error as OperationError where wantsDamaged && error.code == "bad-usage" {
+                    // An older node does not know the question. It marks no damage either: such files fail there.
+                    continue
+                }
+            } else {
+                try await own.listHere(part, write)
+            }
+        }
+        guard survey.coversAllShards || sent.value >= limit else {
+            throw incomplete(survey, "their jobs are not listed")
+        }
+    }
+
+    /// How many done jobs there are by their confidence, as far as nodes answer that know the question.
+    private func distribution(of batch: BatchID?, _ survey: ClusterSurvey) async throws -> Ocr_V1_JobLine {
+        let sums = Mutex<[UInt64]>([])
+        let add: @Sendable (Ocr_V1_JobLine) async throws -> Void = { line in
+            sums.withLock { sums in
+                if sums.isEmpty { return sums = line.distribution }
+                for (step, count) in zip(sums.indices, line.distribution) { sums[step] &+= count }
+            }
+        }
+        for (node, shards) in chosenNodes(survey) {
+            var part = Ocr_V1_PeerListRequest()
+            if let batch {
+                part.batch = batch.name
+                part.generation = batch.generation
+            }
+            part.shards = shards.words
+            part.distribution = true
+            // An older node lists jobs instead: one is enough.
+            part.limit = 1
+            if let node {
+                try await node.follow(PeerMethod.ListJobs.self, part, receive: add)
+            } else {
+                try await own.listHere(part, add)
+            }
+        }
+        var line = Ocr_V1_JobLine()
+        line.distribution = sums.withLock { $0 }
+        return line
+    }
+
+    /// About that of a job's line.
+    private static let lineByteCount = 256
+
+    /// Everything about one job, or about the jobs of one source. Those of a second pass only where it is named.
+    package func show(_ request: Ocr_V1_ShowRequest) async throws -> Ocr_V1_ShowResponse {
+        let name = request.hasBatch ? request.batch : nil
+        var jobs: [Ocr_V1_JobDetail] = []
+        if request.hasJob, let bits = Bits128(hex: request.job) {
+            jobs = try await show([JobKey(bits)], withResult: request.withResult)
+            if let name { jobs = jobs.filter { $0.line.batch == name } }
+        }
+        if jobs.isEmpty, request.hasSource {
+            let source = SourceReference(bytes: Array(request.source))
+            let batches = try await own.batches(named: name).filter { name != nil || $0.improves == nil }
+            let keys = try await keys(of: source, in: batches.map(\.id))
+            jobs = try await show(Array(keys.prefix(Limits.lookUpCount)), withResult: request.withResult)
+        }
+        guard !jobs.isEmpty else {
+            let wanted =
+                request.hasSource ? SourceReference(bytes: Array(request.source)).text : request.job
+            throw OperationError.notFound("there is no job \(wanted)", hint: "see `node jobs`")
+        }
+        var response = Ocr_V1_ShowResponse()
+        response.jobs = jobs
+        return response
+    }
+
+    /// Asks every node for its copy of each job.
+    private func show(_ keys: [JobKey], withResult: Bool) async throws -> [Ocr_V1_JobDetail] {
+        let others = await otherNodes()
+        var copies: [(node: OtherNode?, details: [Ocr_V1_JobDetail])] = [
+            (nil, try await own.lookUpHere(keys, withResult: false))
+        ]
+        copies += await withTaskGroup(of: (OtherNode, [Ocr_V1_JobDetail]).self) { group in
+            for other in others {
+                // One that does not answer is not named among the copies: what it has is not known.
+                group.addTask { (other, (try? await other.lookUp(keys, withResult: false)) ?? []) }
+            }
+            var answers: [(OtherNode?, [Ocr_V1_JobDetail])] = []
+            for await (node, details) in group { answers.append((node, details)) }
+            return answers
+        }
+        let survey = try await survey()
+        var shown: [Ocr_V1_JobDetail] = []
+        for key in keys {
+            let text = key.description
+            let held = copies.compactMap { node, details in
+                details.first { $0.line.job == text }.map { (node, $0) }
+            }
+            guard var best = held.max(by: { Self.order($0.1).lexicographicallyPrecedes(Self.order($1.1)) }) else {
+                continue
+            }
+            if withResult, best.1.line.outcome == Outcome.done.name {
+                best.1 =
+                    if let node = best.0 {
+                        try await node.lookUp([key], withResult: true).first ?? best.1
+                    } else {
+                        try await own.lookUpHere([key], withResult: true).first ?? best.1
+                    }
+            }
+            var detail = best.1
+            detail.copies = held.filter { Self.order($0.1) == Self.order(detail) }
+                .map { $0.0?.name ?? facts.name }.sorted()
+            if let placement = loop.snapshot?.placement {
+                detail.wantedCopies = UInt64(placement.replicaCount)
+                let primary = placement.primary(of: facts.layout.shard(of: key))
+                if let primary { detail.primary = survey.members.isEmpty ? facts.name : survey.name(of: primary) }
+            }
+            let runner = survey.nodes.values.first { $0.node.slots.contains { $0.job == text } }
+            if detail.line.outcome == Outcome.pending.name, let runner {
+                detail.line.running = true
+                detail.node = runner.node.name
+            }
+            shown.append(detail)
+        }
+        try await noteSecondPasses(&shown)
+        return shown
+    }
+
+    /// Copies of a job with equal values of this are equal; the greatest is the newest.
+    private static func order(_ detail: Ocr_V1_JobDetail) -> [UInt32] {
+        let outcome = Outcome(name: detail.line.outcome)?.rawValue ?? 0
+        return [detail.line.epoch, UInt32(outcome), detail.line.attempts]
+    }
+
+    /// Says of jobs which second pass gave their results: its job has the same one.
+    func noteSecondPasses(_ details: inout [Ocr_V1_JobDetail]) async throws {
+        for index in details.indices where details[index].hasResultDigest {
+            let line = details[index].line
+            guard let batch = try? await own.batch(named: line.batch) else { continue }
+            let pages: PageRange =
+                line.hasFirstPage ? .pages(first: Int(line.firstPage), last: Int(line.lastPage)) : .all
+            var passes: [JobKey: String] = [:]
+            for pass in try await own.secondPasses(of: [batch.id]) {
+                let source = SourceReference(bytes: Array(line.source))
+                for pages in PageSplit.secondPasses(of: pages) {
+                    passes[JobKeys.key(batch: pass.id, source: source, pages: pages)] = pass.id.name
+                }
+            }
+            guard !passes.isEmpty else { continue }
+            let found = try await self.details(of: passes.keys.sorted()).found
+            let giver = passes.keys.sorted().first { found[$0]?.resultDigest == details[index].resultDigest }
+            if let giver, let name = passes[giver] { details[index].secondBatch = name }
+        }
+    }
+}

@@ -1,0 +1,175 @@
+// Questions to the cluster (ARCHITECTURE.md#cluster-wide-queries): which nodes there are, who answers for which jobs,
+// and what
+// they say together. Any node can be asked; nothing here changes anything.
+
+import ClusterModel
+import Coordination
+import FoundationEssentials
+import Ledger
+import Membership
+import NodeCluster
+import NodeEngine
+import NodeSupport
+import Reports
+import Synchronization
+import Transport
+import Wire
+
+/// Asks this node and the others.
+package struct ClusterQuestions: Sendable {
+    /// What this node itself answers.
+    package let own: NodeAnswers
+
+    package init(own: NodeAnswers) {
+        self.own = own
+    }
+    package var facts: NodeFacts { own.facts }
+    package var loop: StepLoop { own.loop }
+    package var cluster: ClusterReference { own.cluster }
+}
+
+extension ClusterQuestions {
+    /// The node that a command names; nil when it is this one, or none is named.
+    func otherNode(_ text: String?) async throws -> OtherNode? {
+        guard let text else { return nil }
+        let members = await cluster.value?.loop.inspect { core, _ in core.members } ?? []
+        let own = NamedNode(name: facts.name, id: facts.id.description)
+        let known = members.isEmpty ? [own] : members.map { NamedNode($0) }
+        let wanted = try NamedNode.find(text, among: known)
+        guard wanted.id != own.id, let clients = cluster.value?.clients,
+            let member = members.first(where: { $0.identity.id.description == wanted.id })
+        else { return nil }
+        guard member.status.isPresent else {
+            throw OperationError(
+                try await absence(of: member), hint: "see `node status`", code: "node-unreachable")
+        }
+        return OtherNode(member: member, clients: clients)
+    }
+
+    /// What of a node that cannot be asked is known elsewhere: whether its machine may go.
+    private func absence(of member: MemberView) async throws -> String {
+        let name = member.facts.name
+        let survey = try await survey()
+        if let problem = survey.completenessStatus(of: nil).problem {
+            let cause = survey.coversAllShards ? problem : survey.unavailableShards
+            return
+                "node \(name) \(member.status == .left ? "has left the cluster" : "is dead"). Keep its disk: \(cause)"
+        }
+        guard member.status != .left else {
+            return """
+                node \(name) has left the cluster, and the other nodes account for every job. Its machine can be \
+                terminated, unless the node exited with status 2: then its disk has results or files that they lack
+                """
+        }
+        return """
+            node \(name) is dead. All replicated jobs and results are on other nodes, so its machine can be \
+            terminated. Only the work of its last few seconds is repeated
+            """
+    }
+
+    /// Every other node that is there.
+    func otherNodes() async -> [OtherNode] {
+        guard let cluster = cluster.value else { return [] }
+        let members = await cluster.loop.inspect { core, _ in core.members } ?? []
+        return members.filter { $0.status.isPresent && !$0.isSelf }
+            .map { OtherNode(member: $0, clients: cluster.clients) }
+    }
+
+    /// Of a survey: those that answer for shards, this node (nil) first, the others by name.
+    func chosenNodes(_ survey: ClusterSurvey) -> [(node: OtherNode?, shards: ShardSet)] {
+        var own: [(OtherNode?, ShardSet)] = []
+        var others: [(OtherNode, ShardSet)] = []
+        for (id, shards) in survey.choice.byNode {
+            if id == facts.id {
+                own.append((nil, shards))
+            } else if let member = survey.members.first(where: { $0.identity.id == id }),
+                let clients = cluster.value?.clients
+            {
+                others.append((OtherNode(member: member, clients: clients), shards))
+            }
+        }
+        return own
+            + others.sorted { ($0.0.name, $0.0.member.identity.id) < ($1.0.name, $1.0.member.identity.id) }
+            .map { ($0.0, $0.1) }
+    }
+
+    /// The records of some jobs as the primaries have them, and the shards whose primary did not answer.
+    func details(
+        of keys: [JobKey], withResult: Bool = false
+    ) async throws -> (found: [JobKey: Ocr_V1_JobDetail], missing: ShardSet) {
+        var missing = ShardSet(layout: facts.layout)
+        guard let placement = loop.snapshot?.placement else { return ([:], missing) }
+        let others = await otherNodes()
+        let silent = loop.snapshot?.links.silent ?? []
+        var byNode: [NodeID: [JobKey]] = [:]
+        for key in keys {
+            let shard = facts.layout.shard(of: key)
+            guard let primary = placement.primary(of: shard) else {
+                missing.insert(shard)
+                continue
+            }
+            let reachable = placement.replicas(of: shard).first { placement.alive.contains($0) && !silent.contains($0) }
+            byNode[reachable ?? primary, default: []].append(key)
+        }
+        var found: [JobKey: Ocr_V1_JobDetail] = [:]
+        for (id, wanted) in byNode.sorted(by: { $0.key < $1.key }) {
+            let details: [Ocr_V1_JobDetail]
+            if id == facts.id {
+                details = try await own.lookUpHere(wanted, withResult: withResult)
+            } else if let other = others.first(where: { $0.member.identity.id == id }),
+                let answer = try? await other.lookUp(wanted, withResult: withResult)
+            {
+                details = answer
+            } else {
+                for key in wanted { missing.insert(facts.layout.shard(of: key)) }
+                continue
+            }
+            for detail in details { if let key = Bits128(hex: detail.line.job) { found[JobKey(key)] = detail } }
+        }
+        return (found, missing)
+    }
+
+    /// The error that a partial answer ends with.
+    package func incomplete(_ survey: ClusterSurvey, _ what: String) -> OperationError {
+        OperationError(
+            "\(survey.unavailableShards): \(what)", hint: "try again when `node status` shows the work as complete",
+            kind: .incomplete, code: "incomplete")
+    }
+
+    /// The keys that a source has, or would have, in some batches: of each that of the job that was submitted, then those of
+    /// its further parts in page order. Batches come first that have it.
+    func keys(of source: SourceReference, in batches: [BatchID]) async throws -> [JobKey] {
+        func key(_ batch: BatchID, _ pages: PageRange) -> JobKey {
+            JobKeys.key(batch: batch, source: source, pages: pages)
+        }
+        let wholes = batches.map { (batch: $0, key: key($0, .all)) }
+        let (found, missing) = try await known(wholes.map(\.key))
+        let having = wholes.filter { found.contains($0.key) || missing.contains(facts.layout.shard(of: $0.key)) }
+        // How many pages the parts have is seen from the first of them that is there.
+        let sizes = PageSplit.partPageCounts(maximumPages: Limits.filePageCount)
+        let firsts = having.flatMap { batch, _ in
+            sizes.map { (batch: batch, size: $0, key: key(batch, .pages(first: 1 + $0, last: 2 * $0))) }
+        }
+        let begun = try await known(firsts.map(\.key)).found
+        let parts = firsts.filter { begun.contains($0.key) }.flatMap { batch, size, _ in
+            PageSplit.possibleParts(of: size).map { (batch: batch, key: key(batch, $0)) }
+        }
+        let there = try await known(parts.map(\.key)).found
+        let partsByBatch = Dictionary(grouping: parts.filter { there.contains($0.key) }, by: \.batch)
+        let havingKeys = Set(having.map(\.key))
+        return having.flatMap { batch, whole in [whole] + (partsByBatch[batch] ?? []).map(\.key) }
+            + wholes.map(\.key).filter { !havingKeys.contains($0) }
+    }
+
+    /// Which of the keys are jobs, asked for in bounded numbers; and the shards for which nobody answers.
+    private func known(_ keys: [JobKey]) async throws -> (found: Set<JobKey>, missing: ShardSet) {
+        var found: Set<JobKey> = []
+        var missing = ShardSet(layout: facts.layout)
+        for start in stride(from: 0, to: keys.count, by: Limits.lookUpCount) {
+            let answer = try await details(of: Array(keys[start..<min(keys.count, start + Limits.lookUpCount)]))
+            found.formUnion(answer.found.keys)
+            for shard in answer.missing.shards { missing.insert(shard) }
+        }
+        return (found, missing)
+    }
+}

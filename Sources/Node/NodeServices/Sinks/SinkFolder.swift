@@ -1,0 +1,138 @@
+// A sink in a folder, which has to be the same for every node: a shared file system, or a cluster of one.
+
+import ClusterModel
+import Glibc
+import Results
+import SystemPackage
+import SystemSupport
+
+/// Files appear by a rename after their bytes are on disk; the folder is synced behind it.
+struct SinkFolder: SinkStorage {
+    let path: String
+    private let queue = BlockingQueue("sink")
+
+    init(path: String) { self.path = path }
+
+    var text: String { path }
+
+    private static func error(_ what: String, _ code: CInt = errno) -> SinkError {
+        if code == ProtectedFiles.refusal { return SinkError("\(what): the file \(ProtectedFiles.refusalText)") }
+        return SinkError("\(what): \(Errno(rawValue: code).reason)")
+    }
+
+    func child(_ name: String) throws(SinkError) -> any SinkStorage { SinkFolder(path: path + "/" + name) }
+
+    /// Runs calls of the file system; `what` begins the message of their error.
+    private static func trying<Value>(_ what: String, _ body: () throws(Errno) -> Value) throws(SinkError) -> Value {
+        do { return try body() } catch { throw Self.error(what, error.rawValue) }
+    }
+
+    private static func entries(of path: String) throws(SinkError) -> [String] {
+        try trying("\(path) cannot be read") { () throws(Errno) in try Files.names(in: path) }
+            .filter { !$0.hasPrefix(".") }.sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
+    }
+
+    func children(limit: Int) async throws(SinkError) -> [String] {
+        let path = path
+        return try await queue.run { () throws(SinkError) in
+            try Self.entries(of: path).lazy.filter { access("\(path)/\($0)/\(SinkLabel.name)", F_OK) == 0 }
+                .prefix(limit).map(\.self)
+        }
+    }
+
+    func names(_ body: ([String]) async throws -> Void) async throws {
+        let path = path
+        try await body(try await queue.run { () throws(SinkError) in try Self.entries(of: path) })
+    }
+
+    func contents(_ name: String, limit: Int) async throws(SinkError) -> [UInt8]? {
+        let path = path + "/" + name
+        return try await queue.run { () throws(SinkError) in
+            do throws(Errno) {
+                let bytes = try Files.read(path, upTo: limit + 1)
+                return bytes.count <= limit ? bytes : nil
+            } catch {
+                if error == .noSuchFileOrDirectory || error == .notDirectory { return nil }
+                throw Self.error("\(path) cannot be read", error.rawValue)
+            }
+        }
+    }
+
+    private static let pieceByteCount = 1 << 20
+
+    func read(_ name: String, _ body: ([UInt8]) throws -> Void) async throws {
+        let path = path + "/" + name
+        let what = "\(path) cannot be read"
+        let file = try await queue.run {
+            try Self.trying(what) { () throws(Errno) in try FileDescriptor.open(bytes: Array(path.utf8)) }
+        }
+        defer { file.release() }
+        while true {
+            let bytes = try await queue.run {
+                try Self.trying(what) { () throws(Errno) in try file.read(upTo: Self.pieceByteCount) }
+            }
+            if bytes.isEmpty { return }
+            try body(bytes)
+        }
+    }
+
+    func write(_ name: String, _ bytes: [UInt8]) async throws(SinkError) {
+        let folder = path
+        try await queue.run { () throws(SinkError) in
+            guard access(folder + "/" + SinkLabel.name, F_OK) == 0 else {
+                throw SinkError(
+                    "\(folder)/\(SinkLabel.name) is not visible on this node",
+                    hint: "a folder sink must be shared by all nodes: mount it here")
+            }
+            try Self.write(folder, name, bytes)
+        }
+    }
+
+    private static func write(_ folder: String, _ name: String, _ bytes: [UInt8]) throws(SinkError) {
+        // Several nodes may write the label at the same time.
+        let temporary = "\(folder)/.\(name).\(String(UInt64.random(in: 0 ... .max), radix: 16)).partial"
+        try trying("\(folder) cannot be written") { () throws(Errno) in
+            try AtomicFile.replace("\(folder)/\(name)", with: bytes, temporary: temporary, permissions: 0o666) {
+                adoptMode(of: folder, $0.rawValue, 0o666)
+            }
+        }
+        try synchronise(folder)
+    }
+
+    /// Lets those read a file, or enter a folder, who may do so with the folder around it: a node makes everything for itself
+    /// only.
+    private static func adoptMode(of folder: String, _ descriptor: CInt, _ mask: mode_t) {
+        // What cannot be changed stays closed, which is safe.
+        guard let around = FileStatus(folder) else { return }
+        // Not left to the setgid bit, which `fchmod` takes from a folder and the service may not set.
+        _ = fchown(descriptor, .max, around.group)
+        fchmod(descriptor, around.permissions & mask | 0o600)
+    }
+
+    private static func synchronise(_ folder: String) throws(SinkError) {
+        try trying("\(folder) cannot be synced") { () throws(Errno) in try Files.synchroniseFolder(folder) }
+    }
+
+    func begin(_ label: [UInt8], name: String) async throws(SinkError) {
+        let path = path
+        try await queue.run { () throws(SinkError) in
+            let parent = String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])
+            // Not made: a mount that is missing would be filled as a folder of this machine.
+            guard access(parent, F_OK) == 0 else {
+                throw SinkError(
+                    "there is no folder \(parent)", hint: "create it; in a cluster it must be shared by all nodes")
+            }
+            if mkdir(path, 0o777) == 0 {
+                let descriptor = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+                if descriptor >= 0 {
+                    Self.adoptMode(of: parent, descriptor, 0o777)
+                    close(descriptor)
+                }
+                try Self.synchronise(parent)
+            } else if errno != EEXIST {
+                throw Self.error("\(path) cannot be created")
+            }
+            try Self.write(path, name, label)
+        }
+    }
+}

@@ -1,0 +1,174 @@
+// The indexes of the sinks to which this node submits (docs/guides/sinks.md#resuming-on-a-new-cluster). Only a node that takes a
+// submission has one. It reads each summary once, and lists the sink again now and then for segments that are new.
+
+import ClusterModel
+import FoundationEssentials
+import Logging
+import Results
+import SystemSupport
+
+/// What a sink holds of one batch.
+struct SinkContents: Sendable {
+    let index: SinkIndex
+    /// When the batch was first created, in seconds since 1970.
+    let createdSeconds: Int64
+}
+
+/// Makes, updates and removes the indexes of one node.
+package actor SinkIndexes {
+    private struct Entry {
+        /// Nil while the sink has no segment.
+        var contents: SinkContents?
+        /// When the latest listing began whose segments are all in the index, and how long the listing took.
+        var listed: ContinuousClock.Instant?
+        var listingTime = Duration.zero
+        var update: Task<Void, any Error>?
+        var used = ContinuousClock.now
+    }
+
+    /// Indexes that are kept at the same time, and for how long an unused one is.
+    private static let keptCount = 64
+    private static let keptTime = Duration.seconds(3_600)
+    /// A listing serves the chunks of so much time, or of that many times its own duration.
+    private static let listingLife = Duration.seconds(5)
+    private static let listingLifeFactor = 20
+    /// Summaries that are fetched at the same time.
+    private static let fetchCount = 8
+    /// Segments from which the log says why a submission waits.
+    private static let manySegmentCount = 100
+
+    /// Where the indexes are read and written.
+    nonisolated let queue = BlockingQueue("sink-index")
+    private let directory: String
+    private let logger: Logger
+    private var entries: [String: Entry] = [:]
+    private var nextNumber = 1
+
+    /// Removes what an earlier process left.
+    package init(dataDirectory: String, logger: Logger) {
+        directory = dataDirectory + "/sink-index"
+        self.logger = logger
+        try? FileManager.default.removeItem(atPath: directory)
+    }
+
+    /// What the place of a batch holds; nil where it has no segment.
+    ///
+    /// - Parameter isFresh: whether every segment that exists now must be in it. Otherwise it may be some seconds old.
+    func contents(of place: any SinkStorage, isFresh: Bool) async throws -> SinkContents? {
+        let name = place.text
+        let life = max(Self.listingLife, (entries[name]?.listingTime ?? .zero) * Self.listingLifeFactor)
+        let oldest = ContinuousClock.now - (isFresh ? .zero : life)
+        while true {
+            entries[name, default: Entry()].used = .now
+            if let entry = entries[name], let listed = entry.listed, listed >= oldest { return entry.contents }
+            let update = entries[name]?.update ?? Task { try await self.update(place) }
+            entries[name]?.update = update
+            try await update.value
+        }
+    }
+
+    /// Removes the indexes that nobody has used lately.
+    func removeUnused() {
+        let idle = entries.filter { $0.value.update == nil }.sorted { $0.value.used > $1.value.used }
+        for (rank, entry) in idle.enumerated() where rank >= Self.keptCount || .now - entry.value.used > Self.keptTime {
+            entries[entry.key] = nil
+        }
+    }
+
+    private func update(_ place: any SinkStorage) async throws {
+        let name = place.text
+        defer {
+            entries[name]?.update = nil
+            removeUnused()
+        }
+        let begin = ContinuousClock.now
+        let segments = try await place.segmentNames()
+        entries[name]?.listingTime = .now - begin
+        do {
+            let contents = try await add(segments, of: place, to: entries[name]?.contents)
+            entries[name]?.contents = contents
+            entries[name]?.listed = begin
+        } catch let error as SinkError {
+            throw error
+        } catch {
+            entries[name] = nil
+            throw SinkError("\(name) cannot be indexed in \(directory): \(error)")
+        }
+    }
+
+    private func add(
+        _ segments: [String], of place: any SinkStorage, to known: SinkContents?
+    ) async throws -> SinkContents? {
+        guard !segments.isEmpty else { return nil }
+        if let index = known?.index {
+            let (missing, count) = try await queue.run { (try index.missing(of: segments), try index.segmentCount()) }
+            // Otherwise somebody has removed segments, and their jobs must not be adopted.
+            if count + missing.count == segments.count {
+                try await read(missing, of: place, into: index)
+                return known
+            }
+        }
+        let created = try await place.label()?.created ?? 0
+        let (directory, path) = (directory, "\(directory)/\(nextNumber).sqlite")
+        nextNumber += 1
+        let index = try await queue.run {
+            try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
+            return try SinkIndex(path: path)
+        }
+        let contents = SinkContents(index: index, createdSeconds: created)
+        // What was read before a transfer fails is not read again.
+        entries[place.text]?.contents = contents
+        entries[place.text]?.listed = nil
+        try await read(segments, of: place, into: index)
+        return contents
+    }
+
+    private func read(_ segments: [String], of place: any SinkStorage, into index: SinkIndex) async throws {
+        if segments.count >= Self.manySegmentCount {
+            logger.info("reading which jobs \(segments.count) segments of \(place.text) hold")
+        }
+        let queue = queue
+        var unsummarised: [String] = []
+        try await withThrowingTaskGroup(of: String?.self) { group in
+            for (number, name) in segments.enumerated() {
+                if number >= Self.fetchCount, let lacking = try await group.next() ?? nil {
+                    unsummarised.append(lacking)
+                }
+                group.addTask {
+                    let file = SegmentSummary.name(ofSegment: name)
+                    guard let summary = try await place.contents(file, limit: SegmentSummary.byteLimit) else {
+                        return name
+                    }
+                    return try await queue.run { try index.add(name, summary: summary) } ? nil : name
+                }
+            }
+            while let result = try await group.next() {
+                if let lacking = result { unsummarised.append(lacking) }
+            }
+        }
+        // One at a time: each is in memory as a whole.
+        for name in unsummarised {
+            let segment = try await Self.bytes(of: name, in: place)
+            do {
+                try await queue.run { try index.add(name, segment: segment) }
+            } catch let error as ExportError {
+                entries[place.text]?.contents = nil
+                entries[place.text]?.listed = nil
+                throw SinkError(
+                    "\(place.text)/\(name): \(error.message)",
+                    hint: "restore the file, or remove it to have its jobs recognised again")
+            }
+        }
+    }
+
+    private static func bytes(of name: String, in place: any SinkStorage) async throws -> [UInt8] {
+        var bytes: [UInt8] = []
+        try await place.read(name) { piece in
+            bytes += piece
+            guard bytes.count <= Limits.segmentByteCount + Limits.segmentLineByteCount else {
+                throw SinkError("\(place.text)/\(name) is too large to be a segment")
+            }
+        }
+        return bytes
+    }
+}

@@ -1,0 +1,79 @@
+// Where the results of a batch go: a folder that every node sees, or a prefix of a store. Both look the same from here:
+// files with names, in a place for each batch, that are written once and whole.
+
+import ClusterModel
+import ObjectStorage
+import Results
+
+/// Why a sink does not take or give something.
+package typealias SinkError = Complaint<Sink>
+
+/// The place of one batch in a sink, or a sink itself. Calls wait; none holds up the cooperative pool.
+package protocol SinkStorage: Sendable {
+    /// As users write it.
+    var text: String { get }
+    /// The place below with a name.
+    func child(_ name: String) throws(SinkError) -> any SinkStorage
+    /// Names of places below that have results, in byte order, at most `limit`.
+    func children(limit: Int) async throws(SinkError) -> [String]
+    /// Gives the names of the files here, some at a time.
+    func names(_ body: ([String]) async throws -> Void) async throws
+    /// The bytes of a small file; nil where there is none.
+    func contents(_ name: String, limit: Int) async throws(SinkError) -> [UInt8]?
+    /// Gives the bytes of a file piece by piece.
+    func read(_ name: String, _ body: ([UInt8]) throws -> Void) async throws
+    /// Writes a file. It appears when it is whole; when this returns, no crash takes it away.
+    func write(_ name: String, _ bytes: [UInt8]) async throws(SinkError)
+    /// Makes the place of a batch, with its label. Where a sink must be seen by every node, a segment is written only where
+    /// the label is seen.
+    func begin(_ label: [UInt8], name: String) async throws(SinkError)
+}
+
+extension SinkStorage {
+    /// The label of the batch whose place this is; nil where there is none.
+    package func label() async throws(SinkError) -> SinkLabel? {
+        guard let json = try await contents(SinkLabel.name, limit: SinkLabel.byteLimit) else { return nil }
+        guard let label = SinkLabel(json: json) else {
+            throw SinkError(
+                "\(text)/\(SinkLabel.name) cannot be read", hint: "it may come from a newer version of this program")
+        }
+        return label
+    }
+
+    /// What is recorded here of the jobs that the batch must contain.
+    package func proof() async throws(SinkError) -> SinkProof {
+        // The opening last: one that is written in between must count.
+        let inventory = try await contents(SinkInventory.name, limit: SinkInventory.byteLimit)
+        let opening = try await contents(SinkOpening.name, limit: SinkOpening.byteLimit)
+        return SinkProof(
+            opening: opening.flatMap(SinkOpening.decoded), inventory: inventory.flatMap(SinkInventory.decoded))
+    }
+
+    /// The names of the segments here.
+    func segmentNames() async throws -> [String] {
+        var segments: [String] = []
+        try await names { segments += $0.filter { $0.hasSuffix(SegmentWriter.nameEnding) } }
+        return segments
+    }
+}
+
+package enum Sink {
+    /// The sink that a text names, in the form in which it is kept: without slashes at its end. Nil for what is none: a
+    /// sink is an absolute path, or s3://bucket[/prefix].
+    package static func normalised(_ text: String) -> String? {
+        var name = text
+        while name.hasSuffix("/"), name != "/" { name.removeLast() }
+        guard name.utf8.count <= 512, !name.utf8.contains(where: { $0 < 0x20 || $0 == 0x7F }) else { return nil }
+        if name.hasPrefix("/") { return name == "/" ? nil : name }
+        return S3Location(SourceReference(bytes: Array(name.utf8))) == nil ? nil : name
+    }
+
+    /// - Parameter text: as `normalised` gave it.
+    package static func storage(_ text: String, _ stores: RemoteStores) throws(SinkError) -> any SinkStorage {
+        if text.hasPrefix("/") { return SinkFolder(path: text) }
+        guard let location = S3Location(SourceReference(bytes: Array(text.utf8))) else {
+            throw SinkError("\(text) is not a sink", hint: "expected an absolute path or s3://bucket/prefix")
+        }
+        return SinkPrefix(s3: stores.s3, location: location, stores: stores)
+    }
+}

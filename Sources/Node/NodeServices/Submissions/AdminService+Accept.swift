@@ -1,0 +1,47 @@
+// `node batch accept`: an operator declares a batch complete without the inputs that it lacks.
+
+import ClusterModel
+import Coordination
+import GRPCCore
+import Wire
+
+extension AdminService {
+    package func acceptBatch(
+        request: Ocr_V1_AcceptBatchRequest, context: GRPCCore.ServerContext
+    ) async throws -> Ocr_V1_AcceptBatchResponse {
+        let batch = try await own.batch(named: request.name)
+        let survey = try await questions.survey()
+        let evidence = survey.evidence[batch.id] ?? Completeness.Evidence()
+        let inventory = try await self.inventory(of: batch.id)
+        let loss = survey.waivers[batch.id]
+        // A listing that cannot reach its bucket would otherwise be retried for ever.
+        var given = inventory.orderedSubmissions.filter { record in
+            record.isUnfinished && record.kind != .repair
+                && (!record.isActive(ownerBoot: survey.boots[record.owner]) || !record.position.totals.error.isEmpty)
+        }
+        let repair = inventory.submissions[BatchRepair.id]
+        var response = Ocr_V1_AcceptBatchResponse()
+        response.submissions = given.map { record in
+            var submission = Ocr_V1_UnfinishedSubmission()
+            submission.command = record.command
+            submission.count = record.count
+            return submission
+        }
+        response.missing = loss == nil ? 0 : UInt64(evidence.missing)
+        response.repairing = survey.repairs[batch.id].map { $0.stage != .exhausted } ?? false
+        response.unsettled = evidence.unknownShards + evidence.unconfirmed > 0
+        response.token = given.reduce(loss.map { BatchRepair.digest(ofLoss: $0) } ?? 0) {
+            $0 ^ InventoryHash.of($1.id, UInt64($1.run))
+        }
+        guard request.hasToken else { return response }
+        guard request.token == response.token else {
+            throw OperationError.refused(
+                "batch-changed", "batch \(request.name) has changed meanwhile; nothing was accepted",
+                hint: "run the command again")
+        }
+        if loss != nil, let repair, repair.state == .open { given.append(repair) }
+        for index in given.indices { given[index].state = .accepted }
+        try await announce(ClusterModel.Inventory(cells: loss?.cells ?? [:], submissions: given), in: batch.id)
+        return response
+    }
+}

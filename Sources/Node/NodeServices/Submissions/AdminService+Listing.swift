@@ -1,0 +1,159 @@
+// The listing of S3 prefixes as a cluster task: starting or joining one, running it, and following it for a client.
+
+import ClusterModel
+import Coordination
+import FoundationEssentials
+import GRPCCore
+import NodeEngine
+import NodeSupport
+import ObjectStorage
+import Synchronization
+import Wire
+
+/// A client's view of a listing. It collects the names of skipped objects while this node does the listing.
+final class ListingFollower: Sendable {
+    /// Names that wait for the client at most. The totals count those that are dropped.
+    private static let nameLimit: Int = 100_000
+
+    let key: SubmissionTasks.Key
+    private let names: Mutex<[Ocr_V1_SubmitRejection]> = Mutex([])
+
+    init(_ key: SubmissionTasks.Key) { self.key = key }
+
+    func add(_ skipped: [Ocr_V1_SubmitRejection]) {
+        names.withLock { $0 += skipped.prefix(Self.nameLimit - $0.count) }
+    }
+
+    /// Removes and returns the names that have gathered.
+    func take() -> [Ocr_V1_SubmitRejection] {
+        names.withLock { names in
+            defer { names = [] }
+            return names
+        }
+    }
+}
+
+extension AdminService {
+    /// How long the node tries to reach a bucket before it leaves the listing to the client.
+    private static let probePatience: Duration = .seconds(10)
+    private static let firstFollowPause: Duration = .milliseconds(10)
+    private static let longestFollowPause: Duration = .milliseconds(250)
+
+    var tasks: SubmissionTasks { own.watches.tasks }
+
+    /// Starts the listing of prefixes, or joins the one in progress. Returns nil when the client must list them.
+    func startListing(_ recipe: Ocr_V1_SubmitRecipe, in batch: BatchID) async throws -> ListingFollower? {
+        let bytes = recipe.bytes
+        guard SubmissionCodec.recipe(bytes) == recipe, loop.snapshot?.servingNodes.contains(facts.id) == true,
+            await canList(recipe.named)
+        else { return nil }
+        let follower = ListingFollower(SubmissionTasks.Key(batch: batch, id: recipe.id()))
+        tasks.add(follower)
+        let earlier = try await inventory(of: batch).submissions[follower.key.id]
+        if let earlier, earlier.kind == .listing, earlier.state == .open, earlier.position.totals.error.isEmpty {
+            return follower
+        }
+        var record = nextRun(follower.key.id, after: earlier, kind: .listing)
+        record.command = recipe.command(batch: batch.name)
+        record.recipe = bytes
+        record.position.mayHaveFailures = earlier.map { $0.isUnfinished || $0.position.mayHaveFailures } ?? false
+        try await announce(record, in: batch)
+        tasks.wake()
+        return follower
+    }
+
+    /// Whether this node can list the first prefix of each bucket.
+    private func canList(_ prefixes: [SourceReference]) async -> Bool {
+        let locations = prefixes.compactMap { S3Location($0) }
+        guard locations.count == prefixes.count else { return false }
+        let firsts = Dictionary(locations.map { ($0.bucket, $0) }) { first, _ in first }
+        let s3 = stores.s3
+        return await withTaskGroup(of: Bool.self) { group in
+            group.addTask {
+                for location in firsts.values {
+                    if (try? await s3.page(location, limit: 1)) == nil { return false }
+                }
+                return true
+            }
+            group.addTask {
+                try? await Task.sleep(for: Self.probePatience)
+                return false
+            }
+            defer { group.cancelAll() }
+            return await group.next() ?? false
+        }
+    }
+
+    /// Reports a listing to the client until it ends or meets an error, whichever node runs it.
+    func follow(_ follower: ListingFollower, _ response: GRPCCore.RPCWriter<Ocr_V1_SubmitProgress>) async throws {
+        let key = follower.key
+        var pause = Self.firstFollowPause
+        var last: Ocr_V1_ListingTotals?
+        while true {
+            guard let record = try await inventory(of: key.batch).submissions[key.id] else {
+                throw OperationError("the batch \(key.batch.name) was removed", code: "batch-removed")
+            }
+            var progress = Ocr_V1_SubmitProgress()
+            progress.listing = record.position.totals
+            if record.state == .open, !progress.listing.error.isEmpty {
+                progress.listing.error += "; the cluster keeps trying"
+            } else if record.state != .open, record.state != .finished, progress.listing.error.isEmpty {
+                progress.listing.error = "the listing was stopped before its end"
+            }
+            var names = follower.take()[...]
+            while !names.isEmpty || progress.listing != last {
+                progress.rejected = Array(names.prefix(Limits.submissionChunkCount))
+                names = names.dropFirst(Limits.submissionChunkCount)
+                try await response.write(progress)
+                last = progress.listing
+            }
+            guard record.state == .open, progress.listing.error.isEmpty else { return }
+            try await Task.sleep(for: pause)
+            pause = min(pause * 2, Self.longestFollowPause)
+        }
+    }
+
+    /// Runs a listing that this node owns, from its cursor to its end.
+    func runListing(_ start: SubmissionRecord, in id: BatchID) async throws {
+        guard var batch = try await own.batches(named: nil).first(where: { $0.id == id }) else { return }
+        guard let recipe = SubmissionCodec.recipe(start.recipe) else {
+            var broken = start
+            broken.state = .interrupted
+            return try await announce(broken, in: id)
+        }
+        batch.language = recipe.language
+        var header = Ocr_V1_SubmitHeader()
+        header.priority = recipe.priority
+        let latest = Mutex(start)
+        let advance: @Sendable (Ocr_V1_SubmissionCursor) -> SubmissionRecord = { cursor in
+            latest.withLock { record in
+                record.step += 1
+                record.position = cursor
+                record.count = cursor.totals.newCount + cursor.totals.knownCount + cursor.totals.changedCount
+                return record
+            }
+        }
+        let listing = PrefixListing(
+            recipe, from: start.position,
+            PrefixListing.Surroundings(
+                lister: { StorePrefix(s3: stores.s3, prefix: $0) },
+                submit: { [batch, header] in try await admit($0, to: batch, header, submission: start.id) },
+                skipped: { tasks.report($0, to: SubmissionTasks.Key(batch: id, id: start.id)) },
+                checkpoint: { checkpoint(advance($0), in: id) }, sleep: { try await Task.sleep(for: $0) }))
+        var cursor = try await listing.run()
+        let isListed = cursor.totals.error.isEmpty
+        if isListed {
+            let rejected = await listing.rejected
+            // Another node may have listed the first part: its rejections are not known here.
+            if cursor.mayHaveFailures, cursor.totals.failedCount == UInt64(rejected.count) {
+                let keys = Set(rejected.map { JobKeys.key(batch: id, source: $0, pages: .all) })
+                cursor.mayHaveFailures = await !withdrawRejections(of: start.id, in: id, except: keys)
+            }
+            cursor.mayHaveFailures = cursor.mayHaveFailures || cursor.totals.failedCount > 0
+        }
+        cursor.lanes = []
+        var record = advance(cursor)
+        if isListed { record.finish() } else { record.state = .interrupted }
+        try await announce(record, in: id)
+    }
+}

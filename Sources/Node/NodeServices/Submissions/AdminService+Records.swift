@@ -1,0 +1,105 @@
+// Reading and writing the records of a batch's submissions, and withdrawing the failures that a rerun has corrected.
+
+import ClusterModel
+import Coordination
+import FoundationEssentials
+import Ledger
+import NodeEngine
+import NodeSupport
+import Synchronization
+import SystemSupport
+import Transport
+import Wire
+
+extension AdminService {
+    /// What a batch must contain, as far as this node knows.
+    func inventory(of batch: BatchID) async throws -> ClusterModel.Inventory {
+        let reader = own.reader
+        return try await own.reads.run { try reader.inventory(of: batch) }
+    }
+
+    /// Merges an update into a batch's inventory. Returns when the live nodes have it.
+    func announce(_ update: ClusterModel.Inventory, in batch: BatchID) async throws {
+        if case .refused(let reason) = try await reply({ .announce($0, batch, update) }) {
+            throw OperationError(reason, code: "batch-removed")
+        }
+    }
+
+    /// Stores a record. Returns when the live nodes have it and, if it begins a submission, when the batch's sink is open.
+    func announce(_ record: SubmissionRecord, in batch: BatchID) async throws {
+        try await announce(ClusterModel.Inventory(submissions: [record]), in: batch)
+        if record.state == .open, record.kind != .repair { try await openSink(of: batch) }
+    }
+
+    /// Stores a record without waiting: a node that is down must not slow a submission's progress reports.
+    func checkpoint(_ record: SubmissionRecord, in batch: BatchID) {
+        _ = loop.order { .announce($0, batch, ClusterModel.Inventory(submissions: [record])) }
+    }
+
+    /// A new run of a submission, owned by this node.
+    func nextRun(_ id: UInt64, after earlier: SubmissionRecord?, kind: SubmissionRecord.Kind) -> SubmissionRecord {
+        SubmissionRecord(id: id, run: earlier?.nextRun ?? 1, kind: kind, owner: facts.id, boot: facts.boot)
+    }
+
+    /// Withdraws the failures of inputs that earlier runs of a submission rejected and its latest run did not name.
+    ///
+    /// - Parameter rejected: the jobs that the latest run rejected.
+    /// - Returns: false if some shards did not answer, so that a later run must try again.
+    func withdrawRejections(of submission: UInt64, in batch: BatchID, except rejected: Set<JobKey>) async -> Bool {
+        let label = RejectedInput.label(of: submission)
+        let stale = Mutex<[JobKey]>([])
+        let take: @Sendable (Ocr_V1_JobLine) async throws -> Void = { line in
+            guard RejectedInput.label(in: line.failure.detail) == label,
+                let key = Bits128(hex: line.job).map(JobKey.init), !rejected.contains(key)
+            else { return }
+            stale.withLock { $0.append(key) }
+        }
+        do {
+            let survey = try await questions.survey()
+            for (node, shards) in questions.chosenNodes(survey) {
+                var request = Ocr_V1_PeerListRequest()
+                request.batch = batch.name
+                request.generation = batch.generation
+                request.outcome = Outcome.failed.name
+                request.shards = shards.words
+                if let node {
+                    try await node.follow(PeerMethod.ListJobs.self, request, receive: take)
+                } else {
+                    try await own.listHere(request, take)
+                }
+            }
+            var isComplete = survey.choice.unknown.isEmpty
+            let keys = stale.withLock { $0 }
+            for start in stride(from: 0, to: keys.count, by: Limits.operationJobCount) {
+                let operation = ClusterModel.Operation(
+                    kind: .cancel, selection: .jobs(Array(keys[start...].prefix(Limits.operationJobCount))))
+                guard case .changed(_, _, let missing) = try await reply({ .operate($0, operation) }) else {
+                    return false
+                }
+                isComplete = isComplete && missing.isEmpty
+            }
+            return isComplete
+        } catch {
+            return false
+        }
+    }
+}
+
+extension SubmissionRecord {
+    /// The number of the run that supersedes this one.
+    var nextRun: UInt32 { min(run, .max - 1) + 1 }
+
+    /// The decoded `cursor`.
+    var position: Ocr_V1_SubmissionCursor {
+        get { SubmissionCodec.cursor(cursor) }
+        set { cursor = SubmissionCodec.bytes(newValue) }
+    }
+
+    /// Marks it finished, and records the time: files that appear later are not part of it.
+    mutating func finish() {
+        state = .finished
+        guard var decoded = SubmissionCodec.recipe(recipe) else { return }
+        decoded.endedNanoseconds = Int64(Date().timeIntervalSince1970 * 1e9)
+        recipe = decoded.bytes
+    }
+}

@@ -1,0 +1,102 @@
+// Object stores and web servers as a `SourceFeed` reads them, in a command or in a repair.
+
+import ClusterModel
+import NodeSupport
+import ObjectStorage
+import Submission
+import SystemSupport
+
+/// Lists and reads with the stores of a configuration, blocking the thread that asks.
+package struct StoreListing: RemoteListing {
+    /// Prefixes that are listed at the same time.
+    private static let width = 4
+    /// Pages of one prefix that wait to be taken.
+    private static let aheadPageCount: Int = 2
+
+    private let stores: RemoteStores
+
+    package init(stores: RemoteStores) { self.stores = stores }
+
+    package func list(
+        _ prefixes: [SourceReference], _ body: (RemoteObject, Int) -> Bool
+    ) throws(SubmissionError) {
+        var locations: [S3Location] = []
+        for prefix in prefixes {
+            guard let location = S3Location(prefix) else {
+                throw SubmissionError(
+                    "\(prefix.text) is not an s3://bucket/prefix",
+                    hint: "a bucket name has 3 to 255 letters, digits, '.', '-', '_'")
+            }
+            locations.append(location)
+        }
+        // The listings run side by side, and are asked for a page in turn.
+        var waiting = locations.indices[...]
+        var running: [(index: Int, pages: Conduit<ListedPage>)] = []
+        defer { for listing in running { listing.pages.close() } }
+        while true {
+            while running.count < Self.width, let index = waiting.popFirst() {
+                running.append((index, self.pages(of: locations[index])))
+            }
+            guard let (index, pages) = running.first else { return }
+            let page: ListedPage? = try Self.next(of: pages)
+            running.removeFirst()
+            guard let page else { continue }
+            running.append((index, pages))
+            for object in page.objects {
+                let source = S3Location(bucket: locations[index].bucket, key: object.key).source
+                guard body(RemoteObject(source: source, fingerprint: object.fingerprint), index) else { return }
+            }
+        }
+    }
+
+    /// Starts a listing, which ends when its conduit is closed.
+    private func pages(of location: S3Location) -> Conduit<ListedPage> {
+        let pages = Conduit<ListedPage>(limit: Self.aheadPageCount)
+        Task {
+            do {
+                for try await page in S3Listing(stores.s3, location) { try await pages.send(page) }
+                pages.finish(.success(()))
+            } catch {
+                pages.finish(.failure(error))
+            }
+        }
+        return pages
+    }
+
+    private static func next(of pages: Conduit<ListedPage>) throws(SubmissionError) -> ListedPage? {
+        do {
+            return try BlockingCall.wait { await Result<ListedPage?, any Error>.catching { try await pages.next() } }
+                .get()
+        } catch {
+            throw SubmissionError(
+                (error as? StoreError)?.text ?? "\(error)", hint: "node doctor tests the connection to S3")
+        }
+    }
+
+    package func bytes(of source: SourceReference) throws(SubmissionError) -> ByteSource {
+        let transfer: ObjectTransfer
+        do throws(StoreError) {
+            transfer = try stores.transfer(source, expected: nil)
+        } catch {
+            throw SubmissionError(error.text)
+        }
+        func waited<Value: Sendable>(
+            _ call: @escaping @Sendable () async -> Result<Value, StoreError>
+        ) throws(SubmissionError) -> Value {
+            switch BlockingCall.wait(call) {
+            case .success(let value): return value
+            case .failure(let error): throw SubmissionError(error.text)
+            }
+        }
+        _ = try waited { await Result.catching { () async throws(StoreError) in try await transfer.open() } }
+        return ByteSource { () throws(SubmissionError) in
+            try waited { await Result.catching { () async throws(StoreError) in try await transfer.next() } } ?? []
+        }
+    }
+}
+
+extension Result {
+    fileprivate static func catching(_ body: () async throws(Failure) -> Success) async -> Result<Success, Failure> {
+        do throws(Failure) { return .success(try await body()) } catch { return .failure(error) }
+    }
+}

@@ -1,0 +1,72 @@
+// The sample of a whole cluster: the next jobs of every node, merged in their common order. A few of each node are in memory.
+
+import ClusterModel
+import Wire
+
+/// What a node says about its part of a sample.
+struct SamplePage: Sendable {
+    var jobs: [SampledJob]
+    /// Results behind the last job that repeat another one's recognition.
+    var reusedAfter: UInt64
+    /// The node has no more jobs.
+    var isLast: Bool
+}
+
+struct SampleFeed: Sendable {
+    /// Asks a node for its next jobs behind a place; nil: from the first.
+    typealias Fetch = @Sendable (SamplePlace?) async throws -> SamplePage
+
+    private struct Part: Sendable {
+        let fetch: Fetch
+        /// The next one is the last.
+        var jobs: [SampledJob] = []
+        var last: SamplePlace?
+        var reusedAfter: UInt64 = 0
+        var isAtEnd = false
+    }
+
+    private var parts: [Part]
+    /// The latest job that was taken.
+    private(set) var last: SamplePlace?
+    /// Results that were passed over so far.
+    private(set) var reusedCount: UInt64 = 0
+
+    init(_ fetches: [Fetch]) { parts = fetches.map { Part(fetch: $0) } }
+
+    /// Goes on behind what was taken, with other nodes.
+    mutating func takeUp(_ fetches: [Fetch]) { parts = fetches.map { Part(fetch: $0, last: last) } }
+
+    /// The next job of the sample; nil when there are no more.
+    mutating func next() async throws -> SampledJob? {
+        try await refill()
+        let heads = parts.indices.compactMap { index in
+            parts[index].jobs.last.map { (index: index, place: SamplePlace($0.key)) }
+        }
+        guard let first = heads.min(by: { $0.place < $1.place }), let job = parts[first.index].jobs.popLast() else {
+            reusedCount += parts.reduce(0) { $0 + $1.reusedAfter }
+            for index in parts.indices { parts[index].reusedAfter = 0 }
+            return nil
+        }
+        reusedCount += job.reusedBefore
+        last = SamplePlace(job.key)
+        return job
+    }
+
+    private mutating func refill() async throws {
+        let empty = parts.indices.filter { parts[$0].jobs.isEmpty && !parts[$0].isAtEnd }
+        guard !empty.isEmpty else { return }
+        let pages = try await withThrowingTaskGroup(of: (Int, SamplePage).self) { group in
+            for index in empty {
+                let part = parts[index]
+                group.addTask { (index, try await part.fetch(part.last)) }
+            }
+            return try await group.reduce(into: [(Int, SamplePage)]()) { $0.append($1) }
+        }
+        for (index, page) in pages {
+            parts[index].last = page.jobs.last.map { SamplePlace($0.key) } ?? parts[index].last
+            parts[index].jobs = page.jobs.reversed()
+            parts[index].reusedAfter = page.reusedAfter
+            parts[index].isAtEnd = page.isLast
+        }
+    }
+}

@@ -1,0 +1,130 @@
+// The workers with which a node recognises jobs once more, for `node verify` of anybody, or makes pictures of their pages: few,
+// beside those of its queue, and there only while somebody asks.
+
+import ClusterModel
+import Dispatch
+import ImageSources
+import NodeEngine
+import Synchronization
+import Wire
+import WorkerPool
+
+package final class VerifyWorkers: Sendable {
+    private struct State {
+        var workers: SampleWorkers?
+        /// Calls that are under way, and all that ever were.
+        var callCount = 0
+        var totalCount: UInt32 = 0
+        var isStopped = false
+    }
+
+    /// How long workers are kept that nobody asks, with the models that they have loaded.
+    private static let idleTime = DispatchTimeInterval.seconds(15)
+    /// Images that are larger come one at a time.
+    private static let prefetchBytes = 64 << 20
+
+    private let configuration: WorkerPoolConfiguration
+    private let node: NodeID
+    private let resolver: SourceResolver
+    private let product: SampleWorkers.Product
+    private let state = Mutex(State())
+    /// Where workers are stopped, which blocks.
+    private let stopping = DispatchQueue(label: "verify-workers")
+
+    /// - Parameter workers: those of the node's queue.
+    package init(
+        beside workers: WorkerPoolConfiguration, node: NodeID, resolver: SourceResolver,
+        product: SampleWorkers.Product = .texts
+    ) {
+        var configuration = workers
+        configuration.slots = Self.slotCount(beside: workers.slots)
+        self.configuration = configuration
+        self.node = node
+        self.resolver = resolver
+        self.product = product
+    }
+
+    /// The node's own work goes on: they are a quarter of its workers.
+    static func slotCount(beside slotCount: Int) -> Int { max(1, slotCount / 4) }
+
+    /// Recognises a job's source, whatever result there is of it. A cancelled task gives it up.
+    ///
+    /// Throws `OperationError` when there is no room, or the node stops.
+    func recognise(_ question: RecogniseQuestion) async throws -> WorkOutcome {
+        try await work(on: question.specification, as: question.key, profile: question.batch.jobProfile)
+    }
+
+    /// The same of a job that is given in parts.
+    package func work(on specification: JobSpecification, as key: JobKey, profile: Profile) async throws -> WorkOutcome
+    {
+        let (workers, number) = try enter()
+        defer { leave() }
+        // The number tells it from the same job in another call.
+        let assignment = Assignment(
+            key: key, epoch: 0, attempt: number, specification: specification, profile: profile)
+        let outcome = await withTaskCancellationHandler {
+            await withCheckedContinuation { continuation in
+                workers.recognise(assignment) { _, outcome in continuation.resume(returning: outcome) }
+                // The handler may have run before there was something to cancel.
+                if Task.isCancelled { workers.cancel(assignment) }
+            }
+        } onCancel: {
+            workers.cancel(assignment)
+        }
+        try Task.checkCancellation()
+        if outcome == .returned { throw Self.unavailable }
+        return outcome
+    }
+
+    private static let unavailable = OperationError(
+        "the node is stopping", hint: "use another node", kind: .unavailable, code: "stopping")
+
+    private func enter() throws -> (SampleWorkers, UInt32) {
+        try state.withLock { state in
+            guard !state.isStopped else { throw Self.unavailable }
+            guard state.callCount < Limits.recogniseCallCount else {
+                throw OperationError(
+                    "\(state.callCount) jobs are already queued for verification", hint: "try again later", code: "busy"
+                )
+            }
+            let workers: SampleWorkers
+            if let running = state.workers {
+                workers = running
+            } else {
+                workers = SampleWorkers(
+                    configuration, node: node, resolver: resolver, prefetchBytes: Self.prefetchBytes, product: product)
+                workers.start()
+                state.workers = workers
+            }
+            state.callCount += 1
+            state.totalCount &+= 1
+            return (workers, state.totalCount)
+        }
+    }
+
+    private func leave() {
+        let last = state.withLock { state in
+            state.callCount -= 1
+            return state.callCount == 0 ? state.totalCount : nil
+        }
+        guard let last else { return }
+        stopping.asyncAfter(deadline: .now() + Self.idleTime) { [self] in
+            let idle = state.withLock { state -> SampleWorkers? in
+                guard state.callCount == 0, state.totalCount == last else { return nil }
+                defer { state.workers = nil }
+                return state.workers
+            }
+            idle?.stop()
+        }
+    }
+
+    /// Gives up what is under way; later calls are refused. Blocks: never call it on the cooperative pool.
+    package func stop() {
+        let workers = state.withLock { state in
+            state.isStopped = true
+            defer { state.workers = nil }
+            return state.workers
+        }
+        stopping.sync { workers?.stop() }
+    }
+}

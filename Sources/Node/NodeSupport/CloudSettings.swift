@@ -1,0 +1,24 @@
+// Settings for the interruption notices of a cloud.
+
+import CloudMetadata
+
+/// Where to listen for notices, and what to keep of the time that they give.
+package struct CloudSettings: Sendable {
+    package var place: CloudPlace
+    /// Time between two looks.
+    package var poll = Duration.seconds(5)
+    /// A drain ends so long before the machine does.
+    package var margin = Duration.seconds(10)
+
+    package init(place: CloudPlace, poll: Duration = .seconds(5), margin: Duration = .seconds(10)) {
+        self.place = place
+        self.poll = poll
+        self.margin = margin
+    }
+
+    /// The deadline of a drain when the machine has so long: the margin is kept, but at most half of the time.
+    package func deadline(within left: Duration) -> Duration {
+        let left = max(.zero, left)
+        return max(left - margin, left / 2)
+    }
+}

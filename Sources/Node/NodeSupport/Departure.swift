@@ -1,0 +1,405 @@
+// How a node goes, from the first wish to the end of the process (docs/operating/scaling-down.md#drain-a-node). There
+// is one machine, and
+// everybody who wants to know how far it is asks it, or is told of its changes.
+//
+//     serving ──begin──▶ draining ──end──▶ finishing ──▶ leaving ──▶ left ──▶ over
+//        ▲  │               │                  ▲
+//        │  └──request──────┼──────────────────┘
+//        └──────cancel──────┘
+//
+// A drain ends when everything is elsewhere; at its deadline, if whoever ordered it wants the end then; or when nobody is
+// left to hand over to. One that passes its deadline otherwise is overdue: it goes on, and ends when it can. What can end
+// it is told to the machine: steps of the core, files that were handed over, the number of nodes that stay, the time.
+
+import ClusterModel
+import Coordination
+import Dispatch
+import Synchronization
+
+/// What somebody wants of a drain.
+package struct DrainWish: Sendable {
+    package var mode = DrainOrder.Mode.leave
+    package var deadline: Duration
+    /// Whether the process ends at the deadline whatever is left: a signal, `--force`.
+    var endsAtDeadline: Bool
+    /// Whether the machine goes at the deadline: no later order moves it back.
+    package var isFinal = false
+    /// Whether nobody has named the deadline: one that a drain under way has stays.
+    var isUsualDeadline = false
+    /// For people.
+    package var reason: String
+
+    package init(
+        mode: DrainOrder.Mode = .leave, deadline: Duration, endsAtDeadline: Bool, isFinal: Bool = false,
+        isUsualDeadline: Bool = false, reason: String
+    ) {
+        self.mode = mode
+        self.isFinal = isFinal
+        self.isUsualDeadline = isUsualDeadline
+        self.deadline = deadline
+        self.endsAtDeadline = endsAtDeadline
+        self.reason = reason
+    }
+}
+
+/// Files of pending jobs that only this machine can read.
+package struct SpoolingProgress: Hashable, Sendable {
+    package var filesLeft = 0
+    /// The first of them.
+    package var examples: [SourceReference] = []
+
+    package init(filesLeft: Int = 0, examples: [SourceReference] = []) {
+        self.filesLeft = filesLeft
+        self.examples = examples
+    }
+}
+
+/// One departure of one node.
+package final class Departure: Sendable {
+    package enum Stage: Int, Comparable, Sendable {
+        /// The node works.
+        case serving
+        /// What only it has goes to others.
+        case draining
+        /// It was asked to end: its slots finish, or give back.
+        case finishing
+        /// The ledger is closed.
+        case leaving
+        /// The others know that the node has gone.
+        case left
+        case over
+
+        package static func < (left: Stage, right: Stage) -> Bool { left.rawValue < right.rawValue }
+    }
+
+    /// How a drain ended.
+    package enum End: Hashable, Sendable {
+        /// Everything is elsewhere.
+        case safe
+        /// The node ends with something left.
+        case forced
+        /// There is nobody to hand over to: it just stops.
+        case stopped
+    }
+
+    private struct State {
+        var stage = Stage.serving
+        var end: End?
+        /// Of the drain under way, or of the one that the node ends with.
+        var wish: DrainWish?
+        var deadline: ContinuousClock.Instant?
+        var wasCancelled = false
+        /// Tells whoever works for a drain that it is another one's turn.
+        var number = 0
+        /// The core's figures; the last ones when the drain has ended.
+        var core: DrainProgress?
+        var isSpooled = true
+        var spooling = SpoolingProgress()
+        /// Since when nobody else stays.
+        var loneSince: ContinuousClock.Instant?
+        /// Until when the slots may finish.
+        var stopDeadline: ContinuousClock.Instant?
+        var cancelCount = 0
+        /// Why the process exits without an orderly shutdown.
+        var abandonment: OperationError?
+
+        var version: UInt64 = 0
+        var watchers: [CheckedContinuation<Void, Never>] = []
+        /// Streams that will tell somebody how it ended.
+        var followers = 0
+    }
+
+    /// So long nobody else has stayed before a node stops handing over: all of them are told to end at about the same time.
+    private static let lonelyTime = Duration.seconds(1)
+
+    private let state = Mutex(State())
+
+    package init() {}
+
+    // MARK: Drains
+
+    /// What became of an order to drain.
+    package struct Begun: Sendable {
+        /// False where a drain was under way: its deadline has changed.
+        package let isNew: Bool
+        package let number: Int
+        /// With the deadline and the mode that count.
+        package let wish: DrainWish
+    }
+
+    /// Begins a drain, or changes the one that is under way. `look` has to follow when the core knows of it.
+    ///
+    /// - Parameters:
+    ///   - remaining: nodes that stay; with none the caller asks for the end.
+    ///   - spools: whether files are handed over, too.
+    package func begin(_ order: DrainWish, remaining: Int, spools: Bool) -> Begun {
+        state.withLock { state in
+            let before = state.wish
+            var wish = order
+            if before != nil, order.isUsualDeadline, let deadline = state.deadline {
+                wish.deadline = max(.zero, deadline - .now)
+                wish.isFinal = before?.isFinal == true
+            } else if before?.isFinal == true, let deadline = state.deadline {
+                wish.deadline = min(wish.deadline, max(.zero, deadline - .now))
+                wish.isFinal = true
+            }
+            if let before {
+                wish.mode = before.mode
+                wish.endsAtDeadline = wish.endsAtDeadline || before.endsAtDeadline
+                if wish.reason.isEmpty { wish.reason = before.reason }
+            } else {
+                state.number += 1
+                state.end = nil
+                state.core = nil
+                state.wasCancelled = false
+                state.spooling = SpoolingProgress()
+                state.isSpooled = !spools || remaining == 0
+            }
+            state.wish = wish
+            state.deadline = .now + wish.deadline
+            if remaining > 0 {
+                state.loneSince = nil
+                state.stage = max(state.stage, .draining)
+            } else if state.end == nil {
+                state.end = .stopped
+            }
+            return Begun(isNew: before == nil, number: state.number, wish: wish)
+        }
+    }
+
+    /// Calls the drain off. Returns false when none is under way, or the process is ending already.
+    package func cancel() -> Bool {
+        let isCancelled = state.withLock { state in
+            guard state.stage == .draining, state.end == nil else { return false }
+            state.stage = .serving
+            state.wish = nil
+            state.deadline = nil
+            state.core = nil
+            state.wasCancelled = true
+            state.cancelCount += 1
+            state.number += 1
+            return true
+        }
+        if isCancelled { tell() }
+        return isCancelled
+    }
+
+    /// Takes how far the core is after a step; nil when it does not drain. Called on the step loop's thread.
+    package func note(_ core: DrainProgress?) {
+        let isUnderWay = state.withLock { state in
+            if state.stage == .draining, state.end == nil { state.core = core }
+            return state.stage != .serving
+        }
+        if isUnderWay { look() }
+    }
+
+    /// Takes how far the files of a drain are. Returns whether its spooling is over.
+    ///
+    /// - Parameter isLast: whether all that can be done for now was done.
+    package func note(_ spooling: SpoolingProgress, isLast: Bool, of number: Int) -> Bool {
+        let isOver = state.withLock { state in
+            guard state.number == number else { return true }
+            // The last words of the node say what is left, also when it did not wait for it.
+            state.spooling = spooling
+            guard state.end == nil else { return true }
+            if isLast, spooling.filesLeft == 0 { state.isSpooled = true }
+            return state.isSpooled
+        }
+        look()
+        return isOver
+    }
+
+    /// Takes the number of nodes that stay and could take over.
+    package func note(remaining: Int) {
+        let isNews = state.withLock { state in
+            guard (state.loneSince != nil) != (remaining == 0) else { return false }
+            state.loneSince = remaining == 0 ? .now : nil
+            return state.stage == .draining
+        }
+        if isNews { look(after: Self.lonelyTime) }
+    }
+
+    /// Looks at once, and once more when the deadline has come.
+    package func lookAtDeadline() {
+        look()
+        if let seconds = remainingSeconds { look(after: .seconds(seconds)) }
+    }
+
+    private func look(after wait: Duration) {
+        // A little later: what is due then must not be a moment ahead.
+        let time = DispatchTime.now() + .nanoseconds(Int(clamping: (wait + .milliseconds(1)).nanoseconds))
+        DispatchQueue.global().asyncAfter(deadline: time) { [self] in look() }
+    }
+
+    /// Ends the drain when it can end, or has to.
+    private func look() {
+        let left: Duration? = state.withLock { state in
+            guard state.stage == .draining, state.end == nil, let wish = state.wish, let deadline = state.deadline
+            else { return nil }
+            let isDone = state.core?.phase == .safe && state.isSpooled && state.spooling.filesLeft == 0
+            let isLone = state.loneSince.map { .now - $0 >= Self.lonelyTime } ?? false
+            if isDone {
+                state.end = .safe
+            } else if isLone, wish.endsAtDeadline {
+                // All others go as well, and take nothing: what is here stays on its disk, as when a node alone stops.
+                state.end = .stopped
+                return max(.zero, deadline - .now)
+            } else if deadline <= .now, wish.endsAtDeadline {
+                state.end = .forced
+            } else {
+                return nil
+            }
+            return .zero
+        }
+        if let left { request(within: left) }
+        tell()
+    }
+
+    // MARK: The end
+
+    /// Asks for the end of the process. Returns false if it was asked for before: the first request decides the deadline.
+    @discardableResult
+    package func request(within deadline: Duration) -> Bool {
+        let isFirst = state.withLock { state in
+            guard state.stage < .finishing else { return false }
+            state.stage = .finishing
+            state.stopDeadline = .now + deadline
+            return true
+        }
+        if isFirst { tell() }
+        return isFirst
+    }
+
+    /// Asks for the end at once, whatever a drain has left to do.
+    package func force() {
+        state.withLock { if $0.stage == .draining, $0.end == nil { $0.end = .forced } }
+        request(within: .zero)
+    }
+
+    /// The shutdown hangs, and the process is about to exit.
+    package func abandon(_ failure: OperationError) {
+        state.withLock { $0.abandonment = failure }
+        tell()
+    }
+
+    package func advance(to stage: Stage) {
+        state.withLock { $0.stage = stage }
+        tell()
+    }
+
+    /// Returns when the end has been asked for.
+    package func requested() async { await wait { $0.stage >= .finishing } }
+
+    /// Runs what tells somebody how it goes; `followersAreTold` waits for its end.
+    package func following<Value>(_ body: () async throws -> Value) async rethrows -> Value {
+        state.withLock { $0.followers += 1 }
+        defer {
+            state.withLock { $0.followers -= 1 }
+            tell()
+        }
+        return try await body()
+    }
+
+    /// Returns when everybody who follows has been told of the end, or after that time.
+    package func followersAreTold(within patience: Duration) async {
+        await wait(within: patience) { $0.followers == 0 }
+    }
+
+    // MARK: Changes
+
+    /// Rises with every change.
+    package var version: UInt64 { state.withLock { $0.version } }
+
+    /// Returns when something has changed since a version, or after that time.
+    package func change(since version: UInt64, within patience: Duration) async {
+        await wait(within: patience) { $0.version != version }
+    }
+
+    /// - Parameter patience: nil: for as long as it takes.
+    private func wait(
+        within patience: Duration? = nil, until condition: @escaping @Sendable (State) -> Bool
+    ) async {
+        let isLate = Mutex(false)
+        if let patience {
+            let time = DispatchTime.now() + .nanoseconds(Int(clamping: patience.nanoseconds))
+            DispatchQueue.global().asyncAfter(deadline: time) { [self] in
+                isLate.withLock { $0 = true }
+                wake()
+            }
+        }
+        while !isLate.withLock({ $0 }), !state.withLock({ condition($0) }) {
+            await withCheckedContinuation { continuation in
+                let isOver = state.withLock { state in
+                    if isLate.withLock({ $0 }) || condition(state) { return true }
+                    state.watchers.append(continuation)
+                    return false
+                }
+                if isOver { continuation.resume() }
+            }
+        }
+    }
+
+    private func tell() {
+        state.withLock { $0.version += 1 }
+        wake()
+    }
+
+    /// Has everybody who waits look whether it is over.
+    private func wake() {
+        let watchers = state.withLock { state in
+            defer { state.watchers = [] }
+            return state.watchers
+        }
+        for watcher in watchers { watcher.resume() }
+    }
+}
+
+// MARK: What others see
+
+extension Departure {
+    package var stage: Stage { state.withLock { $0.stage } }
+    package var isUnderWay: Bool { state.withLock { $0.wish != nil } }
+    package var wasCancelled: Bool { state.withLock { $0.wasCancelled } }
+    /// Drains that were called off so far.
+    package var cancelCount: Int { state.withLock { $0.cancelCount } }
+    /// Set when the shutdown hangs and the process exits without it.
+    package var abandonment: OperationError? { state.withLock { $0.abandonment } }
+    /// How the drain ended; nil while it goes on.
+    package var end: End? { state.withLock { $0.end } }
+    package var reason: String { state.withLock { $0.wish?.reason ?? "" } }
+    package var mode: DrainOrder.Mode? { state.withLock { $0.wish?.mode } }
+    package var spooling: SpoolingProgress { state.withLock { $0.spooling } }
+    /// The core's figures, the last ones when the drain has ended; nil without one.
+    package var progress: DrainProgress? { state.withLock { $0.core } }
+
+    /// What a node that has ended did not get to others, for people; nil when everything is elsewhere, or nobody was there.
+    package var leftBehind: String? {
+        state.withLock { state in
+            guard let last = state.core, state.end == .forced || state.end == .stopped,
+                last.jobsLeft + last.resultsLeft + state.spooling.filesLeft > 0
+            else { return nil }
+            let parts = [
+                (last.jobsLeft, "jobs"), (last.resultsLeft, "results"),
+                (state.spooling.filesLeft, "files of pending jobs"),
+            ]
+            return parts.filter { $0.0 > 0 }.map { "\($0.0) \($0.1)" }.joined(separator: ", ")
+        }
+    }
+
+    /// Until the deadline of the drain; 0 after it, nil without one.
+    package var remainingSeconds: Double? {
+        state.withLock { state in state.deadline.map { max(0, ($0 - ContinuousClock.now).inSeconds) } }
+    }
+
+    /// How long the slots may still finish; zero before anybody has asked for the end.
+    package var finishingTime: Duration {
+        state.withLock { state in state.stopDeadline.map { max(.zero, $0 - .now) } ?? .zero }
+    }
+
+    /// The deadline has passed, something is left, and the node stays. One that ends at its deadline is about to.
+    package var isOverdue: Bool {
+        state.withLock { state in
+            state.end == nil && state.wish?.endsAtDeadline == false && (state.deadline.map { $0 <= .now } ?? false)
+        }
+    }
+}

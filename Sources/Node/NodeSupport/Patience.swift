@@ -1,0 +1,21 @@
+// A time limit for work that does not notice a cancellation, such as a read from a disk that hangs.
+
+import ClusterModel
+import Dispatch
+
+/// The result of `work`, or nil if it has not ended in time. It then continues in the background.
+package func withPatience<Value: Sendable>(
+    _ patience: Duration, _ work: @escaping @Sendable () async throws -> Value
+) async throws -> Value? {
+    let (results, end) = AsyncThrowingStream.makeStream(of: Value.self)
+    Task {
+        do {
+            end.yield(try await work())
+        } catch {
+            end.finish(throwing: error)
+        }
+    }
+    DispatchQueue.global().asyncAfter(deadline: .now() + patience.inSeconds) { end.finish() }
+    for try await result in results { return result }
+    return nil
+}

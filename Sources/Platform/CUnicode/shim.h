@@ -1,0 +1,3 @@
+// The system's utf8proc, for Unicode normalisation.
+
+#include <utf8proc.h>

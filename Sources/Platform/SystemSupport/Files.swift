@@ -1,0 +1,63 @@
+// Whole files and folders by their paths. All calls block.
+
+import Glibc
+import SystemPackage
+
+/// Operations on small files and on folders.
+package enum Files {
+    /// The first `limit` bytes of a file. Pass one more than you accept to detect a longer file.
+    package static func read(
+        _ path: String, upTo limit: Int, options: FileDescriptor.OpenOptions = []
+    ) throws(Errno) -> [UInt8] {
+        let file = try FileDescriptor.open(bytes: Array(path.utf8), options: options)
+        defer { file.release() }
+        return try file.read(upTo: limit)
+    }
+
+    /// Writes a file that only this user can read. Never replaces one, and leaves nothing after an error.
+    package static func createSecret(_ path: String, _ text: String) throws(Errno) {
+        let file = try FileDescriptor.open(
+            bytes: Array(path.utf8), .writeOnly, options: [.create, .exclusiveCreate], permissions: 0o600)
+        defer { file.release() }
+        do throws(Errno) {
+            try file.write(all: text.utf8)
+            try file.synchronise()
+        } catch {
+            unlink(path)
+            throw error
+        }
+    }
+
+    /// The names in a folder, without "." and "..", in no order.
+    package static func names(in folder: String) throws(Errno) -> [String] {
+        guard let stream = opendir(folder) else { throw .latest }
+        defer { closedir(stream) }
+        var names: [String] = []
+        while let entry = readdir(stream) {
+            let name: String = withUnsafeBytes(of: &entry.pointee.d_name) { bytes in
+                String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
+            }
+            if name != ".", name != ".." { names.append(name) }
+        }
+        return names
+    }
+
+    /// Creates a folder and its missing parents. Only the folder itself gets `permissions`.
+    package static func makeFolder(_ path: String, permissions: UInt32) throws(Errno) {
+        if FileStatus(path)?.isFolder == true { return }
+        let isMissing: Bool = errno == ENOENT
+        let parent: FilePath = FilePath(path).removingLastComponent()
+        if isMissing, !parent.isEmpty { try makeFolder(parent.string, permissions: 0o777) }
+        guard mkdir(path, permissions) != 0 else { return }
+        let error = Errno.latest
+        if FileStatus(path)?.isFolder != true { throw error }
+    }
+
+    /// Makes the names in a folder durable.
+    package static func synchroniseFolder(_ path: String) throws(Errno) {
+        let folder = try FileDescriptor.open(bytes: Array(path.utf8), options: .directory)
+        defer { folder.release() }
+        // Some network file systems have no such call for folders: their names are as durable as they get.
+        if fsync(folder.rawValue) != 0, errno != EINVAL { throw .latest }
+    }
+}

@@ -1,0 +1,89 @@
+// Answers of readers on disk, until nobody can need them any more.
+//
+// A node that dies after a reader has answered and before the result is stored runs the job again. So does one that cannot
+// reach the job's first result, or whose reader rests at a later page. The page is not read, and paid for, a second time then.
+//
+// That a page was refused, or its answer cut, is remembered for the same job only: somebody may have changed the server since.
+
+internal import ClusterModel
+import Crypto
+import FoundationEssentials
+internal import SystemSupport
+
+struct AnswerShelf: Sendable {
+    /// After that time the job has ended, or its page is read once more.
+    private static let lifetime = 7 * 86_400.0
+
+    private let directory: String
+
+    /// Makes the directory where there is none.
+    init(directory: String) {
+        self.directory = directory
+        try? FileManager.default.createDirectory(
+            atPath: directory, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+    }
+
+    /// The name of the answer to a question: of the page's bytes and all that the reader is told. Nil for a page that cannot be
+    /// read.
+    func name(of page: ReaderPage, askedBy reader: String) async -> String? {
+        await BlockingQueue.readerFiles.run {
+            guard let image = try? Data(contentsOf: URL(filePath: page.path)) else { return nil }
+            var digest = SHA256()
+            digest.update(data: Data("\(reader)\n\(page.language)\n\(page.dpi)\n".utf8))
+            digest.update(data: image)
+            return HexText.text(Array(digest.finalize().prefix(16)))
+        }
+    }
+
+    /// - Parameter job: `ReaderPage.job`.
+    func answer(_ name: String, for job: String) async -> Result<PageReading, ReaderFailure>? {
+        await BlockingQueue.readerFiles.run {
+            if let reading = stored(PageReading.self, name) { return .success(reading) }
+            return job.isEmpty ? nil : stored(ReaderFailure.self, "\(name).\(job)").map { .failure($0) }
+        }
+    }
+
+    /// Returns when the answer is in its file.
+    func keep(_ answer: Result<PageReading, ReaderFailure>, as name: String, for job: String) async {
+        await BlockingQueue.readerFiles.run {
+            switch answer {
+            case .success(let reading): store(reading, name)
+            case .failure(let failure): if !job.isEmpty { store(failure, "\(name).\(job)") }
+            }
+        }
+    }
+
+    private func stored<Value: Decodable>(_ type: Value.Type, _ name: String) -> Value? {
+        guard let bytes = try? Data(contentsOf: URL(filePath: "\(directory)/\(name)")) else { return nil }
+        return try? JSONDecoder().decode(type, from: bytes)
+    }
+
+    private func store(_ value: some Encodable, _ name: String) {
+        guard let bytes = try? JSONEncoder().encode(value) else { return }
+        // Without room it is only not remembered.
+        try? AtomicFile.replace("\(directory)/\(name)", with: bytes)
+    }
+
+    /// Removes what is old, and the oldest where there are too many.
+    func tidy() async {
+        await BlockingQueue.readerFiles.run {
+            let manager = FileManager.default
+            let files = ((try? manager.contentsOfDirectory(atPath: directory)) ?? []).map { "\(directory)/\($0)" }
+            let dated = files.map { file in
+                let facts = try? manager.attributesOfItem(atPath: file)
+                return (file: file, date: facts?[.modificationDate] as? Date ?? .distantPast)
+            }
+            let limit = Date(timeIntervalSinceNow: -Self.lifetime)
+            let newest = dated.sorted { $0.date > $1.date }
+            for (place, entry) in newest.enumerated()
+            where entry.date < limit || place >= ReaderLimits.keptAnswerCount {
+                try? manager.removeItem(atPath: entry.file)
+            }
+        }
+    }
+}
+
+extension BlockingQueue {
+    /// For all files of readers.
+    static let readerFiles: BlockingQueue = BlockingQueue("reader-files")
+}

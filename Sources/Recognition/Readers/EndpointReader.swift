@@ -1,0 +1,289 @@
+// Asks a model behind an OpenAI-compatible server for the text of a page.
+//
+// The key is read for each page and stands in one header, nowhere else: some servers quote it, and what they say reaches logs and
+// other nodes (`Reply`).
+
+import AsyncHTTPClient
+internal import CloudMetadata
+internal import ClusterModel
+import FoundationEssentials
+import NIOCore
+import NIOHTTP1
+package import ObjectStorage
+internal import SystemSupport
+
+/// What an endpoint is reached with; tests put their own time in its place.
+package struct EndpointConditions: Sendable {
+    package var proxies = ProxySettings()
+    /// Waits between two requests for one page; a longer one that the server asks for is kept.
+    package var retry = RetryPolicy(attemptCount: 5, base: .seconds(2), ceiling: .seconds(30))
+
+    package init() {}
+}
+
+final class EndpointReader: Sendable {
+    private let endpoint: ReaderEndpoint
+    private let url: StoreURL
+    private let price: ReaderPrice
+    private let pageTimeout: Duration
+    private let retry: RetryPolicy
+    private let http: HTTPClient
+
+    /// Nil for a URL that is none.
+    init?(_ definition: ReaderDefinition, _ endpoint: ReaderEndpoint, _ conditions: EndpointConditions) {
+        guard let url = StoreURL(endpoint.url) else { return nil }
+        self.endpoint = endpoint
+        self.url = url
+        price = definition.price
+        pageTimeout = definition.pageTimeout
+        retry = conditions.retry
+        var configuration = HTTPClient.Configuration(
+            // A key must not follow to wherever a server points.
+            redirectConfiguration: .disallow,
+            timeout: HTTPClient.Configuration.Timeout(
+                connect: .seconds(10), read: .nanoseconds(definition.pageTimeout.nanoseconds)))
+        configuration.httpVersion = .http1Only
+        configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = definition.parallelCount
+        configuration.connectionPool.retryConnectionEstablishment = false
+        if url.scheme == .https { configuration.proxy = conditions.proxies.server(for: url)?.tunnel }
+        http = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
+    }
+
+    deinit { http.shutdown { _ in } }
+
+    /// The text of a page.
+    ///
+    /// - Parameter paid: told what an answer cost, as soon as it is there: also one that is no text costs.
+    func read(_ page: ReaderPage, paid: (Int) -> Void) async throws(ReaderFailure) -> PageReading {
+        let end = retry.now() + pageTimeout
+        let image = try await Self.dataURL(page.path)
+        let language = page.language.isEmpty ? "not known" : page.language
+        let prompt = endpoint.prompt.replacing("{language}", with: language)
+        var cost = 0
+        func ask(_ image: String, temperature: Double) async throws(ReaderFailure) -> ChatCompletion {
+            let request = ChatRequest(
+                model: endpoint.model, messages: [.init(content: [.image(image), .text(prompt)])],
+                maxTokens: endpoint.answerTokenCount, temperature: temperature)
+            let completion = try await completion(request, until: end)
+            let price = self.cost(of: completion, prompt: prompt)
+            cost += price
+            paid(price)
+            return completion
+        }
+        // A loop seldom comes back when the model may choose more freely.
+        for (temperature, isLast) in [(0.0, false), (0.4, true)] {
+            do throws(ReaderFailure) {
+                let completion = try await ask(image, temperature: temperature)
+                return PageReading(text: try ChatAnswer.text(of: completion, prompt: prompt), costMicros: cost)
+            } catch {
+                if error.kind == .rejected {
+                    // A model without eyes, or a server that does not know the request, rejects all pages: then they wait.
+                    do throws(ReaderFailure) {
+                        _ = try await ask(EmptyPage.dataURL, temperature: 0)
+                    } catch {
+                        guard error.kind == .rejected else { throw error }
+                        throw ReaderFailure(
+                            .unusable, "it rejects every page, an empty one too: \(error.message)", isOfReader: true)
+                    }
+                }
+                guard error.kind == .loop, !isLast else {
+                    var failure = error
+                    failure.costMicros = cost
+                    throw failure
+                }
+            }
+        }
+        throw ReaderFailure(.loop, "the model repeats itself")
+    }
+
+    /// Whether the server answers and has the model; throws why not.
+    func check() async throws(ReaderFailure) {
+        struct Models: Decodable {
+            struct Model: Decodable { let id: String }
+            let data: [Model]
+        }
+        let reply = try await send("GET", "/models", body: nil, limit: .seconds(10))
+        guard reply.status == 200 else { throw failure(reply) }
+        guard let models = try? JSONDecoder().decode(Models.self, from: Data(reply.body)) else {
+            throw ReaderFailure(
+                .unusable, "\(url.origin) does not list its models as OpenAI's API does", isOfReader: true)
+        }
+        guard models.data.contains(where: { $0.id == endpoint.model }) else {
+            let names = reply.hidden(models.data.prefix(10).map(\.id).joined(separator: ", "))
+            throw ReaderFailure(
+                .unusable, "\(url.origin) has no model '\(endpoint.model)'; it has \(names)", isOfReader: true)
+        }
+    }
+
+    /// What an answer has cost, in millionths of a dollar. Where the server does not count the tokens they are taken to be more
+    /// than they can have been, so that the limit of spending holds.
+    private func cost(of completion: ChatCompletion, prompt: String) -> Int {
+        func known(_ count: Int?) -> Int? { count.flatMap { $0 > 0 ? $0 : nil } }
+        // No token is shorter than a byte.
+        let answered = completion.choices.reduce(0) { $0 + $1.message.byteCount }
+        return price.micros(
+            inputTokens: known(completion.usage?.promptTokens) ?? Self.pictureTokenCount + prompt.utf8.count,
+            outputTokens: known(completion.usage?.completionTokens) ?? min(answered, endpoint.answerTokenCount))
+    }
+
+    /// The most that models of the Qwen-VL family make of one picture; others make less of it.
+    private static let pictureTokenCount = 16_384
+
+    // MARK: Requests
+
+    /// Asks until there is an answer, or no use in asking on.
+    private func completion(
+        _ request: ChatRequest, until end: ContinuousClock.Instant
+    ) async throws(ReaderFailure) -> ChatCompletion {
+        let body: [UInt8]
+        do {
+            body = try request.body
+        } catch {
+            throw ReaderFailure(.unreadable, "the page cannot be written as JSON")
+        }
+        var failures = 0
+        while true {
+            let left = end - retry.now()
+            guard left > .zero else {
+                throw ReaderFailure(.timeout, "no answer within \(Int(pageTimeout.inSeconds)) s", isOfReader: true)
+            }
+            let failure: ReaderFailure
+            do throws(ReaderFailure) {
+                let reply = try await send("POST", "/chat/completions", body: body, limit: left)
+                if reply.status == 200 {
+                    if var completion = try? JSONDecoder().decode(ChatCompletion.self, from: Data(reply.body)) {
+                        completion.change(reply.hidden)
+                        return completion
+                    }
+                    // Of a gateway, or of something that is no such server: no page can be read there.
+                    failure = ReaderFailure(
+                        .fault, "\(url.origin) gave no chat completion: \(reply.problem)", isOfReader: true)
+                } else {
+                    failure = self.failure(reply)
+                }
+            } catch {
+                failure = error
+            }
+            failures += 1
+            guard [.busy, .unreachable, .fault].contains(failure.kind), failures < retry.attemptCount else {
+                throw failure
+            }
+            let wait = max(retry.wait(failures: failures, atLeast: nil), failure.wait ?? .zero)
+            // A server that wants to be left alone for longer than the page has time is left alone by all pages.
+            guard retry.now() + wait < end else { throw failure }
+            do {
+                try await retry.sleep(wait)
+            } catch {
+                throw Self.givenUp
+            }
+        }
+    }
+
+    private static let givenUp = ReaderFailure(.cancelled, "given up")
+
+    /// What an answer with another status than 200 means.
+    private func failure(_ reply: Reply) -> ReaderFailure {
+        let said = "HTTP \(reply.status) of \(url.origin)"
+        switch reply.status {
+        case 300...399:
+            let place = reply.hidden(reply.headers.first(name: "Location") ?? "another place")
+            return ReaderFailure(.unusable, "\(said): it points to \(place); set url to that", isOfReader: true)
+        case 401, 403:
+            return ReaderFailure(
+                .unusable,
+                "\(said): \(endpoint.keyFile == nil ? "it requires an API key; set key_file" : "it rejects the key in key_file")",
+                isOfReader: true)
+        case 402, 404, 405:
+            return ReaderFailure(.unusable, "\(said): \(reply.problem)", isOfReader: true)
+        case 408, 429, 500...599:
+            return ReaderFailure(
+                reply.status == 500 ? .fault : .busy, "\(said): \(reply.problem)", isOfReader: true,
+                wait: RetryAfter.wait(reply.headers))
+        default: return ReaderFailure(.rejected, "\(said): \(reply.problem)")
+        }
+    }
+
+    /// What a server has answered.
+    private struct Reply: Sendable {
+        let status: UInt
+        let headers: HTTPHeaders
+        let body: [UInt8]
+        /// The key that it was sent; perhaps empty.
+        let key: String
+
+        /// What is wrong, in its words.
+        var problem: String { hidden(ChatProblem.text(body)) }
+
+        /// A text of the server without the key.
+        func hidden(_ text: String) -> String { key.isEmpty ? text : text.replacing(key, with: "…") }
+    }
+
+    private func send(
+        _ method: String, _ path: String, body: [UInt8]?, limit: Duration
+    ) async throws(ReaderFailure) -> Reply {
+        var request = HTTPClientRequest(url: url.origin + url.path + path)
+        request.method = HTTPMethod(rawValue: method)
+        request.headers.add(name: "User-Agent", value: "ocr-cluster")
+        var key = ""
+        if let file = endpoint.keyFile {
+            key = try await Self.key(file)
+            request.headers.add(name: "Authorization", value: "Bearer \(key)")
+        }
+        if let body {
+            request.headers.add(name: "Content-Type", value: "application/json")
+            request.body = .bytes(ByteBuffer(bytes: body))
+        }
+        do {
+            let answer = try await WholeExchange.answer(
+                to: request, by: http, within: limit, byteLimit: ReaderLimits.answerByteCount)
+            return Reply(status: answer.head.status.code, headers: answer.head.headers, body: answer.body, key: key)
+        } catch is CancellationError {
+            throw Self.givenUp
+        } catch let error as HTTPClientError where error == .cancelled {
+            throw Self.givenUp
+        } catch let error as HTTPClientError where error == .readTimeout || error == .deadlineExceeded {
+            throw ReaderFailure(.timeout, "no answer from \(url.origin) in time", isOfReader: true)
+        } catch let error as HTTPClientError {
+            throw ReaderFailure(.unreachable, "\(url.origin): \(error.shortDescription)", isOfReader: true)
+        } catch is NIOTooManyBytesError {
+            throw ReaderFailure(.badAnswer, "an answer of more than \(ReaderLimits.answerByteCount >> 20) MiB")
+        } catch {
+            throw ReaderFailure(.unreachable, "\(url.origin): no connection", isOfReader: true)
+        }
+    }
+
+    // MARK: Files
+
+    /// Nil for a file that cannot be read, or has more bytes.
+    private static func bytes(of path: String, limit: Int) async -> Data? {
+        await BlockingQueue.readerFiles.run {
+            (try? Files.read(path, upTo: limit + 1)).flatMap { $0.count > limit ? nil : Data($0) }
+        }
+    }
+
+    private static func dataURL(_ path: String) async throws(ReaderFailure) -> String {
+        guard let bytes = await bytes(of: path, limit: Limits.pagePictureByteCount), !bytes.isEmpty else {
+            throw ReaderFailure(
+                .unreadable, "the image cannot be read, or has more than \(Limits.pagePictureByteCount >> 20) MiB")
+        }
+        let kind: String
+        switch (bytes.first, bytes.dropFirst().first) {
+        case (0x89, 0x50): kind = "png"
+        case (0xFF, 0xD8): kind = "jpeg"
+        default: throw ReaderFailure(.unreadable, "the image is neither PNG nor JPEG")
+        }
+        return "data:image/\(kind);base64,\(bytes.base64EncodedString())"
+    }
+
+    private static func key(_ file: String) async throws(ReaderFailure) -> String {
+        let bytes = await bytes(of: file, limit: ReaderLimits.keyByteCount)
+        let key =
+            bytes.map { String(decoding: $0, as: UTF8.self).trimmed } ?? ""
+        guard !key.isEmpty, key.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
+            throw ReaderFailure(
+                .unusable, "key_file \(file) cannot be read, or does not contain a key on a single line",
+                isOfReader: true)
+        }
+        return key
+    }
+}

@@ -1,0 +1,234 @@
+// The processes of a reader that is a program: started when there are pages, ended when there are none.
+//
+// Each process has a thread of its own, which starts it, asks it and ends it. Pages wait in one line for all of them.
+//
+//     (none) ──page──▶ starts ──▶ reads ──▶ idle ──page──▶ reads
+//                        ▲          │         └──nothing for `idleTime`──▶ (none)
+//                        └── died ──┘
+//
+// One that died is followed by one that gets an empty page first. If that dies as well, the reader reads nothing, and pages wait;
+// otherwise the page gets its second chance.
+//
+// Invariant: every page is answered exactly once.
+
+import CWorkerSandbox
+internal import ClusterModel
+import Glibc
+internal import SystemSupport
+import WorkerPool
+
+/// `@unchecked Sendable`: everything mutable is touched only between `lock` and `unlock` of `condition`.
+final class ReaderCrew: @unchecked Sendable {
+    typealias Outcome = Result<PageReading, ReaderFailure>
+
+    /// A page that somebody waits for.
+    private final class Order: @unchecked Sendable {
+        let page: ReaderPage
+        let answer: CheckedContinuation<Outcome, Never>
+        /// Readable when it is cancelled.
+        let wake: CInt
+        /// Guarded by the crew's lock.
+        var isCancelled = false
+
+        init(_ page: ReaderPage, _ answer: CheckedContinuation<Outcome, Never>) {
+            self.page = page
+            self.answer = answer
+            wake = worker_wake_descriptor()
+        }
+
+        deinit { if wake >= 0 { close(wake) } }
+    }
+
+    /// Loading models takes longer than any page.
+    private static let startTime = Duration.seconds(120)
+
+    private let start: ReaderStart
+    private let limit: Int
+    private let pageTimeout: Duration
+    private let emptyPage: String
+    private let condition = MonotonicCondition()
+    private var waiting: [(id: UInt64, order: Order)] = []
+    private var reading: [UInt64: Order] = [:]
+    private var cancelled: Set<UInt64> = []
+    private var threads = 0
+    private var idle = 0
+    private var nextID: UInt64 = 0
+    private var isStopped = false
+
+    /// - Parameters:
+    ///   - limit: processes at the same time, 1 or more.
+    ///   - emptyPage: a file that the program may read, if possible `EmptyPage`.
+    init(_ start: ReaderStart, limit: Int, pageTimeout: Duration, emptyPage: String) {
+        self.start = start
+        self.limit = max(limit, 1)
+        self.pageTimeout = pageTimeout
+        self.emptyPage = emptyPage
+    }
+
+    /// Reads a page as soon as a process is free for it. Ends early when its task is cancelled.
+    func read(_ page: ReaderPage) async throws(ReaderFailure) -> PageReading {
+        let id = locked {
+            nextID += 1
+            return nextID
+        }
+        let outcome = await withTaskCancellationHandler {
+            await withCheckedContinuation { enqueue(Order(page, $0), as: id) }
+        } onCancel: {
+            cancel(id)
+        }
+        return try outcome.get()
+    }
+
+    /// Gives all pages back and ends all processes. Does not wait for them.
+    func stop() {
+        let rest = locked {
+            isStopped = true
+            for order in reading.values { Self.cancel(order) }
+            defer { waiting = [] }
+            condition.broadcast()
+            return waiting
+        }
+        for (_, order) in rest { order.answer.resume(returning: .failure(Self.givenUp)) }
+    }
+
+    private static let givenUp = ReaderFailure(.cancelled, "given up")
+
+    private func enqueue(_ order: Order, as id: UInt64) {
+        let isRefused = locked {
+            if isStopped || cancelled.remove(id) != nil { return true }
+            waiting.append((id, order))
+            if waiting.count > idle, threads < limit {
+                threads += 1
+                OSThread.start("reader") { self.work() }
+            } else {
+                condition.signal()
+            }
+            return false
+        }
+        if isRefused { order.answer.resume(returning: .failure(Self.givenUp)) }
+    }
+
+    private func cancel(_ id: UInt64) {
+        let given = locked { () -> Order? in
+            if let index = waiting.firstIndex(where: { $0.id == id }) { return waiting.remove(at: index).order }
+            if let order = reading[id] { Self.cancel(order) } else { cancelled.insert(id) }
+            return nil
+        }
+        given?.answer.resume(returning: .failure(Self.givenUp))
+    }
+
+    /// Inside the lock.
+    private static func cancel(_ order: Order) {
+        order.isCancelled = true
+        var one: UInt64 = 1
+        _ = write(order.wake, &one, 8)
+    }
+
+    // MARK: A process's thread
+
+    private func work() {
+        var process: ReaderProcess?
+        while let (id, order) = next() {
+            let outcome = read(order, &process)
+            locked {
+                reading[id] = nil
+                // A cancellation that came too late is forgotten.
+                cancelled.remove(id)
+            }
+            order.answer.resume(returning: outcome)
+        }
+        _ = process?.bury()
+    }
+
+    /// The next page; nil when none has come for a while: then this thread counts no more.
+    private func next() -> (UInt64, Order)? {
+        condition.lock()
+        defer { condition.unlock() }
+        let end = ContinuousClock.now + start.idleTime
+        idle += 1
+        defer { idle -= 1 }
+        while waiting.isEmpty {
+            if isStopped || !condition.wait(until: end), waiting.isEmpty {
+                threads -= 1
+                return nil
+            }
+        }
+        let (id, order) = waiting.removeFirst()
+        reading[id] = order
+        return (id, order)
+    }
+
+    private func read(_ order: Order, _ process: inout ReaderProcess?) -> Outcome {
+        // The second process finds out whether the first one died of the page.
+        for isLast in [false, true] {
+            do throws(ReaderFailure) {
+                let running = if let process { process } else { try ReaderProcess(start) }
+                process = running
+                let answer = try ask(running, order.page, for: order)
+                if case .line(let line) = answer {
+                    return .success(try ReaderProtocol.reading(line, number: running.requestCount))
+                }
+                process = nil
+                let failure = failure(answer, of: running)
+                if isLast || failure.kind != .crashed { return .failure(failure) }
+                process = try startAgain(for: order)
+            } catch {
+                // Out of step with its answers, it cannot be asked again.
+                if error.kind == .badAnswer {
+                    _ = process?.bury()
+                    process = nil
+                }
+                return .failure(error)
+            }
+        }
+        return .failure(Self.givenUp)
+    }
+
+    private func ask(
+        _ process: ReaderProcess, _ page: ReaderPage, for order: Order
+    ) throws(ReaderFailure) -> ReaderProcess.Answer {
+        let patience = process.hasAnswered ? pageTimeout : pageTimeout + Self.startTime
+        let answer = try process.ask(
+            page, by: (MonotonicClock.now + patience).nanoseconds, wake: order.wake,
+            isCancelled: { locked { order.isCancelled } })
+        if case .line = answer { process.hasAnswered = true }
+        return answer
+    }
+
+    /// A process in place of one that died. Throws when it cannot read an empty page either.
+    private func startAgain(for order: Order) throws(ReaderFailure) -> ReaderProcess {
+        let process = try ReaderProcess(start)
+        let answer = try ask(process, ReaderPage(path: emptyPage), for: order)
+        if case .line = answer { return process }
+        let failure = failure(answer, of: process)
+        guard failure.kind != .cancelled else { throw failure }
+        throw ReaderFailure(.unusable, "it does not start, or reads no page: \(failure.message)", isOfReader: true)
+    }
+
+    /// Ends a process that has not answered, and says why it did not.
+    private func failure(_ answer: ReaderProcess.Answer, of process: ReaderProcess) -> ReaderFailure {
+        switch answer {
+        case .line, .cancelled:
+            _ = process.bury()
+            return Self.givenUp
+        case .timeout:
+            _ = process.bury()
+            return ReaderFailure(.timeout, "the page was not read within \(Int(pageTimeout.inSeconds)) s")
+        case .tooMuchMemory(let byteCount):
+            _ = process.bury()
+            return ReaderFailure(.crashed, "the reader took \(byteCount >> 20) MiB of memory for the page")
+        case .tooLong:
+            _ = process.bury()
+            return ReaderFailure(.badAnswer, "an answer of more than \(ReaderLimits.answerByteCount >> 20) MiB")
+        case .ended:
+            return ReaderFailure(
+                .crashed, "the reader exited while processing the page (\(process.bury(patience: .seconds(2))))")
+        }
+    }
+
+    private func locked<Value>(_ body: () -> Value) -> Value {
+        condition.lock()
+        defer { condition.unlock() }
+        return body()
+    }
+}

@@ -1,0 +1,259 @@
+// One reader of this node: asks its program or server, keeps what was paid for, and leaves it alone while it cannot read.
+//
+//     working ──cannot read any page──▶ resting ──its time is over──▶ working
+//
+// Whoever has pages waits while it rests: they are given to other nodes, or stay pending.
+
+internal import ClusterModel
+import FoundationEssentials
+import Glibc
+internal import ObjectStorage
+import Synchronization
+
+/// What a reader has done since the node started.
+package struct ReaderFigures: Hashable, Sendable {
+    /// Pages that it has read, and those of which it found no text.
+    package var pageCount = 0
+    package var failedCount = 0
+    /// Pages that it reads now.
+    package var runningCount = 0
+    /// What it has cost on this machine since it was first used, in millionths of a dollar.
+    package var spentMicros = 0
+    /// Why no page is given to it now; nil while it works.
+    package var trouble: String?
+}
+
+package final class SecondReader: Sendable {
+    private enum Source: Sendable {
+        case crew(ReaderCrew)
+        case endpoint(EndpointReader)
+        /// Its description cannot be used.
+        case unusable(ReaderFailure)
+    }
+
+    private struct State {
+        var figures = ReaderFigures()
+        var restsUntil: ContinuousClock.Instant?
+        /// Why it rests, or did last; nil since it has read a page.
+        var trouble: ReaderFailure?
+        /// Failures of the reader, not of a page, in a row.
+        var failures = 0
+        /// Pages at which it has failed, by the names of their answers.
+        var suspects: [String: Suspect] = [:]
+    }
+
+    private struct Suspect {
+        /// Failures at the page while the reader worked.
+        var failures = 0
+        /// Pages that had been read when it failed last.
+        var pageCount = 0
+    }
+
+    private static let rest = Duration.seconds(15)
+    private static let longestRest = Duration.seconds(300)
+    /// A page at which it fails so often while it works is given up.
+    private static let blamingFailures = 3
+    /// Answers between two looks for old ones.
+    private static let tidyInterval = 1_000
+
+    package let definition: ReaderDefinition
+    private let source: Source
+    private let spending: SpendingBook
+    private let shelf: AnswerShelf?
+    private let now: @Sendable () -> ContinuousClock.Instant
+    /// Of as many pages as it reads at the same time.
+    private let turns: EndpointGates
+    private let state = Mutex(State())
+
+    /// - Parameters:
+    ///   - directory: where it keeps what it has cost, and answers; nil keeps nothing.
+    ///   - emptyPage: a file with `EmptyPage` that its program may read.
+    package convenience init(
+        _ definition: ReaderDefinition, directory: String?, emptyPage: String = "/dev/null",
+        conditions: EndpointConditions = EndpointConditions()
+    ) {
+        let source: Source
+        switch definition.access {
+        case .command where definition.parallelCount < 1:
+            source = .unusable(
+                ReaderFailure(.unusable, "there is not enough memory for it alongside the workers", isOfReader: true))
+        case .command(let command): source = .crew(Self.crew(ReaderStart(command), definition, emptyPage))
+        case .endpoint(let endpoint):
+            source =
+                EndpointReader(definition, endpoint, conditions).map { .endpoint($0) }
+                ?? .unusable(
+                    ReaderFailure(.unusable, "\(endpoint.url) is not an http:// or https:// URL", isOfReader: true))
+        }
+        self.init(definition, source, directory: directory, now: conditions.retry.now)
+    }
+
+    /// With a program that is started in another way than by the node's binary.
+    package convenience init(_ definition: ReaderDefinition, start: ReaderStart, directory: String?) {
+        self.init(definition, .crew(Self.crew(start, definition, "/dev/null")), directory: directory, now: { .now })
+    }
+
+    private init(
+        _ definition: ReaderDefinition, _ source: Source, directory: String?,
+        now: @escaping @Sendable () -> ContinuousClock.Instant
+    ) {
+        self.definition = definition
+        self.source = source
+        self.now = now
+        turns = EndpointGates(limit: max(definition.parallelCount, 1))
+        shelf = directory.map { AnswerShelf(directory: "\($0)/\(definition.name).answers") }
+        spending = SpendingBook(
+            file: directory.map { "\($0)/\(definition.name).spent" }, limit: definition.spendingLimit)
+    }
+
+    private static func crew(_ start: ReaderStart, _ definition: ReaderDefinition, _ emptyPage: String) -> ReaderCrew {
+        ReaderCrew(
+            start, limit: definition.parallelCount, pageTimeout: definition.pageTimeout, emptyPage: emptyPage)
+    }
+
+    package var figures: ReaderFigures {
+        var figures = state.withLock { $0.figures }
+        figures.spentMicros = spending.micros
+        figures.trouble = (refusal ?? state.withLock { $0.trouble })?.text
+        return figures
+    }
+
+    /// Whether pages may be given to it now.
+    package var isWorking: Bool { refusal == nil }
+
+    /// Why no page may be given to it now; nil while it works.
+    private var refusal: ReaderFailure? {
+        if case .unusable(let failure) = source { return failure }
+        if spending.isAtLimit { return Self.atLimit }
+        return state.withLock { state in
+            guard let end = state.restsUntil, end > now() else { return nil }
+            return state.trouble
+        }
+    }
+
+    private static let atLimit = ReaderFailure(
+        .spent, "the spending limit is reached ([readers] spending_limit)", isOfReader: true)
+
+    /// The text of a page. Ends early when its task is cancelled.
+    package func read(_ page: ReaderPage) async throws(ReaderFailure) -> PageReading {
+        let name = await shelf?.name(of: page, askedBy: fingerprint)
+        if let name, let known = await shelf?.answer(name, for: page.job) {
+            var reading = try known.get()
+            if let payer = reading.payer, payer != page.owner { reading.costMicros = 0 }
+            return reading
+        }
+        // A page that waits for its turn has not begun: its time has not, and nobody has paid for it.
+        guard let turn = await turns.enter(definition.name) else { throw ReaderFailure(.cancelled, "given up") }
+        defer { withExtendedLifetime(turn) {} }
+        if let refusal { throw refusal }
+        state.withLock { $0.figures.runningCount += 1 }
+        let began = now()
+        var outcome = await ask(page)
+        let milliseconds = Int(clamping: (now() - began).nanoseconds / 1_000_000)
+        switch outcome {
+        case .success(var reading):
+            (reading.milliseconds, reading.payer) = (milliseconds, page.owner)
+            outcome = .success(reading)
+        case .failure(var failure):
+            if failure.isOfReader, let name, await isOfPage(failure, name) {
+                failure = ReaderFailure(failure.kind, "repeated failures on this page only: \(failure.message)")
+            }
+            failure.milliseconds = milliseconds
+            outcome = .failure(failure)
+        }
+        note(outcome)
+        if let shelf, let name, outcome.isFinal {
+            await shelf.keep(outcome, as: name, for: page.job)
+            if case .success = outcome, figures.pageCount % Self.tidyInterval == 1 { await shelf.tidy() }
+        }
+        return try outcome.get()
+    }
+
+    /// Whether the reader works, and fails at this page each time: else the page would wait for ever, and others with it.
+    private func isOfPage(_ failure: ReaderFailure, _ name: String) async -> Bool {
+        guard failure.mayBeOfPage else { return false }
+        var works = state.withLock { state in
+            state.suspects[name].map { $0.pageCount < state.figures.pageCount } ?? false
+        }
+        if !works, case .endpoint(let reader) = source { works = (try? await reader.check()) != nil }
+        return state.withLock { state in
+            if state.suspects.count >= ReaderLimits.suspectCount { state.suspects = [:] }
+            state.suspects[name, default: Suspect()].pageCount = state.figures.pageCount
+            if works { state.suspects[name, default: Suspect()].failures += 1 }
+            return state.suspects[name, default: Suspect()].failures >= Self.blamingFailures
+        }
+    }
+
+    /// Finds out whether it could read a page; throws why not. Starts no program.
+    package func check() async throws(ReaderFailure) {
+        switch source {
+        case .endpoint(let reader): try await reader.check()
+        case .unusable(let failure): throw failure
+        case .crew:
+            // Whether it starts is found out with the first page.
+            guard case .command(let command) = definition.access, let program = command.arguments.first,
+                access(program, X_OK) == 0
+            else {
+                throw ReaderFailure(.unusable, "its program does not exist, or is not executable", isOfReader: true)
+            }
+        }
+    }
+
+    /// Gives back what it reads, and ends its processes.
+    package func stop() { if case .crew(let crew) = source { crew.stop() } }
+
+    /// All that decides an answer besides the page.
+    private var fingerprint: String {
+        switch definition.access {
+        case .command(let command): command.arguments.joined(separator: "\n")
+        case .endpoint(let endpoint):
+            "\(endpoint.url)\n\(endpoint.model)\n\(endpoint.answerTokenCount)\n\(endpoint.prompt)"
+        }
+    }
+
+    private func ask(_ page: ReaderPage) async -> Result<PageReading, ReaderFailure> {
+        do throws(ReaderFailure) {
+            switch source {
+            case .unusable(let failure): throw failure
+            case .endpoint(let reader): return .success(try await reader.read(page) { spending.add($0) })
+            case .crew(let crew):
+                var reading = try await crew.read(page)
+                reading.costMicros = definition.price.micros()
+                spending.add(reading.costMicros)
+                return .success(reading)
+            }
+        } catch {
+            return .failure(error)
+        }
+    }
+
+    private func note(_ outcome: Result<PageReading, ReaderFailure>) {
+        let now = now()
+        state.withLock { state in
+            state.figures.runningCount -= 1
+            guard case .failure(let failure) = outcome else {
+                state.figures.pageCount += 1
+                (state.failures, state.restsUntil, state.trouble) = (0, nil, nil)
+                return
+            }
+            guard failure.kind != .cancelled else { return }
+            guard failure.isOfReader else {
+                state.figures.failedCount += 1
+                return
+            }
+            state.failures += 1
+            let rest = min(Self.rest * (1 << min(state.failures - 1, 5)), Self.longestRest)
+            state.restsUntil = now + max(rest, failure.wait ?? .zero)
+            state.trouble = failure
+        }
+    }
+}
+
+extension Result<PageReading, ReaderFailure> {
+    /// Whether the page needs no other answer: it was read, or will not be.
+    fileprivate var isFinal: Bool {
+        switch self {
+        case .success: true
+        case .failure(let failure): !failure.isOfReader && failure.kind != .cancelled
+        }
+    }
+}

@@ -1,0 +1,50 @@
+// In a worker: which pages of a job are to be read again, and what of Tesseract's reading a second text has to agree with.
+
+import ClusterModel
+import FoundationEssentials
+import OCR
+import Readers
+
+struct DoubtfulPages {
+    /// As the output `words` has it.
+    private struct Word: Decodable {
+        let text: String
+        let confidence: Float
+    }
+
+    /// What is to be recognised: the words are needed, whether somebody wants them or not.
+    let profile: Profile
+    private let keepsWords: Bool
+
+    init(_ wanted: Profile) {
+        keepsWords = wanted.outputs.contains(.words)
+        var profile = wanted
+        profile.outputs = Profile.Output.allCases.filter { wanted.outputs.contains($0) || $0 == .words }
+        self.profile = profile
+    }
+
+    /// Marks the pages that are to be read again, and leaves out what nobody has asked for.
+    func mark(_ recognition: inout Recognition) {
+        let output = recognition.outputs.first { $0.kind == .words }
+        if !keepsWords { recognition.outputs.removeAll { $0.kind == .words } }
+        // A line for each page, also for one that could not be read.
+        var lines = (output?.bytes ?? []).split(separator: UInt8(ascii: "\n"))[...]
+        for index in recognition.pages.indices {
+            let words = lines.popFirst().flatMap { try? JSONDecoder().decode([Word].self, from: Data($0)) } ?? []
+            let read = words.map { FirstWord(text: $0.text, confidence: $0.confidence) }
+            let page = recognition.pages[index]
+            guard !page.isEmpty, !page.notes.isUnread, TextChoice.isDoubtful(read) else { continue }
+            recognition.pages[index].notes.doubt = PageDoubt(certainWords: TextChoice.certain(read))
+        }
+    }
+}
+
+extension JobResult {
+    /// Whether a first reading has pages that a second reader should see. What the worker tells is the mean of words, not of
+    /// letters: whoever reads the page again looks more closely.
+    package var isDoubtful: Bool {
+        pages.contains { page in
+            page.confidence.map { $0 < TextChoice.doubtfulConfidence } ?? page.notes.hasUnreadInk
+        }
+    }
+}

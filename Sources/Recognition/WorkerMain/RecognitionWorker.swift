@@ -1,0 +1,98 @@
+// The recogniser that a worker process of this product runs.
+
+import ClusterModel
+import OCR
+import WorkerPool
+import Readers
+import Wire
+
+/// Recognises with Tesseract and encodes the result as the ledger stores it.
+package struct RecognitionWorker: WorkerRecogniser {
+    private let recogniser: Recogniser
+    private let node: NodeID
+
+    private let pageDeadline: Duration
+    package private(set) var engine: EngineReport
+
+    /// Made inside the sandbox; loads models as jobs ask for them.
+    ///
+    /// - Parameter fastEngineOff: what `prepare` answered.
+    package init(_ hello: WorkerHello, node: NodeID, fastEngineOff: String?) {
+        recogniser = Recogniser(tessdata: hello.tessdata, bestTessdata: hello.bestTessdata)
+        if let reason = fastEngineOff ?? recogniser.startFastEngine(language: hello.language) {
+            engine = .library(because: reason)
+        } else {
+            engine = .fast(networks: FastEngine.instructions)
+        }
+        pageDeadline = hello.softDeadlineMs == 0 ? .seconds(86_400) : .milliseconds(Int64(hello.softDeadlineMs))
+        self.node = node
+    }
+
+    /// What the sandbox would forbid. Call it in the worker process, before the sandbox closes.
+    ///
+    /// - Returns: why the fast functions cannot be used; nil if they can be tried.
+    package static func prepare(_ hello: WorkerHello) -> String? {
+        Recogniser.exitWhenOutOfMemory()
+        Recogniser.openDebugOutput()
+        return hello.fastEngineOff ?? FastEngine.prepare()
+    }
+
+    package var loadedLanguages: [String] { recogniser.loadedLanguages }
+
+    package mutating func recognise(
+        image: UnsafeRawBufferPointer, request: WorkerRequest
+    ) throws(Failure) -> StoredResult {
+        guard engine.isFast else { return try read(image, request) }
+        FastEngine.use(request.engine != .library)
+        let started = ProcessorClock.now
+        let result = try read(image, request)
+        // The library's own functions may take ten times as long; a page's time must not run out for a comparison.
+        guard request.engine == .both, started.duration(to: ProcessorClock.now) * 20 < pageDeadline else {
+            return result
+        }
+        FastEngine.use(false)
+        // What they cannot do is no difference.
+        guard let expected = try? read(image, request, isSecond: true), expected.digest != result.digest else {
+            return result
+        }
+        engine = .library(because: "it read a page differently")
+        request.progress.engineDiffers("result \(result.digest.hex) instead of \(expected.digest.hex)")
+        return expected
+    }
+
+    /// - Parameter isSecond: the node was told of the file's pages; each of them begins once more.
+    private func read(
+        _ image: UnsafeRawBufferPointer, _ request: WorkerRequest, isSecond: Bool = false
+    ) throws(Failure) -> StoredResult {
+        let started = ContinuousClock.now
+        let limits = RecognitionLimits(
+            maximumPixels: request.limits.pixels, maximumBytes: request.limits.bytes,
+            maximumPages: request.limits.pages, maximumSidePixels: request.limits.side, pageDeadline: pageDeadline)
+        let doubts = request.profile.reader == nil ? nil : DoubtfulPages(request.profile)
+        var recognition = try recogniser.recognise(
+            image: image, language: request.language, profile: doubts?.profile ?? request.profile,
+            pages: request.pages, limits: limits,
+            tolerance: PageTolerance(
+                isRepeated: request.isRepeated,
+                lostPages: Dictionary(
+                    request.lostPages.map { ($0.number, $0.failure) }, uniquingKeysWith: { first, _ in first })),
+            narrow: { pageCount in
+                if !isSecond, PageSplit.isSplit(pageCount: pageCount) { request.progress.counted(pageCount) }
+                return PageSplit.firstPart(pageCount: pageCount)
+            }, pageBegins: { request.progress.pageStarted($0 + (isSecond ? request.limits.pages : 0)) },
+            picture: doubts == nil || isSecond ? nil : { request.progress.picture(of: $0, $1) })
+        doubts?.mark(&recognition)
+        let result = JobResult(
+            pages: recognition.pages, sourceSHA256: recognition.sourceSHA256, engine: recognition.engine,
+            models: recognition.models,
+            profileDigest: ProfileDigest.digest(of: request.profile, language: request.language), node: node,
+            milliseconds: Int(clamping: (ContinuousClock.now - started).nanoseconds / 1_000_000),
+            filePageCount: recognition.pages.count < recognition.pageCount ? recognition.pageCount : nil,
+            outputs: recognition.outputs, candidates: recognition.candidates)
+        do throws(ResultCodecError) {
+            return try ResultCodec.encode(result)
+        } catch {
+            throw Failure(.tooManyBytes, "the result cannot be stored: \(error.description)")
+        }
+    }
+}

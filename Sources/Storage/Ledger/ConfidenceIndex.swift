@@ -1,0 +1,317 @@
+// How well the pages of each result were read, in a file of its own that can be deleted at any time.
+//
+// The ledger keeps results as bytes. This index has a row for each result with words, so that nobody has to read them all to say how
+// many pages are poor, and which. It follows the ledger by the numbers of the results, in bounded steps. A record has one row: a
+// newer result takes the place of the older. Rows whose result has gone without a newer one (the job is to be done again, its
+// shard went to another node) are found by going round, which is done only when results have gone.
+
+import ClusterModel
+import CSQLite
+import Glibc
+import SQLite
+import Synchronization
+
+/// What a result says of its pages.
+package struct PageRating: Hashable, Sendable {
+    /// Pages whose confidence is below `Limits.poorConfidence`.
+    package let poorCount: Int
+    /// The confidence of the worst page, 0...100.
+    package let lowest: Float
+
+    package init(poorCount: Int, lowest: Float) {
+        self.poorCount = poorCount
+        self.lowest = lowest
+    }
+}
+
+/// The confidence of the results of a data directory. Calls block: not for the cooperative pool.
+package final class ConfidenceIndex: Sendable {
+    private let reader: LedgerReader
+    private let layout: ShardLayout
+    private let rate: @Sendable ([UInt8]) -> PageRating?
+    private let state: Mutex<State>
+
+    private struct State {
+        let connection: SQLConnection
+        /// Poor pages; no cell for none.
+        var counts: [ShardCell: Int] = [:]
+        /// The last record that was looked at on the way round; nil between two rounds.
+        var place: Int64?
+        /// Results that had gone when the present round began, and when the last complete one did.
+        var goneAtStart: Int64 = 0
+        var goneBefore: Int64 = -1
+    }
+
+    /// Shape of the tables: `PRAGMA user_version`. Another one is made anew.
+    private static let version = 1
+    /// Bodies that one step has in memory.
+    private static let stepByteCount = 8 << 20
+    private static let stepCount = 200
+    /// Rows that are looked at in one step of a round.
+    private static let roundCount = 1_000
+
+    /// Opens the index of the reader's directory; a missing, foreign or damaged one is made anew, empty.
+    ///
+    /// - Parameters:
+    ///   - node: the ledger's identity; an index of another ledger is dropped.
+    ///   - rate: what the body of a result says; nil where it has no words.
+    package init(
+        reader: LedgerReader, node: NodeID, layout: ShardLayout, rate: @escaping @Sendable ([UInt8]) -> PageRating?
+    ) throws(LedgerError) {
+        self.reader = reader
+        self.layout = layout
+        self.rate = rate
+        let path = DataDirectory.confidencePath(in: reader.directory)
+        let next = try reader.resultFigures().next
+        let opened: State
+        do throws(LedgerError) {
+            opened = try Self.open(path, node, nextResult: next)
+        } catch {
+            guard [.corrupt, .other, .invalid].contains(error.kind) else { throw error }
+            SearchFile.remove(path)
+            opened = try Self.open(path, node, nextResult: next)
+        }
+        state = Mutex(opened)
+    }
+
+    /// Throws `invalid` for an index that is of no use.
+    private static func open(_ path: String, _ node: NodeID, nextResult: Int64) throws(LedgerError) -> State {
+        try DataDirectory.makePrivateFile(path)
+        let connection = try SQLConnection(path: path)
+        try connection.execute("PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA cache_size = -4096;")
+        if try connection.integer("SELECT count(*) FROM sqlite_schema") == 0 {
+            try connection.execute(
+                """
+                BEGIN IMMEDIATE;
+                CREATE TABLE source(node BLOB NOT NULL, last_result INTEGER NOT NULL) STRICT;
+                -- Poor pages, and the confidence of the worst one in thousandths.
+                CREATE TABLE rated(
+                    record INTEGER PRIMARY KEY, result INTEGER NOT NULL, batch INTEGER NOT NULL, shard INTEGER NOT NULL,
+                    poor INTEGER NOT NULL, lowest INTEGER NOT NULL) STRICT;
+                PRAGMA user_version = \(version);
+                """)
+            let insert = try connection.prepare("INSERT INTO source(node, last_result) VALUES (?, 0)")
+            insert.bind(1, node.bits)
+            try insert.run()
+            try connection.execute("COMMIT")
+            return State(connection: connection)
+        }
+        guard try connection.integer("PRAGMA user_version") == Int64(version) else {
+            throw .invalid("the index of confidence has a different schema")
+        }
+        let query = try connection.prepare("SELECT node, last_result FROM source")
+        // Behind the ledger's end: a backup of the ledger was put in its place.
+        guard try query.step(), query.bits(0) == node.bits, query.integer(1) < nextResult else {
+            throw .invalid("the index of confidence belongs to another ledger")
+        }
+        query.reset()
+        var counts: [ShardCell: Int] = [:]
+        let sums = try connection.prepare(
+            "SELECT batch, shard, sum(poor) FROM rated WHERE poor > 0 GROUP BY batch, shard")
+        while try sums.step() {
+            counts[ShardCell(batch: Int(sums.integer(0)), shard: Int(sums.integer(1)))] = pages(sums.integer(2))
+        }
+        return State(connection: connection, counts: counts)
+    }
+
+    // MARK: Keeping up
+
+    /// Takes what is new into the index, for as long as it may.
+    ///
+    /// - Returns: whether every result is in it.
+    package func catchUp(within patience: Duration) throws(LedgerError) -> Bool {
+        let end = ContinuousClock.now + patience
+        while ContinuousClock.now < end {
+            if try update(limit: Self.stepCount) < Self.stepCount { return true }
+        }
+        return false
+    }
+
+    /// Takes up to `limit` results that are new since the last call into the index, and goes on with a round when there are no
+    /// more. Returns how many were taken.
+    package func update(limit: Int) throws(LedgerError) -> Int {
+        let outcome = state.withLock { state in
+            Result { () throws(LedgerError) -> Int in
+                let count = try take(&state, limit)
+                if count < limit { try goRound(&state) }
+                return count
+            }
+        }
+        return try outcome.get()
+    }
+
+    private func take(_ state: inout State, _ limit: Int) throws(LedgerError) -> Int {
+        let connection = state.connection
+        let last = try connection.integer("SELECT last_result FROM source") ?? 0
+        let results = try reader.resultsAfter(id: last, limit: limit, byteLimit: Self.stepByteCount)
+        guard let end = results.last else { return 0 }
+        var counts = state.counts
+        try connection.transaction { () throws(LedgerError) in
+            let insert = try connection.prepare("INSERT INTO rated VALUES (?, ?, ?, ?, ?, ?)")
+            for result in results {
+                try Self.remove(record: result.sequence, connection, &counts)
+                guard let rating = rate(result.result.body) else { continue }
+                let cell = ShardCell(batch: Int(result.batchRow), shard: layout.shard(of: result.record.key).rawValue)
+                insert.bind(1, result.sequence)
+                insert.bind(2, result.id)
+                insert.bind(3, cell.batch)
+                insert.bind(4, cell.shard)
+                insert.bind(5, rating.poorCount)
+                insert.bind(6, Self.thousandths(rating.lowest))
+                try insert.run()
+                if rating.poorCount > 0 { counts[cell, default: 0] += rating.poorCount }
+            }
+            let note = try connection.prepare("UPDATE source SET last_result = ?")
+            note.bind(1, end.id)
+            try note.run()
+        }
+        state.counts = counts
+        // A step may end early because its results are large: there are more.
+        guard results.count < limit else { return limit }
+        return try reader.lastResultID() > end.id ? limit : results.count
+    }
+
+    private static func remove(
+        record: Int64, _ connection: SQLConnection, _ counts: inout [ShardCell: Int]
+    ) throws(LedgerError) {
+        let delete = try connection.prepare("DELETE FROM rated WHERE record = ? RETURNING batch, shard, poor")
+        delete.bind(1, record)
+        while try delete.step() {
+            let cell = ShardCell(batch: Int(delete.integer(0)), shard: Int(delete.integer(1)))
+            let left = counts[cell, default: 0] - pages(delete.integer(2))
+            counts[cell] = left > 0 ? left : nil
+        }
+    }
+
+    /// A number of pages as it stands in the file, which may be damaged.
+    private static func pages(_ number: Int64) -> Int { Int(min(max(number, 0), 1 << 40)) }
+
+    private static func thousandths(_ confidence: Float) -> Int {
+        Int((min(max(confidence, 0), 100) * 1_000).rounded())
+    }
+
+    /// Looks at the next rows of a round, where results have gone since the last one.
+    private func goRound(_ state: inout State) throws(LedgerError) {
+        let figures = try reader.resultFigures()
+        if state.place == nil {
+            guard figures.gone != state.goneBefore else { return }
+            state.place = 0
+            state.goneAtStart = figures.gone
+        }
+        let connection = state.connection
+        let query = try connection.prepare("SELECT record, result FROM rated WHERE record > ? ORDER BY record LIMIT ?")
+        query.bind(1, state.place ?? 0)
+        query.bind(2, Self.roundCount)
+        var rows: [(record: Int64, result: Int64)] = []
+        while try query.step() { rows.append((query.integer(0), query.integer(1))) }
+        let present = try reader.presentResults(of: rows.map(\.result))
+        let gone = rows.filter { !present.contains($0.result) }
+        if !gone.isEmpty {
+            var counts = state.counts
+            try connection.transaction { () throws(LedgerError) in
+                for row in gone { try Self.remove(record: row.record, connection, &counts) }
+            }
+            state.counts = counts
+        }
+        if rows.count == Self.roundCount {
+            state.place = rows.last?.record
+        } else {
+            state.place = nil
+            state.goneBefore = state.goneAtStart
+        }
+    }
+
+    // MARK: Asking
+
+    /// Pages below `Limits.poorConfidence` by batch, of some shards; no batch that has none.
+    package func poorPages(shards: ShardSet) throws(LedgerError) -> [BatchID: Int] {
+        let counts = state.withLock { $0.counts }
+        guard !counts.isEmpty else { return [:] }
+        let batches = try reader.batchesByRow()
+        var pages: [BatchID: Int] = [:]
+        for (cell, count) in counts where Self.has(shards, cell.shard) && batches.indices.contains(cell.batch - 1) {
+            pages[batches[cell.batch - 1], default: 0] += count
+        }
+        return pages
+    }
+
+    /// The file may be damaged: any number may stand there.
+    private static func has(_ shards: ShardSet, _ number: Int) -> Bool {
+        (0..<shards.layout.count).contains(number) && shards.contains(ShardIndex(number))
+    }
+
+    /// Results with words by the confidence of their worst page: how many there are from 0 to 1, from 1 to 2, … from 99 to 100.
+    ///
+    /// - Parameter batch: nil: of all but second passes.
+    package func distribution(batch: BatchID?, shards: ShardSet) throws(LedgerError) -> [UInt64] {
+        let rows = Set(try reader.liveBatchRows(batch))
+        let outcome = state.withLock { state in
+            Result { () throws(LedgerError) -> [UInt64] in
+                let query = try state.connection.prepare("SELECT batch, shard, lowest FROM rated")
+                var counts = [UInt64](repeating: 0, count: 100)
+                while try query.step() {
+                    guard rows.contains(query.integer(0)), Self.has(shards, Int(query.integer(1))) else { continue }
+                    counts[Int(min(max(query.integer(2), 0), 99_999) / 1_000)] += 1
+                }
+                return counts
+            }
+        }
+        return try outcome.get()
+    }
+
+    /// Places of records with a page below a confidence, in order of arrival, behind the given one. One of them may have another
+    /// result since, or none, or no page that is quite below.
+    ///
+    /// - Parameter batch: nil: of all but second passes.
+    package func records(
+        below confidence: Float, batch: BatchID?, shards: ShardSet, after place: Int64, limit: Int
+    ) throws(LedgerError) -> [Int64] {
+        let rows = Set(try reader.liveBatchRows(batch))
+        let outcome = state.withLock { state in
+            Result { () throws(LedgerError) -> [Int64] in
+                let query = try state.connection.prepare(
+                    "SELECT record, batch, shard FROM rated WHERE record > ? AND lowest <= ? ORDER BY record")
+                query.bind(1, place)
+                query.bind(2, Self.thousandths(confidence))
+                var found: [Int64] = []
+                while found.count < limit, try query.step() {
+                    let isWanted = rows.contains(query.integer(1)) && Self.has(shards, Int(query.integer(2)))
+                    if isWanted { found.append(query.integer(0)) }
+                }
+                return found
+            }
+        }
+        return try outcome.get()
+    }
+}
+
+extension LedgerReader {
+    /// The number that the next result gets, and how many results there were that are not there any more.
+    fileprivate func resultFigures() throws(LedgerError) -> (next: Int64, gone: Int64) {
+        try read { snapshot, names in
+            let query = try snapshot.prepare("SELECT value FROM meta WHERE name = 'next_result'")
+            guard try query.step() else { throw LedgerError.corrupt("the table meta lacks next_result") }
+            let next = query.integer(0)
+            return (next, next - 1 - Int64(names.books.reduce(0) { $0 + $1.counts.done }))
+        }
+    }
+
+    /// Those of some results that are there.
+    fileprivate func presentResults(of ids: [Int64]) throws(LedgerError) -> Set<Int64> {
+        try read { snapshot, _ in
+            let query = try snapshot.prepare("SELECT 1 FROM results WHERE id = ?")
+            var present: Set<Int64> = []
+            for id in ids {
+                query.bind(1, id)
+                if try query.step() { present.insert(id) }
+                query.reset()
+            }
+            return present
+        }
+    }
+
+    /// Batches by their rows, that of the first row first.
+    fileprivate func batchesByRow() throws(LedgerError) -> [BatchID] {
+        try read { _, names in names.books.map(\.batch.id) }
+    }
+}

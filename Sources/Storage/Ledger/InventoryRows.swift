@@ -1,0 +1,110 @@
+// The rows of `holdings` and `inventories`, as the writer and the readers share them.
+//
+// `holdings` is derived from `records` and is recounted after a crash. `inventories` has one row for each cell of a batch
+// and one for its submissions, so that a small submission rewrites little. `inventory_versions` rises with every change
+// to either, which lets readers reuse what they computed.
+
+import ClusterModel
+import SQLite
+
+/// Reads and writes the inventory tables. Batches are named by their index in the books.
+enum InventoryRows {
+    /// The `cell` of the row that holds a batch's submissions.
+    static let submissionsCell: Int = -1
+    static let holdingsQuery: String = "SELECT cell, cohorts, count, keys FROM holdings WHERE batch = ?"
+    static let inventoryQuery: String = "SELECT cell, checksum, body FROM inventories WHERE batch = ?"
+    /// SQLite has no XOR operator.
+    static let addHoldings: String = """
+        INSERT INTO holdings(batch, cell, cohorts, count, keys) VALUES (?, ?, ?, ?, ?)
+        ON CONFLICT(batch, cell, cohorts) DO UPDATE SET count = count + excluded.count,
+            keys = (keys | excluded.keys) & ~(keys & excluded.keys)
+        """
+
+    /// Runs a statement of `holdingsQuery`. A row that makes no sense is skipped, which shows as a shortfall.
+    static func holdings(_ query: SQLStatement, batch: Int) throws(LedgerError) -> Holdings {
+        var holdings = Holdings()
+        query.bind(1, batch + 1)
+        defer { query.reset() }
+        while try query.step() {
+            guard let cohorts = CohortRange(packed: UInt64(bitPattern: query.integer(1))) else { continue }
+            let tally = KeyTally(
+                count: Int(Int32(clamping: query.integer(2))), checksum: UInt64(bitPattern: query.integer(3)))
+            holdings.add(tally, to: cohorts, in: InventoryCell(rawValue: Int(query.integer(0))))
+        }
+        return holdings
+    }
+
+    /// Runs a statement of `inventoryQuery`. Throws `corrupt` for a row that does not match its checksum.
+    static func inventory(_ query: SQLStatement, batch: Int, layout: ShardLayout) throws(LedgerError) -> Inventory {
+        var inventory = Inventory()
+        query.bind(1, batch + 1)
+        defer { query.reset() }
+        while try query.step() {
+            let body = query.bytes(2)
+            guard checksum(batch: batch, body: body) == query.integer(1),
+                let part = Inventory(bytes: body, layout: layout)
+            else { throw .corrupt("the inventory of batch \(batch + 1) does not match its checksum") }
+            inventory.merge(part)
+        }
+        return inventory
+    }
+
+    static func checksum(batch: Int, body: [UInt8]) -> Int64 {
+        var sum = Checksum()
+        sum.combine(Int64(batch))
+        sum.combine(body)
+        return sum.value
+    }
+
+    /// Adds changes with a statement of `addHoldings`, in the order of the table.
+    ///
+    /// - Parameter prune: deletes one row if it counts nothing; nil if the changes only add.
+    static func add(
+        _ changes: Holdings, batch: Int, with insert: SQLStatement, prune: SQLStatement? = nil
+    ) throws(LedgerError) {
+        for (cell, held) in changes.cells.sorted(by: { $0.key < $1.key }) {
+            for group in held.groups {
+                func bindPlace(_ statement: SQLStatement) {
+                    statement.bind(1, batch + 1)
+                    statement.bind(2, cell.rawValue)
+                    statement.bind(3, Int64(bitPattern: group.cohorts.packed))
+                }
+                bindPlace(insert)
+                insert.bind(4, group.tally.count)
+                insert.bind(5, Int64(bitPattern: group.tally.checksum))
+                try insert.run()
+                guard let prune, group.tally.count < 0 else { continue }
+                bindPlace(prune)
+                try prune.run()
+            }
+        }
+    }
+
+    /// Fills the empty table `holdings` from the records of a file whose jobs have no cohorts. Call inside a transaction.
+    static func recount(_ connection: SQLConnection, layout: ShardLayout) throws(LedgerError) {
+        var counted: [Int: Holdings] = [:]
+        let rows = try connection.prepare("SELECT batch, key, first_page FROM records")
+        while try rows.step() {
+            guard let key = rows.bits(1).map(JobKey.init) else { throw .corrupt("a record has a damaged key") }
+            let pages: PageRange = rows.isNull(2) ? .all : .pages(first: 1, last: 1)
+            counted[Int(rows.integer(0)) - 1, default: Holdings()].add(
+                KeyTally(key), to: .any, in: InventoryCell(key: key, pages: pages, layout: layout))
+        }
+        let insert = try connection.prepare(addHoldings)
+        for (batch, holdings) in counted { try add(holdings, batch: batch, with: insert) }
+    }
+
+    /// Replaces the rows of `holdings` that differ from what was counted. Returns the number of such batches. Call inside
+    /// a transaction.
+    static func correct(_ counted: [Holdings], _ connection: SQLConnection) throws(LedgerError) -> Int {
+        let query = try connection.prepare(holdingsQuery)
+        let insert = try connection.prepare(addHoldings)
+        var count = 0
+        for (batch, expected) in counted.enumerated() where try holdings(query, batch: batch) != expected {
+            try connection.execute("DELETE FROM holdings WHERE batch = \(batch + 1)")
+            try add(expected, batch: batch, with: insert)
+            count += 1
+        }
+        return count
+    }
+}

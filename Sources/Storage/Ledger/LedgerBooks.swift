@@ -1,0 +1,247 @@
+// What the writer keeps in memory: batches with their counters, names behind numbers, the next free numbers.
+// A value, so that `begin` keeps a copy and `rollback` puts it back.
+
+import ClusterModel
+import SQLite
+
+/// A batch and what is known of its records.
+struct BatchBook {
+    var batch: Batch
+    var counts = OutcomeCounts()
+    var owed = 0
+    /// Keys of the batch in `origins`.
+    var origins = 0
+    /// Up to where the keys of a removed batch have been dropped from `origins`.
+    var droppedOrigins: JobKey?
+    /// The last record of a removed batch whose result and outbox entries have been deleted; not stored.
+    var detachedSequence: Int64 = 0
+    var firstSequence: Int64 = 0
+    var lastSequence: Int64 = -1
+    var isChanged = true
+}
+
+/// A cell of `counts`.
+struct ShardCell: Hashable {
+    let batch: Int
+    let shard: Int
+}
+
+struct LedgerBooks: RowNames {
+    /// Row `index + 1` of `batches`, in order of arrival.
+    var batches: [BatchBook] = []
+    var batchIndex: [BatchID: Int] = [:]
+    /// Row `index + 1` of `languages`.
+    var languages: [String] = []
+    var languageIndex: [String: Int] = [:]
+    /// Row `index + 1` of `nodes`: those to which something is owed, and those that records name.
+    var nodes: [NodeID] = []
+    var nodeIndex: [NodeID: Int] = [:]
+    /// Outbox entries to each of `nodes`.
+    var owedTo: [Int] = []
+    var nextRecord: Int64 = 1
+    var nextResult: Int64 = 1
+    var nextOwed: Int64 = 1
+    var divergentCount: Int64 = 0
+    /// Rows of `unsunk`.
+    var unsunkCount = 0
+    /// Changes of `counts` that `commit` writes.
+    var shardChanges: [ShardCell: OutcomeCounts] = [:]
+
+    init() {}
+
+    func batchID(_ row: Int64) -> BatchID? {
+        batches.indices.contains(Int(row - 1)) ? batches[Int(row - 1)].batch.id : nil
+    }
+
+    func language(_ row: Int64) -> String? {
+        languages.indices.contains(Int(row - 1)) ? languages[Int(row - 1)] : nil
+    }
+
+    func node(_ row: Int64) -> NodeID? {
+        nodes.indices.contains(Int(row - 1)) ? nodes[Int(row - 1)] : nil
+    }
+
+    /// Moves one record of a batch from one outcome to another; nil is "not there".
+    mutating func count(batch: Int, shard: ShardIndex, from old: Outcome?, to new: Outcome?) {
+        guard old != new else { return }
+        let cell = ShardCell(batch: batch, shard: shard.rawValue)
+        if let old {
+            batches[batch].counts[old] -= 1
+            shardChanges[cell, default: OutcomeCounts()][old] -= 1
+        }
+        if let new {
+            batches[batch].counts[new] += 1
+            shardChanges[cell, default: OutcomeCounts()][new] += 1
+        }
+        batches[batch].isChanged = true
+    }
+
+    /// Counts outbox entries of a batch to a node, both by index, in or out.
+    mutating func owe(batch: Int, to node: Int, by count: Int) {
+        batches[batch].owed += count
+        batches[batch].isChanged = true
+        owedTo[node] += count
+    }
+
+    mutating func noteOrigins(batch: Int, by count: Int) {
+        batches[batch].origins += count
+        batches[batch].isChanged = true
+    }
+}
+
+extension LedgerBooks {
+    /// Reads the small tables.
+    init(_ connection: SQLConnection) throws(LedgerError) {
+        let batchRows = try connection.prepare("SELECT \(BatchBook.columns), id FROM batches ORDER BY id")
+        while try batchRows.step() {
+            let book = try BatchBook(columnsOf: batchRows)
+            guard batchRows.integer(BatchBook.columnCount) == Int64(batches.count) + 1 else {
+                throw .corrupt("a row of batches is missing")
+            }
+            batchIndex[book.batch.id] = batches.count
+            batches.append(book)
+        }
+        let languageRows = try connection.prepare("SELECT specification, id FROM languages ORDER BY id")
+        while try languageRows.step() {
+            guard languageRows.integer(1) == Int64(languages.count) + 1 else {
+                throw .corrupt("a row of languages is missing")
+            }
+            languageIndex[languageRows.text(0)] = languages.count
+            languages.append(languageRows.text(0))
+        }
+        let nodeRows = try connection.prepare("SELECT node, id FROM nodes ORDER BY id")
+        while try nodeRows.step() {
+            guard let bits = nodeRows.bits(0), nodeRows.integer(1) == Int64(nodes.count) + 1 else {
+                throw .corrupt("a row of nodes is damaged")
+            }
+            nodeIndex[NodeID(bits)] = nodes.count
+            nodes.append(NodeID(bits))
+        }
+        owedTo = Array(repeating: 0, count: nodes.count)
+        let owedRows = try connection.prepare(
+            "SELECT target, count(*) FROM outbox INDEXED BY outbox_target GROUP BY target")
+        while try owedRows.step() {
+            guard nodes.indices.contains(Int(owedRows.integer(0)) - 1) else {
+                throw .corrupt("an outbox entry names a node that is not known")
+            }
+            owedTo[Int(owedRows.integer(0)) - 1] = Int(owedRows.integer(1))
+        }
+        func number(_ name: String) throws(LedgerError) -> Int64 {
+            guard let value = try connection.integer("SELECT value FROM meta WHERE name = '\(name)'") else {
+                throw .corrupt("the table meta lacks \(name)")
+            }
+            return value
+        }
+        nextRecord = try number("next_record")
+        nextResult = try number("next_result")
+        nextOwed = try number("next_owed")
+        divergentCount = try number("divergent")
+        unsunkCount = Int(try connection.integer("SELECT count(*) FROM unsunk") ?? 0)
+    }
+}
+
+extension BatchBook {
+    static let columnCount: Int32 = firstColumnCount + 5
+    static let columns = "options, " + firstColumns + ", sink, improves_name, improves_generation, creations, checksum"
+    /// Those that a file of schema version 2 has besides its options; the count includes the options.
+    static let firstColumns = """
+        name, generation, language, version, writer, created, removed,
+        pending, failed, cancelled, done, owed, first_sequence, last_sequence, origins
+        """
+    static let firstColumnCount: Int32 = 16
+
+    /// Reads the current row of a statement that selects `columns` first. Throws `corrupt` when it does not match its
+    /// checksum.
+    init(columnsOf row: SQLStatement) throws(LedgerError) {
+        try self.init(firstColumnsOf: row)
+        batch.sink = row.optionalText(16)
+        if let name = row.optionalText(17), let generation = UInt32(exactly: row.integer(18)) {
+            batch.improves = BatchID(name: name, generation: generation)
+        }
+        batch.creations = [BatchCreation](bytes: row.bytes(19)) ?? []
+        guard row.optionalInteger(Self.columnCount - 1) == checksum else {
+            throw .corrupt("batch “\(batch.id)” does not match its checksum")
+        }
+    }
+
+    /// From a statement that selects the options and `firstColumns`; without a look at the checksum.
+    init(firstColumnsOf row: SQLStatement) throws(LedgerError) {
+        let pairs: [OptionPair] = row.withBytes(0) { bytes in
+            bytes.split(separator: UInt8(ascii: "\n")).map { line in
+                let name = line.prefix { $0 != UInt8(ascii: "=") }
+                return OptionPair(
+                    String(decoding: name, as: UTF8.self),
+                    String(decoding: line.dropFirst(name.count + 1), as: UTF8.self))
+            }
+        }
+        guard let profile = Profile(pairs: pairs), let writer = row.bits(5),
+            let generation = UInt32(exactly: row.integer(2))
+        else {
+            throw .corrupt("batch “\(row.text(1))” is damaged")
+        }
+        batch = Batch(
+            id: BatchID(name: row.text(1), generation: generation), profile: profile, language: row.text(3),
+            version: UInt64(bitPattern: row.integer(4)), writer: NodeID(writer), createdSeconds: row.integer(6),
+            isRemoved: row.integer(7) != 0)
+        for (outcome, column) in zip(Outcome.allCases, Int32(8)...) { counts[outcome] = Int(row.integer(column)) }
+        owed = Int(row.integer(12))
+        firstSequence = row.integer(13)
+        lastSequence = row.integer(14)
+        origins = Int(row.integer(15))
+        isChanged = false
+    }
+
+    /// Covers every column but the counters, which follow from the rows that they count.
+    var checksum: Int64 {
+        var sum = Checksum()
+        sum.combine(batch.id.name)
+        sum.combine(Int64(batch.id.generation))
+        sum.combine(Int64(batch.profile.pageSegmentationMode))
+        sum.combine(batch.profile.dpi.map { Int64($0) })
+        sum.combine(batch.profile.outputs.map(\.rawValue).joined(separator: ","))
+        sum.combine(batch.language)
+        sum.combine(batch.version)
+        sum.combine(batch.writer.bits)
+        sum.combine(batch.createdSeconds)
+        sum.combine(Int64(batch.isRemoved ? 1 : 0))
+        sum.combine(firstSequence)
+        sum.combine(lastSequence)
+        // Nothing where there is nothing: batches that are older than these columns keep their checksums.
+        let profile = batch.profile
+        if profile.models != .fast || profile.rotatesPages || profile.deskews {
+            sum.combine("options \(profile.models.rawValue) \(profile.rotatesPages) \(profile.deskews)")
+        }
+        if profile.quality != .plain || profile.shrinks {
+            sum.combine("quality \(profile.quality.rawValue) \(profile.shrinks)")
+        }
+        if let reader = profile.reader { sum.combine("reader " + reader) }
+        for pair in profile.laterPairs { sum.combine("option \(pair.name)=\(pair.value)") }
+        if let sink = batch.sink { sum.combine("sink " + sink) }
+        if let improves = batch.improves { sum.combine("improves \(improves.generation) \(improves.name)") }
+        if !batch.creations.isEmpty { sum.combine(batch.creations.bytes) }
+        return sum.value
+    }
+
+    /// Binds the values of `columns`, then the row's number.
+    func bindAll(to statement: SQLStatement, row: Int) {
+        statement.bind(1, batch.profile.pairs.map { "\($0.name)=\($0.value)" }.joined(separator: "\n"))
+        statement.bind(2, batch.id.name)
+        statement.bind(3, Int64(batch.id.generation))
+        statement.bind(4, batch.language)
+        statement.bind(5, Int64(bitPattern: batch.version))
+        statement.bind(6, batch.writer.bits)
+        statement.bind(7, batch.createdSeconds)
+        statement.bind(8, batch.isRemoved ? 1 : 0)
+        for (outcome, index) in zip(Outcome.allCases, Int32(9)...) { statement.bind(index, counts[outcome]) }
+        statement.bind(13, owed)
+        statement.bind(14, firstSequence)
+        statement.bind(15, lastSequence)
+        statement.bind(16, origins)
+        statement.bind(17, batch.sink)
+        statement.bind(18, batch.improves?.name)
+        statement.bind(19, batch.improves.map { Int64($0.generation) })
+        if batch.creations.isEmpty { statement.bindNull(20) } else { statement.bind(20, batch.creations.bytes) }
+        statement.bind(21, checksum)
+        statement.bind(22, row)
+    }
+}

@@ -1,0 +1,26 @@
+// The ledger of a copied data directory goes to a node of its own: what only it has is not lost, and what others have too they
+// tell it (docs/operating/backup.md#copied-moved-and-restored-disks).
+
+import ClusterModel
+import Glibc
+import SQLite
+
+package enum LedgerHeir {
+    /// Puts a new, random node id into the ledger of a data directory. Records, debts and bodies stay as they are.
+    ///
+    /// Returns false when there is no ledger. Throws `locked` while a node uses the directory, `corrupt`, `diskFull`, `ioError`;
+    /// then the ledger has the id that it had.
+    package static func takeOver(directory: String) throws(LedgerError) -> Bool {
+        let dataDirectory = try DataDirectory(path: directory)
+        defer { dataDirectory.unlock() }
+        let path = DataDirectory.ledgerPath(in: directory)
+        guard access(path, F_OK) == 0 else { return false }
+        let connection = try SQLConnection(path: path, creates: false)
+        guard try LedgerIdentity(connection) != nil else { return false }
+        var random = SystemRandomNumberGenerator()
+        let update = try connection.prepare("UPDATE meta SET value = ? WHERE name = 'node_id'")
+        update.bind(1, Bits128(high: random.next(), low: random.next()))
+        try update.run()
+        return true
+    }
+}

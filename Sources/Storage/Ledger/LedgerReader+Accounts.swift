@@ -1,0 +1,97 @@
+// What this node holds of each batch, compared with what the batch must contain.
+
+import ClusterModel
+import SQLite
+import Synchronization
+
+/// Counts and accounts from one read transaction, so that the accounts vouch for exactly those counts.
+package struct LedgerAccounts: Sendable {
+    package let totals: LedgerTotals
+    /// Of every batch that is not removed.
+    package let accounts: [BatchID: BatchAccount]
+    /// Shards, asked for or not, in which jobs of some batch are missing here.
+    package let short: ShardSet
+}
+
+/// The latest account of each batch. Most batches do not change from one `status` to the next.
+final class AccountCache: Sendable {
+    struct Entry: Sendable {
+        let version: Int64
+        let batch: BatchID
+        let asked: ShardSet
+        let account: BatchAccount
+        let short: ShardSet
+        /// Oldest first, without their recipes and cursors.
+        let submissions: [SubmissionRecord]
+    }
+
+    /// By the index of the batch.
+    let entries: Mutex<[Int: Entry]> = Mutex([:])
+}
+
+extension LedgerReader {
+    /// What a batch must contain, as far as this node knows. Empty for a batch that is unknown or removed.
+    package func inventory(of batch: BatchID) throws(LedgerError) -> Inventory {
+        try read { snapshot, names in
+            guard let index = names.index[batch] else { return Inventory() }
+            let shards = try snapshot.prepare("SELECT value FROM meta WHERE name = 'shard_exponent'")
+            guard try shards.step(), (0...16).contains(shards.integer(0)) else {
+                throw LedgerError.corrupt("the table meta lacks the number of shards")
+            }
+            return try InventoryRows.inventory(
+                snapshot.prepare(InventoryRows.inventoryQuery), batch: index,
+                layout: ShardLayout(exponent: Int(shards.integer(0))))
+        }
+    }
+
+    /// `totals(shards:)` together with the accounts of the same moment.
+    package func accounts(shards: ShardSet) throws(LedgerError) -> LedgerAccounts {
+        try read { [accountCache] snapshot, names in
+            var versions: [Int: Int64] = [:]
+            let query = try snapshot.prepare("SELECT batch, version FROM inventory_versions")
+            while try query.step() { versions[Int(query.integer(0)) - 1] = query.integer(1) }
+            var accounts: [BatchID: BatchAccount] = [:]
+            var short = ShardSet(layout: shards.layout)
+            for (index, book) in names.books.enumerated() where !book.batch.isRemoved {
+                let version = versions[index] ?? 0
+                var entry = accountCache.entries.withLock { $0[index] }
+                if entry?.version != version || entry?.asked != shards {
+                    let fresh = try Self.account(
+                        of: book.batch.id, index: index, version: version, shards: shards, snapshot)
+                    accountCache.entries.withLock { $0[index] = fresh }
+                    entry = fresh
+                }
+                guard let entry else { continue }
+                accounts[book.batch.id] = entry.account
+                short.formUnion(entry.short)
+            }
+            let isAll = shards.count == shards.layout.count
+            let totals = isAll ? try Self.totals(snapshot, names) : try Self.totals(snapshot, names, shards: shards)
+            return LedgerAccounts(totals: totals, accounts: accounts, short: short)
+        }
+    }
+
+    /// The submissions of each batch as the latest `accounts` found them, oldest first, without recipes and cursors.
+    package func accountedSubmissions() -> [BatchID: [SubmissionRecord]] {
+        accountCache.entries.withLock { entries in
+            Dictionary(entries.values.map { ($0.batch, $0.submissions) }, uniquingKeysWith: { first, _ in first })
+        }
+    }
+
+    private static func account(
+        of batch: BatchID, index: Int, version: Int64, shards: ShardSet, _ snapshot: ReadSnapshot
+    ) throws(LedgerError) -> AccountCache.Entry {
+        let inventory = try InventoryRows.inventory(
+            snapshot.prepare(InventoryRows.inventoryQuery), batch: index, layout: shards.layout)
+        let holdings = try InventoryRows.holdings(snapshot.prepare(InventoryRows.holdingsQuery), batch: index)
+        var short = ShardSet(layout: shards.layout)
+        let account = BatchAccount(inventory: inventory, holdings: holdings, asked: shards, short: &short)
+        let submissions = inventory.orderedSubmissions.map { record in
+            var outline = record
+            (outline.recipe, outline.cursor) = ([], [])
+            return outline
+        }
+        return AccountCache.Entry(
+            version: version, batch: batch, asked: shards, account: account, short: short, submissions: submissions)
+    }
+}

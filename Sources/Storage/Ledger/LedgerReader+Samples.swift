@@ -1,0 +1,82 @@
+// Jobs for a sample, with memory that depends neither on the number of jobs nor on the size of the sample.
+
+import ClusterModel
+import SQLite
+
+extension LedgerReader {
+    private static let pageCount = 4_000
+
+    /// Keys of the first done jobs of some batches behind a place, in the order of samples. Fewer than `limit`: there are no
+    /// more.
+    ///
+    /// Reads every record of the batches, in short read transactions.
+    ///
+    /// - Parameter after: nil: from the first.
+    package func sampledKeys(
+        of batches: [BatchID], shards: ShardSet, after: SamplePlace? = nil, limit: Int
+    ) throws(LedgerError) -> [JobKey] {
+        var places = FirstPlaces(limit: max(1, limit), after: after)
+        for batch in batches {
+            var last: Int64 = 0
+            while let page = try doneKeys(batch, afterSequence: last) {
+                for key in page.keys where shards.contains(key) { places.add(SamplePlace(key)) }
+                last = page.lastSequence
+            }
+        }
+        return places.sorted.map(\.key)
+    }
+
+    /// Those of the done ones among the next records in order of arrival; nil when there are no more records.
+    private func doneKeys(
+        _ batch: BatchID, afterSequence: Int64
+    ) throws(LedgerError) -> (keys: [JobKey], lastSequence: Int64)? {
+        try read { snapshot, names in
+            guard let index = names.index[batch] else { return nil }
+            let query = try snapshot.prepare(
+                """
+                SELECT sequence, outcome, key FROM records
+                WHERE sequence > ? AND sequence <= ? AND +batch = ? ORDER BY sequence LIMIT ?
+                """)
+            query.bind(1, max(afterSequence, names.books[index].firstSequence - 1))
+            query.bind(2, names.books[index].lastSequence)
+            query.bind(3, index + 1)
+            query.bind(4, Self.pageCount)
+            var keys: [JobKey] = []
+            var last: Int64?
+            while try query.step() {
+                last = query.integer(0)
+                guard query.integer(1) == Int64(Outcome.done.rawValue) else { continue }
+                guard let key = query.bits(2) else { throw LedgerError.corrupt("a record has a damaged key") }
+                keys.append(JobKey(key))
+            }
+            return last.map { (keys, $0) }
+        }
+    }
+}
+
+/// The first places of a stream that is in no order.
+private struct FirstPlaces {
+    private let limit: Int
+    private let after: SamplePlace?
+    /// At most twice the limit.
+    private var kept: [SamplePlace] = []
+    /// Nothing behind it is among the first.
+    private var bound: SamplePlace?
+
+    init(limit: Int, after: SamplePlace?) {
+        self.limit = limit
+        self.after = after
+    }
+
+    var sorted: [SamplePlace] { Array(kept.sorted().prefix(limit)) }
+
+    mutating func add(_ place: SamplePlace) {
+        if let after, !(after < place) { return }
+        if let bound, !(place < bound) { return }
+        kept.append(place)
+        if kept.count == 2 * limit {
+            kept = sorted
+            bound = kept.last
+        }
+    }
+}

@@ -1,0 +1,46 @@
+// The listings and repairs that are open in any batch, read without the batches' marks.
+
+import ClusterModel
+import SQLite
+
+/// The open cluster tasks as of one read.
+package struct OpenTasks: Sendable {
+    fileprivate struct Entry: Sendable {
+        let version: Int64
+        let records: [SubmissionRecord]
+    }
+
+    fileprivate var entries: [BatchID: Entry] = [:]
+
+    package init() {}
+
+    /// In no particular order.
+    package var all: [(batch: BatchID, record: SubmissionRecord)] {
+        entries.flatMap { batch, entry in entry.records.map { (batch: batch, record: $0) } }
+    }
+}
+
+extension LedgerReader {
+    /// The open tasks of the live batches. Reads only the batches whose inventories have changed since `earlier`.
+    package func openTasks(updating earlier: OpenTasks, layout: ShardLayout) throws(LedgerError) -> OpenTasks {
+        try read { snapshot, names in
+            var versions: [Int: Int64] = [:]
+            let query = try snapshot.prepare("SELECT batch, version FROM inventory_versions")
+            while try query.step() { versions[Int(query.integer(0)) - 1] = query.integer(1) }
+            var tasks = OpenTasks()
+            for (index, book) in names.books.enumerated() where !book.batch.isRemoved {
+                guard let version = versions[index] else { continue }
+                if let known = earlier.entries[book.batch.id], known.version == version {
+                    tasks.entries[book.batch.id] = known
+                    continue
+                }
+                let row = try snapshot.prepare(
+                    InventoryRows.inventoryQuery + " AND cell = \(InventoryRows.submissionsCell)")
+                let records = try InventoryRows.inventory(row, batch: index, layout: layout).orderedSubmissions
+                tasks.entries[book.batch.id] = OpenTasks.Entry(
+                    version: version, records: records.filter { $0.state == .open && $0.kind != .client })
+            }
+            return tasks
+        }
+    }
+}

@@ -1,0 +1,160 @@
+// What each batch must contain, and what is here of it. Changes collect in memory and are written once, by `commit`.
+
+import ClusterModel
+import SQLite
+
+/// The writer's statements on the inventory tables.
+struct InventoryStatements {
+    let holdings: SQLStatement
+    let addHoldings: SQLStatement
+    let pruneHoldings: SQLStatement
+    let inventory: SQLStatement
+    let setInventory: SQLStatement
+    let dropInventory: SQLStatement
+    let raiseVersion: SQLStatement
+    let keys: SQLStatement
+
+    init(_ connection: SQLConnection) throws(LedgerError) {
+        holdings = try connection.prepare(InventoryRows.holdingsQuery)
+        addHoldings = try connection.prepare(InventoryRows.addHoldings)
+        pruneHoldings = try connection.prepare(
+            "DELETE FROM holdings WHERE batch = ? AND cell = ? AND cohorts = ? AND count = 0")
+        inventory = try connection.prepare(InventoryRows.inventoryQuery)
+        setInventory = try connection.prepare(
+            "INSERT OR REPLACE INTO inventories(batch, cell, checksum, body) VALUES (?, ?, ?, ?)")
+        dropInventory = try connection.prepare("DELETE FROM inventories WHERE batch = ?")
+        raiseVersion = try connection.prepare(
+            """
+            INSERT INTO inventory_versions(batch, version) VALUES (?, 1)
+            ON CONFLICT(batch) DO UPDATE SET version = version + 1
+            """)
+        keys = try connection.prepare(
+            """
+            SELECT key, cohorts FROM records
+            WHERE key >= ? AND key <= ? AND +batch = ? AND (first_page IS NOT NULL) = ? ORDER BY +sequence
+            """)
+    }
+}
+
+/// The inventories and holdings of recently used batches, and the changes that `commit` has to write. Keys are the
+/// batches' indexes in the books.
+struct InventoryBooks {
+    /// Batches that are kept in memory from one transaction to the next.
+    static let cachedCount: Int = 16
+
+    var inventories: [Int: Inventory] = [:]
+    var holdings: [Int: Holdings] = [:]
+    var holdingChanges: [Int: Holdings] = [:]
+    /// The values of the column `cell` whose rows must be written.
+    var changedRows: [Int: Set<Int>] = [:]
+
+    mutating func replace(_ old: Record?, with new: Record?, batch: Int, layout: ShardLayout) {
+        guard old?.cohorts != new?.cohorts else { return }
+        holdingChanges[batch, default: Holdings()].replace(old, with: new, layout: layout)
+        holdings[batch]?.replace(old, with: new, layout: layout)
+    }
+
+    /// Makes room for one more batch. What has unwritten changes stays.
+    mutating func evict() {
+        if holdings.count >= Self.cachedCount { holdings = [:] }
+        guard inventories.count >= Self.cachedCount else { return }
+        inventories = inventories.filter { [changedRows] in changedRows[$0.key] != nil }
+    }
+}
+
+extension SQLiteLedger {
+    package func inventory(of batch: BatchID) throws(LedgerError) -> Inventory {
+        try reading { () throws(LedgerError) in
+            guard let index = try loadInventory(of: batch) else { return Inventory() }
+            return inventories.inventories[index] ?? Inventory()
+        }
+    }
+
+    package func merge(_ update: Inventory, into batch: BatchID) throws(LedgerError) -> Inventory {
+        try writing { () throws(LedgerError) in
+            guard let index = try loadInventory(of: batch) else { return Inventory() }
+            let changed = inventories.inventories[index, default: Inventory()].merge(update)
+            guard !changed.isEmpty else { return changed }
+            inventories.changedRows[index, default: []].formUnion(changed.cells.keys.lazy.map(\.rawValue))
+            if changed.hasSubmissions { inventories.changedRows[index]?.insert(InventoryRows.submissionsCell) }
+            return changed
+        }
+    }
+
+    /// Brings the inventory of a live batch into memory. Returns the batch's index; nil if it is unknown or removed.
+    private func loadInventory(of batch: BatchID) throws(LedgerError) -> Int? {
+        guard let index = books.batchIndex[batch], !books.batches[index].batch.isRemoved else { return nil }
+        guard inventories.inventories[index] == nil else { return index }
+        inventories.evict()
+        let query = statements.inventories.inventory
+        inventories.inventories[index] = try InventoryRows.inventory(query, batch: index, layout: layout)
+        return index
+    }
+
+    package func holdings(of batch: BatchID) throws(LedgerError) -> Holdings {
+        try reading { () throws(LedgerError) in
+            guard let index = books.batchIndex[batch] else { return Holdings() }
+            if let known = inventories.holdings[index] { return known }
+            var holdings = try InventoryRows.holdings(statements.inventories.holdings, batch: index)
+            for (cell, changes) in inventories.holdingChanges[index]?.cells ?? [:] {
+                for group in changes.groups { holdings.add(group.tally, to: group.cohorts, in: cell) }
+            }
+            inventories.evict()
+            inventories.holdings[index] = holdings
+            return holdings
+        }
+    }
+
+    package func keys(of batch: BatchID, in cell: InventoryCell) throws(LedgerError) -> [HeldKey] {
+        try reading { () throws(LedgerError) in
+            guard let index = books.batchIndex[batch] else { return [] }
+            let query = statements.inventories.keys
+            query.bind(1, layout.keyRange(shard: cell.shard, bucket: 0).lowerBound.bits)
+            query.bind(2, layout.keyRange(shard: cell.shard, bucket: ShardLayout.bucketCount - 1).upperBound.bits)
+            query.bind(3, index + 1)
+            query.bind(4, cell.holdsParts ? 1 : 0)
+            defer { query.reset() }
+            var keys: [HeldKey] = []
+            while try query.step() {
+                guard let bits = query.bits(0), let cohorts = CohortRange(packed: UInt64(bitPattern: query.integer(1)))
+                else { throw .corrupt("a record of batch \(index + 1) is damaged") }
+                keys.append(HeldKey(key: JobKey(bits), cohorts: cohorts))
+            }
+            return keys
+        }
+    }
+
+    /// Forgets the inventory of a batch that was removed.
+    func dropInventory(of index: Int) throws(LedgerError) {
+        statements.inventories.dropInventory.bind(1, index + 1)
+        try statements.inventories.dropInventory.run()
+        inventories.inventories[index] = nil
+        inventories.changedRows[index] = []
+    }
+
+    /// Writes what the transaction changed.
+    func flushInventories() throws(LedgerError) {
+        let statements = statements.inventories
+        for index in Set(inventories.holdingChanges.keys).union(inventories.changedRows.keys).sorted() {
+            if let changes = inventories.holdingChanges[index] {
+                try InventoryRows.add(
+                    changes, batch: index, with: statements.addHoldings, prune: statements.pruneHoldings)
+            }
+            let inventory = inventories.inventories[index] ?? Inventory()
+            for row in (inventories.changedRows[index] ?? []).sorted() {
+                let cell = InventoryCell(rawValue: row)
+                let isSubmissions = row == InventoryRows.submissionsCell
+                let body = (isSubmissions ? inventory.submissionsOnly : Inventory(cells: [cell: inventory[cell]])).bytes
+                statements.setInventory.bind(1, index + 1)
+                statements.setInventory.bind(2, row)
+                statements.setInventory.bind(3, InventoryRows.checksum(batch: index, body: body))
+                statements.setInventory.bind(4, body)
+                try statements.setInventory.run()
+            }
+            statements.raiseVersion.bind(1, index + 1)
+            try statements.raiseVersion.run()
+        }
+        inventories.holdingChanges = [:]
+        inventories.changedRows = [:]
+    }
+}

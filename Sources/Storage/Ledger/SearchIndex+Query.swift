@@ -1,0 +1,220 @@
+// Searches in the full-text index: candidates from the index, hits from the ledger.
+//
+// A word that is in half of all texts has more matches than can be ranked while somebody waits. So the newest
+// `candidateCount` matches (of the wanted batch and shards) are ranked, and no more are looked at.
+
+import ClusterModel
+import SQLite
+import SearchWords
+
+/// One job whose text matches.
+package struct SearchHit: Hashable, Sendable {
+    package let record: Record
+    /// The page of the file that matches best, from 1.
+    package let page: Int
+    /// Pages of the whole file.
+    package let pageCount: Int
+    /// A few words around the first match, on one page; matches between U+0002 and U+0003.
+    package let snippet: String
+}
+
+/// The connection of searches, with tables of its own for what is asked and what is shown.
+struct SearchQuestions {
+    let connection: SQLConnection
+
+    init(_ path: String) throws(LedgerError) {
+        connection = try SearchFile.connect(path)
+        // Questions are read as the texts of this file were.
+        let version = SearchFile.Version(rawValue: try connection.integer("PRAGMA user_version") ?? 0) ?? .words
+        try connection.execute(
+            """
+            PRAGMA cache_size = -16384; PRAGMA temp_store = MEMORY;
+            CREATE VIRTUAL TABLE temp.hit USING fts5(text, tokenize = '\(version.tokenizer)');
+            CREATE TABLE temp.wanted_batches(id INTEGER PRIMARY KEY);
+            CREATE TABLE temp.wanted_shards(id INTEGER PRIMARY KEY);
+            """)
+        try connection.addSampledRanking()
+    }
+}
+
+extension SearchIndex {
+    /// Matches that are ranked.
+    private static let candidateCount = 10_000
+    /// Searches wait for each other. A word takes a fraction of a second; `a*` is thousands of words.
+    package static let longestSearch = Duration.seconds(10)
+    /// Hits that are read from the ledger at once.
+    private static let readCount = 50
+
+    /// Jobs whose text matches, best first among the newest.
+    ///
+    /// - Parameters:
+    ///   - query: FTS5's syntax (`fox AND "brown dog" NOT cat*`); what is none is taken as words that all must occur.
+    ///   - batch: nil for all batches but second passes.
+    ///   - shards: only jobs of these; nil for all that are here.
+    ///   - patience: for the index's part of the answer.
+    ///
+    /// Throws `invalid` when that takes longer.
+    package func search(
+        _ query: String, batch: BatchID?, limit: Int, shards: ShardSet? = nil, patience: Duration = longestSearch
+    ) throws(LedgerError) -> [SearchHit] {
+        let batches = try reader.liveBatchRows(batch)
+        return try ask { questions throws(LedgerError) in
+            let connection = questions.connection
+            guard let pattern = try Self.pattern(query, connection) else { return [] }
+            let deadline = ContinuousClock.now + patience
+            let candidates: [Int64]
+            do throws(LedgerError) {
+                candidates = try connection.until(deadline) { () throws(LedgerError) in
+                    try Self.candidates(connection, pattern, batches, shards, limit)
+                }
+            } catch {
+                guard error.kind == .other, .now >= deadline else { throw error }
+                throw LedgerError(
+                    .invalid,
+                    "the search timed out after \(Int(patience / .seconds(1))) s: too many words match",
+                    hint: "use more letters before each *")
+            }
+            return try hits(connection, pattern, candidates, limit)
+        }
+    }
+
+    /// The query itself where FTS5 understands it, else its words in quotes; nil where there is no word.
+    private static func pattern(_ query: String, _ connection: SQLConnection) throws(LedgerError) -> String? {
+        let words = query.split { $0.isWhitespace || $0 == "\0" }
+        guard !words.isEmpty else { return nil }
+        let probe = try connection.prepare("SELECT 1 FROM temp.hit WHERE hit MATCH ? LIMIT 1")
+        probe.bind(1, query)
+        do throws(LedgerError) {
+            try probe.run()
+            return query
+        } catch {
+            // SQLite has no code of its own for a query that does not parse.
+            guard error.kind == .other else { throw error }
+            return words.map { "\"\($0.split(separator: "\"").joined(separator: " "))\"" }.joined(separator: " ")
+        }
+    }
+
+    /// Rows of results that match, best first.
+    private static func candidates(
+        _ connection: SQLConnection, _ pattern: String, _ batches: [Int64], _ shards: ShardSet?, _ limit: Int
+    ) throws(LedgerError) -> [Int64] {
+        try connection.execute("DELETE FROM temp.wanted_batches; DELETE FROM temp.wanted_shards")
+        let addBatch = try connection.prepare("INSERT INTO temp.wanted_batches VALUES (?)")
+        for batch in batches {
+            addBatch.bind(1, batch)
+            try addBatch.run()
+        }
+        var isWantedShard = ""
+        // All shards are the usual case of a node alone.
+        if let shards, shards.count < shards.layout.count {
+            let addShard = try connection.prepare("INSERT INTO temp.wanted_shards VALUES (?)")
+            for shard in shards.shards {
+                addShard.bind(1, shard.rawValue)
+                try addShard.run()
+            }
+            let shift = SearchFile.rangeBitCount - shards.layout.exponent
+            isWantedShard = "AND (d.range >> \(shift)) IN temp.wanted_shards"
+        }
+        // Matches of other batches that are newer or older are not even looked at: in a large index they are most.
+        var ends: [Int64] = []
+        for direction in ["ASC", "DESC"] {
+            let end = try connection.integer(
+                "SELECT id FROM documents WHERE batch IN temp.wanted_batches ORDER BY id \(direction) LIMIT 1")
+            guard let end else { return [] }
+            ends.append(end)
+        }
+        let query = try connection.prepare(
+            """
+            SELECT id FROM (
+                SELECT d.id AS id, \(SQLConnection.rankingFunction)(words) AS score
+                FROM words CROSS JOIN documents d ON d.id = words.rowid
+                WHERE words MATCH ? AND words.rowid BETWEEN \(ends[0]) AND \(ends[1])
+                    AND d.batch IN temp.wanted_batches \(isWantedShard)
+                ORDER BY words.rowid DESC LIMIT \(max(candidateCount, limit)))
+            ORDER BY score, id DESC
+            """)
+        query.bind(1, pattern)
+        var candidates: [Int64] = []
+        while try query.step() { candidates.append(query.integer(0)) }
+        return candidates
+    }
+
+    /// The first candidates that the ledger still has, with what is shown of them.
+    private func hits(
+        _ connection: SQLConnection, _ pattern: String, _ candidates: [Int64], _ limit: Int
+    ) throws(LedgerError) -> [SearchHit] {
+        var hits: [SearchHit] = []
+        var rest = candidates[...]
+        while hits.count < limit, !rest.isEmpty {
+            let rows = rest.prefix(min(Self.readCount, limit - hits.count))
+            rest = rest.dropFirst(rows.count)
+            for found in try reader.results(ids: Array(rows)) {
+                guard let text = text(found.result.body),
+                    let (index, snippet) = try Self.snippet(connection, text.pages, pattern)
+                else { continue }
+                var page = index + 1
+                if case .pages(let first, _) = found.record.specification.pages { page = first + index }
+                hits.append(
+                    SearchHit(
+                        record: found.record, page: page, pageCount: text.filePageCount ?? text.pages.count,
+                        snippet: snippet))
+            }
+        }
+        return hits
+    }
+
+    /// The page that matches best, from 0, and its words around the match; nil where nothing matches.
+    private static func snippet(
+        _ connection: SQLConnection, _ pages: [String], _ pattern: String
+    ) throws(LedgerError) -> (page: Int, text: String)? {
+        // Undoing is cheaper than deleting.
+        try connection.execute("BEGIN")
+        defer { try? connection.execute("ROLLBACK") }
+        let insert = try connection.prepare("INSERT INTO temp.hit(rowid, text) VALUES (?, ?)")
+        for (index, page) in pages.enumerated() where !page.isEmpty {
+            insert.bind(1, index)
+            insert.bind(2, page)
+            try insert.run()
+        }
+        let best = try connection.prepare(
+            """
+            SELECT rowid, snippet(hit, 0, char(2), char(3), '…', ?) FROM temp.hit WHERE hit MATCH ?
+            ORDER BY rank LIMIT 1
+            """)
+        best.bind(1, Script.isUnspaced(pages) ? snippetCharacterCount : snippetWordCount)
+        best.bind(2, pattern)
+        if try best.step() {
+            defer { best.reset() }
+            return (Int(best.integer(0)), best.text(1))
+        }
+        guard pages.count > 1 else { return nil }
+        // The words are on several pages: that with most of them is named.
+        insert.bind(1, pages.count)
+        insert.bind(2, pages.joined(separator: "\u{0C}"))
+        try insert.run()
+        let all = try connection.prepare("SELECT highlight(hit, 0, char(2), char(3)) FROM temp.hit WHERE hit MATCH ?")
+        all.bind(1, pattern)
+        guard try all.step() else { return nil }
+        defer { all.reset() }
+        let marked = all.text(0).split(separator: "\u{0C}", omittingEmptySubsequences: false)
+        let counts = marked.map { page in page.utf8.count { $0 == 2 } }
+        guard let most = counts.max(), most > 0, let page = counts.firstIndex(of: most) else { return nil }
+        return (page, wordsAroundMark(marked[page]))
+    }
+
+    /// A piece of a text around its first marked word.
+    private static func wordsAroundMark(_ text: Substring) -> String {
+        let isUnspaced = Script.isUnspaced([String(text)])
+        let words = isUnspaced ? text.map { Substring(String($0)) } : text.split(whereSeparator: \.isWhitespace)
+        let count = isUnspaced ? snippetCharacterCount : snippetWordCount
+        let marked = words.firstIndex { $0.unicodeScalars.contains("\u{2}") } ?? 0
+        let first = max(0, marked - count / 3)
+        let last = min(words.count, first + count)
+        let piece = words[first..<last].joined(separator: isUnspaced ? "" : " ")
+        return (first > 0 ? "…" : "") + piece + (last < words.count ? "…" : "")
+    }
+
+    private static let snippetWordCount = 12
+    /// Where no spaces part the words.
+    private static let snippetCharacterCount = 40
+}

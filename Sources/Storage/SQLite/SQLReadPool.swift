@@ -1,0 +1,38 @@
+// A few read-only connections to one database, for any thread.
+
+import ClusterModel
+import Dispatch
+import Synchronization
+
+/// Lends connections for one read transaction each. Calls block.
+package final class SQLReadPool: Sendable {
+    /// `@unchecked Sendable`: a connection is either idle here or lent to one thread.
+    private struct Idle: @unchecked Sendable { let connection: SQLConnection }
+
+    private let path: String
+    private let idle: Mutex<[Idle]> = Mutex([])
+    private let seats: DispatchSemaphore
+
+    /// Throws when the file is not a database. Further connections, up to `limit`, are opened on demand.
+    package init(path: String, limit: Int) throws(LedgerError) {
+        self.path = path
+        seats = DispatchSemaphore(value: limit)
+        _ = try read { connection throws(LedgerError) in try connection.integer("SELECT count(*) FROM sqlite_schema") }
+    }
+
+    /// Runs `body` on one snapshot of the database. Its statements must not outlive the call.
+    package func read<Value>(_ body: (SQLConnection) throws(LedgerError) -> Value) throws(LedgerError) -> Value {
+        seats.wait()
+        defer { seats.signal() }
+        let spare: Idle? = idle.withLock { $0.popLast() }
+        let lent: Idle =
+            if let spare { spare } else { Idle(connection: try SQLConnection(path: path, isReadOnly: true)) }
+        try lent.connection.cached("BEGIN").run()
+        defer {
+            try? lent.connection.cached("ROLLBACK").run()
+            // A transaction that stayed open would show the past, and keep the writer from emptying its log.
+            if !lent.connection.isInTransaction { idle.withLock { $0.append(lent) } }
+        }
+        return try body(lent.connection)
+    }
+}

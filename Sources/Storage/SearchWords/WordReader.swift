@@ -1,0 +1,187 @@
+// Finds the words of a text: the one rule that the node's index and the databases of exports share.
+//
+// A word that is parted at a line's end is one word. In scripts without spaces each character comes by itself, and says
+// whether it belongs to the one before it.
+
+import SystemSupport
+
+/// A word as it stands in an index. One value is used for all words of a text.
+struct FoundWord {
+    /// Folded: "strasse", "muller".
+    var folded: [UInt8] = []
+    /// The same with ä as ae, and so on: "mueller". Empty where there is nothing of that kind.
+    var spelledOut: [UInt8] = []
+    /// Whether it has signs that are read with the letter before them.
+    var hasMarks = false
+    /// Where lines end within it: lengths of both forms.
+    var lineEnds: [(folded: Int, spelledOut: Int)] = []
+    /// Its bytes in the text.
+    var place = 0..<0
+
+    fileprivate mutating func begin() {
+        folded.removeAll(keepingCapacity: true)
+        spelledOut.removeAll(keepingCapacity: true)
+        lineEnds.removeAll(keepingCapacity: true)
+        hasMarks = false
+    }
+
+    /// Adds a letter whose folded form begins at `start`.
+    fileprivate mutating func spell(_ value: UInt32, from start: Int) {
+        if let spelled = CharacterTable.spelledOut(value) {
+            if spelledOut.isEmpty { spelledOut += folded[..<start] }
+            spelled.withUTF8Buffer { spelledOut.append(contentsOf: $0) }
+        } else if !spelledOut.isEmpty {
+            spelledOut += folded[start...]
+        }
+    }
+
+    fileprivate mutating func endLine() {
+        lineEnds.append((folded.count, spelledOut.isEmpty ? folded.count : spelledOut.count))
+    }
+}
+
+/// Takes the words of a text in their order.
+protocol WordTaker {
+    mutating func take(_ word: FoundWord)
+    /// - Parameters:
+    ///   - character: folded, with the marks that are read with it.
+    ///   - place: its bytes in the text.
+    ///   - continues: whether nothing but the end of a line, or a space that means nothing, is between it and the
+    ///     last one.
+    mutating func take(character: [UInt8], place: Range<Int>, continues: Bool)
+}
+
+/// Reads the words of UTF-8 text. What is none ends a word.
+struct WordReader {
+    private let text: UnsafeBufferPointer<UInt8>
+    private let table = CharacterTable.shared
+    private var position = 0
+    /// Whether the next character without spaces belongs to the last one.
+    private var continues = false
+    private var wasHangul = false
+
+    /// Spaces and line ends between the parts of a word.
+    private static let longestGap = 64
+    /// Hyphens as they are printed and recognised, those of black letter among them.
+    private static let hyphens: Set<UInt32> = [0x2D, 0x3D, 0xAC, 0xAD, 0x2010, 0x2011, 0x2E17]
+
+    private init(_ text: UnsafeBufferPointer<UInt8>) { self.text = text }
+
+    static func read<Taker: WordTaker>(_ text: UnsafeBufferPointer<UInt8>, _ taker: inout Taker) {
+        var reader = WordReader(text)
+        var word = FoundWord()
+        while reader.position < text.count {
+            let (value, count) = reader.character(at: reader.position)
+            switch reader.table.kind(value) {
+            case .separator:
+                reader.passSeparator(value)
+                reader.position += count
+            case .ignored, .mark: reader.position += count
+            case .letter:
+                reader.readWord(&word)
+                reader.continues = false
+                taker.take(word)
+            case .unspaced:
+                if reader.wasHangul != CharacterTable.isHangul(value) {
+                    reader.wasHangul.toggle()
+                    reader.continues = false
+                }
+                let start = reader.position
+                reader.readCharacter(&word.folded)
+                taker.take(character: word.folded, place: start..<reader.position, continues: reader.continues)
+                reader.continues = true
+            }
+        }
+    }
+
+    /// The character that begins at a byte, and its length; what is no UTF-8 is a separator of one byte.
+    private func character(at index: Int) -> (value: UInt32, count: Int) {
+        let first = UInt32(text[index])
+        if first < 0x80 { return (first, 1) }
+        let count = first >= 0xF0 ? 4 : first >= 0xE0 ? 3 : 2
+        guard (0xC2...0xF4).contains(first), index + count <= text.count else { return (0, 1) }
+        var value = first & (0x7F >> UInt32(count))
+        for offset in 1..<count {
+            let next = UInt32(text[index + offset])
+            guard next & 0xC0 == 0x80 else { return (0, 1) }
+            value = value << 6 | next & 0x3F
+        }
+        return (value, count)
+    }
+
+    private mutating func passSeparator(_ value: UInt32) {
+        switch value {
+        case 0x0A, 0x0D: break  // Lines end within words.
+        // Spaces between such characters are the recogniser's, not the author's; but Korean parts words by them.
+        case 0x09, 0x20, 0x200B, 0x3000: if wasHangul { continues = false }
+        default: continues = false
+        }
+    }
+
+    private mutating func readWord(_ word: inout FoundWord) {
+        word.begin()
+        let start = position
+        var end = position
+        var lastLetter: UInt32 = 0
+        reading: while position < text.count {
+            var (value, count) = character(at: position)
+            if position + count < text.count, text[position + count] == 0xCC,
+                let composed = CharacterTable.composed(value, character(at: position + count).value)
+            {
+                value = composed
+                count += 2
+            }
+            let before = word.folded.count
+            switch table.read(value, into: &word.folded) {
+            case .separator where Self.hyphens.contains(value), .ignored where Self.hyphens.contains(value):
+                if let next = continuation(after: position + count, last: lastLetter) {
+                    word.endLine()
+                    position = next
+                    continue reading
+                }
+                // A soft hyphen within a line is none.
+                if value != 0xAD { break reading }
+            case .separator: break reading
+            case .unspaced:
+                word.folded.removeSubrange(before...)
+                break reading
+            case .ignored: break
+            case .mark:
+                word.hasMarks = true
+                word.spell(value, from: before)
+            case .letter:
+                lastLetter = value
+                word.spell(value, from: before)
+            }
+            position += count
+            end = position
+        }
+        word.place = start..<end
+    }
+
+    /// Where a word goes on whose line ends behind a hyphen: at a small letter, or a capital one after another. So
+    /// "1914-" and "Anglo-" stay what they are.
+    private func continuation(after hyphen: Int, last: UInt32) -> Int? {
+        guard let last = Unicode.Scalar(last), last.properties.isAlphabetic else { return nil }
+        var index = hyphen
+        var lineCount = 0
+        while index < min(text.count, hyphen + Self.longestGap), [0x20, 0x09, 0x0A, 0x0D].contains(text[index]) {
+            if text[index] == 0x0A { lineCount += 1 }
+            index += 1
+        }
+        guard lineCount > 0, index < text.count, let next = Unicode.Scalar(character(at: index).value),
+            table.kind(next.value) == .letter
+        else { return nil }
+        return next.properties.isLowercase || next.properties.isUppercase && last.properties.isUppercase ? index : nil
+    }
+
+    /// A character of a script without spaces, with its marks.
+    private mutating func readCharacter(_ form: inout [UInt8]) {
+        form.removeAll(keepingCapacity: true)
+        repeat {
+            let (value, count) = character(at: position)
+            _ = table.read(value, into: &form)
+            position += count
+        } while position < text.count && [.mark, .ignored].contains(table.kind(character(at: position).value))
+    }
+}
