@@ -15,7 +15,8 @@ endif
 BUILD = SWIFT_DETERMINISTIC_HASHING=1 $(SWIFT) build --build-system native
 # Products by name: without one Swift builds the tools of all packages as well, Google's protoc among them, twice the work.
 # The commit for --version enters at link time, so a new commit recompiles nothing.
-RELEASE = $(BUILD) -c release -Xlinker "$$(scripts/commit-object.sh)" $(RELEASE_FLAGS)
+# Line tables are all that a backtrace needs, and take much less time than full debug information.
+RELEASE = $(BUILD) -c release -Xswiftc -gline-tables-only -Xcc -gline-tables-only -Xlinker "$$(scripts/commit-object.sh)" $(RELEASE_FLAGS)
 # Tests and checks share one debug build: the same command, so that nothing is built twice. Every program that a test
 # starts comes with it.
 DEBUG = $(BUILD) --product ocr-clusterPackageTests
@@ -73,9 +74,12 @@ samples: packages-samples ## regenerate the sample scans and the test images
 build: toolchain packages-build ## the release binary, .build/release/node
 	$(RELEASE) --product node
 
+# Packed relocations save 3 MB. They need glibc 2.36.
+PACKED = $(if $(shell getconf GNU_LIBC_VERSION | awk -F'[ .]' '$$2 > 2 || $$3 >= 36'),-Xlinker -z -Xlinker pack-relative-relocs)
+
 # With the runtime inside, Swift exports every symbol of the program: 9 MB of tables that nobody reads.
 package: toolchain packages-package ## packages for machines without Swift, in dist/
-	$(RELEASE) --static-swift-stdlib -Xlinker --no-export-dynamic --product node
+	$(RELEASE) --static-swift-stdlib -Xlinker --no-export-dynamic $(PACKED) --product node
 	@packaging/build-package.sh
 
 test-package: packages-package ## use the package of dist/ in a fresh Debian; needs root

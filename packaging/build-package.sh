@@ -92,7 +92,7 @@ install -D -m 644 "$here/debian/lintian-overrides" "$usr/share/lintian/overrides
 find "$stage" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
 name=ocr-cluster-$version-linux-$arch
 tar -C "$usr" --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" \
-    --transform "s|^\./|$name/|;s|^\.$|$name|" -cf - . | zstd -q -f -19 -o "$dist/$name.tar.zst"
+    --transform "s|^\./|$name/|;s|^\.$|$name|" -cf - . | zstd -q -f -12 -o "$dist/$name.tar.zst"
 zstd -q -f -9 "$work/ocr-node.debug" -o "$dist/$name.debug.zst"
 
 # dpkg-shlibdeps reads a source package's control file.
