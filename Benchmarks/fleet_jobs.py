@@ -34,7 +34,8 @@ RELEASE = "a85e940"
 IDLE_TARGET, JOB_TARGET, REMOVAL_TARGET = 1 / 5, 1 / 3, 3
 PSS_TARGET_BYTES = 40_000_000
 #: After a cluster has formed, its nodes still finish gossip and close connections for a while.
-SETTLE_SECONDS = 10
+# The streams and connections of the joins close after 45 and 60 s without use; until then a cluster is not idle.
+SETTLE_SECONDS = 120
 #: On two cores, the jobs of the large row take longer than the usual limit of a command.
 LARGE_LIMIT_FACTOR = 2
 
@@ -62,7 +63,7 @@ def idle_cost(settings: Settings, count: int, binary: str) -> float:
     # The release saturates two cores when idle, and its `status` then never reports a complete cluster.
     is_ours = binary == product_binary(settings, "node")
     with Fleet(binary, count, settings.limit_seconds, awaits_status=is_ours) as fleet:
-        time.sleep(SETTLE_SECONDS)
+        time.sleep(size(settings, "SETTLE_SECONDS", SETTLE_SECONDS, 5))
         begin, before = time.monotonic(), fleet.cpu_seconds()
         time.sleep(size(settings, "IDLE_SECONDS", 60, 5))
         fleet.check_alive()
