@@ -100,6 +100,8 @@ if as stranger ocr-node status >/dev/null 2>&1; then fail "everybody is answered
 has address 127.0.0.1:7400 || fail "the lone node is not on loopback"
 sandbox() { ocr-node status --json "$@" | grep -o '"sandbox":"[^"]*"'; }
 ocr-node start --detach --data-dir /srv/free --listen 127.0.0.1:7401 >/dev/null
+# A node reports its sandbox only after its first worker has started.
+soon sandbox --data-dir /srv/free >/dev/null || fail "the second node reports no sandbox"
 [[ "$(sandbox)" == *seccomp* && "$(sandbox)" == "$(sandbox --data-dir /srv/free)" ]] ||
     fail "the service's workers are less confined than others: $(sandbox)"
 kill "$(cat /srv/free/lock)"
