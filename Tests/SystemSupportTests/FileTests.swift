@@ -38,6 +38,15 @@ import Testing
         #expect(try text("key") == "first" && FileStatus(folder + "/key")?.permissions == 0o600)
     }
 
+    @Test func `a listing that fails after the folder was opened is an error`() throws {
+        // The kernel opens this folder of a zombie, and then refuses to read it.
+        let child = try SpawnedProcess("/bin/true", arguments: ["true"], output: nil, errors: nil)
+        defer { _ = child.wait() }
+        var information = siginfo_t()
+        try #require(waitid(P_PID, id_t(child.id), &information, WEXITED | WNOWAIT) == 0)
+        #expect(throws: Errno.self) { try Files.names(in: "/proc/\(child.id)/net") }
+    }
+
     @Test func `a child gets only the given environment, and its status is kept`() throws {
         let (child, output) = try SpawnedProcess.piping(
             "/bin/sh", arguments: ["sh", "-c", "echo $A$HOME; exit 7"], environment: ["A": "1"])

@@ -33,13 +33,18 @@ package enum Files {
         guard let stream = opendir(folder) else { throw .latest }
         defer { closedir(stream) }
         var names: [String] = []
-        while let entry = readdir(stream) {
+        while true {
+            // Only errno tells a failed read from the end of the folder.
+            errno = 0
+            guard let entry = readdir(stream) else {
+                if errno != 0 { throw .latest }
+                return names
+            }
             let name: String = withUnsafeBytes(of: &entry.pointee.d_name) { bytes in
                 String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
             }
             if name != ".", name != ".." { names.append(name) }
         }
-        return names
     }
 
     /// Creates a folder and its missing parents. Only the folder itself gets `permissions`.
