@@ -229,16 +229,7 @@ package final class Spool: Sendable {
     }
 
     private static func names(in directory: String) throws(SpoolRefusal) -> [String] {
-        guard let stream = opendir(directory) else { throw systemError("read \(directory)") }
-        defer { closedir(stream) }
-        var names: [String] = []
-        while let entry = readdir(stream) {
-            names.append(
-                withUnsafeBytes(of: &entry.pointee.d_name) { bytes in
-                    String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
-                })
-        }
-        return names
+        do { return try Files.names(in: directory) } catch { throw systemError("read \(directory)", error.rawValue) }
     }
 
     static func systemError(_ what: String, _ code: CInt = errno) -> SpoolRefusal {

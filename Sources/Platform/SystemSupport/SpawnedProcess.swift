@@ -77,6 +77,7 @@ package final class SpawnedProcess: Sendable {
     /// Waits for the end; nil if the program still runs after that time.
     package func exitStatus(within patience: Duration) async throws -> Int32? {
         let end: ContinuousClock.Instant = .now + patience
+        // Polled, because `waitid` has no timeout and cannot be cancelled.
         while exitStatus == nil, .now < end { try await Task.sleep(for: Self.pollInterval) }
         return exitStatus
     }

@@ -96,16 +96,9 @@ package final class DataDirectory: Sendable {
 
     /// Removes what exports of an earlier run left when it was killed.
     func removeLeftovers() {
-        guard let stream = opendir(path) else { return }
-        defer { closedir(stream) }
-        var names: [String] = []
-        while let entry = readdir(stream) {
-            let name = withUnsafeBytes(of: &entry.pointee.d_name) { bytes in
-                String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
-            }
-            if name.hasPrefix(Self.exportPrefix) { names.append(name) }
+        for name in (try? Files.names(in: path)) ?? [] where name.hasPrefix(Self.exportPrefix) {
+            unlink(path + "/" + name)
         }
-        for name in names { unlink(path + "/" + name) }
     }
 
     /// Makes `<prefix><n>` in the directory, with the first number from 1 on that is free, and returns its path.

@@ -37,7 +37,7 @@ extension OperationContext {
 
 /// One attempt at an export.
 ///
-/// `@unchecked Sendable`: used by one task at a time.
+/// `@unchecked Sendable`: gRPC's response handler captures it, but `readRecords` awaits each call before the next.
 private final class ExportReception: RecordConsumer, @unchecked Sendable {
     private let request: ExportRequest
     private let context: OperationContext

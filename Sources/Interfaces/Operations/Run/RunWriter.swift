@@ -8,7 +8,7 @@ import Wire
 
 /// Writes what has ended, and sums up the last pass.
 ///
-/// `@unchecked Sendable`: used by one task at a time.
+/// `@unchecked Sendable`: gRPC's response handler captures it, but `readRecords` awaits each call before the next.
 final class RunWriter: RecordConsumer, @unchecked Sendable {
     private enum Target {
         case folder(DocumentFolder)
