@@ -19,7 +19,7 @@ let leptonica: LinkerSetting = .linkedLibrary("leptonica")
 /// What browsers load from a node; Sources/Interfaces/Dashboard/Serving/StaticFile.swift gives them out.
 let webFiles = [
     "shell.html", "login.html", "style.css", "icon.svg", "main.js", "dom.js", "ask.js", "overview.js", "batch.js",
-    "page.js", "lists.js", "nodes.js", "review.js",
+    "page.js", "lists.js", "nodes.js", "review.js", "chart.js", "files.js", "upload.js", "viewer.js",
 ]
 
 /// The libraries of each package that targets use.
@@ -36,6 +36,7 @@ let products: [String: [String]] = [
     "swift-http-types": ["HTTPTypes"],
     "swift-log": ["Logging"],
     "swift-nio": ["NIOCore", "NIOHTTP1", "NIOPosix", "NIOTLS"],
+    "swift-nio-extras": ["NIOHTTPTypes"],
     "swift-nio-ssl": ["NIOSSL"],
     "swift-protobuf": ["SwiftProtobuf"],
     "swift-service-lifecycle": ["ServiceLifecycle"],
@@ -84,6 +85,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-system.git", exact: "1.8.1"),
         .package(url: "https://github.com/apple/swift-log.git", exact: "1.16.2"),
         .package(url: "https://github.com/apple/swift-nio.git", exact: "2.101.2"),
+        .package(url: "https://github.com/apple/swift-nio-extras.git", exact: "1.35.2"),
         .package(url: "https://github.com/apple/swift-nio-ssl.git", exact: "2.37.6"),
         .package(url: "https://github.com/apple/swift-crypto.git", exact: "4.5.2"),
         .package(url: "https://github.com/apple/swift-asn1.git", exact: "1.7.4"),
@@ -244,16 +246,18 @@ let package = Package(
             "Sources/Interfaces/Operations",
             uses:
                 """
-                CloudMetadata ClusterConfiguration ClusterModel Dashboard GRPCCore GRPCNIOTransportHTTP2 NodeCluster
-                NodeEngine NodeServices NodeSupport OCR ObjectStorage Readers Reports Results Submission
-                SystemPackage SystemSupport Transport Wire WorkerPool
+                AsyncHTTPClient CloudMetadata ClusterConfiguration ClusterModel Dashboard GRPCCore GRPCNIOTransportHTTP2
+                ImageSources NIOCore NIOHTTP1 NIOSSL NodeCluster NodeEngine NodeServices NodeSupport OCR ObjectStorage
+                Readers Reports Results Submission SystemPackage SystemSupport Transport Wire WorkerPool
                 """),
         library(
             "Sources/Interfaces/NodeWeb",
             uses:
                 """
-                ClusterModel Dashboard GRPCCore GRPCNIOTransportHTTP2 ImageSources Logging NodeEngine NodeRuntime
-                NodeServices NodeSupport Operations Reports Results SystemPackage SystemSupport Wire WorkerPool
+                ClusterConfiguration ClusterModel Crypto Dashboard GRPCCore GRPCNIOTransportHTTP2 HTTPTypes Hummingbird
+                HummingbirdCore ImageSources Logging NIOCore NIOHTTPTypes NodeCluster NodeEngine NodeRuntime NodeServices
+                NodeSupport ObjectStorage Operations Reports Results Submission SwiftProtobuf SystemPackage SystemSupport
+                Wire WorkerPool
                 """),
         program(
             "Sources/Interfaces/node",

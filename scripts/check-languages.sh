@@ -28,7 +28,7 @@ if is_there shellcheck "shell scripts are"; then
 fi
 
 mapfile -d '' -t python < <(files -name '*.py')
-modules=(Benchmarks Benchmarks/tests Sources/Recognition/Readers/Paddle Tests/Deployment)
+modules=(Benchmarks Benchmarks/tests Sources/Recognition/Readers/Paddle Tests/API Tests/Deployment)
 
 if is_there ruff "the style of Python is"; then
     # Dashes and times signs in texts are meant as they are.
@@ -45,7 +45,7 @@ if is_there mypy "the types of Python are"; then
 strict = True
 python_version = 3.11
 mypy_path = $(IFS=: && echo "${modules[*]}")
-[mypy-boto3.*,cfnlint.*,cv2.*,moto.*,numpy.*,PIL.*,rapidocr.*,tesserocr.*,yaml.*]
+[mypy-boto3.*,cfnlint.*,cv2.*,moto.*,numpy.*,PIL.*,rapidocr.*,requests.*,tesserocr.*,yaml.*]
 follow_imports = skip
 ignore_missing_imports = True
 END

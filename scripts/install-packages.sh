@@ -75,7 +75,7 @@ finish() {
     if [ "$group" = bench-membership ]; then unpack serf serf "its side is not measured"; fi
     if [ "$group" = test ]; then
         unpack prometheus promtool "the tests of metrics and alerts cannot run"
-        for tool in moto hocr-tools parquet; do install_from_pypi "$tool"; done
+        for tool in api moto hocr-tools parquet; do install_from_pypi "$tool"; done
     fi
     exit 0
 }

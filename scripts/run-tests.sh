@@ -56,7 +56,7 @@ if [ -z "${TMPDIR-}${OCR_LONG-}" ] && has_memory; then
 fi
 
 exchanges='^(TransportTests|ObjectStorageTests|ObjectStorageCredentialsTests|CloudMetadataTests)\.'
-services='^NodeTests\.(BrowserTests|PreemptionTests|PrefixWatchTests|ContentPostTests|SourcePeerTests|FaultyStoreTests|GrowingObjectTests|PassOverTests)/'
+services='^NodeTests\.(BrowserTests|BrowserFileTests|PreemptionTests|PrefixWatchTests|ContentPostTests|SourcePeerTests|FaultyStoreTests|GrowingObjectTests|PassOverTests)/'
 clusters='^ClusterTests\.'
 busy='^ClusterTests\.ClusterTests/BusyMachines/'
 faults='^ClusterTests\.(ChaosTests|DrainTests)/'
@@ -94,7 +94,8 @@ launch benchmarks python3 -B -m unittest discover -v -s Benchmarks/tests
 launch manual scripts/test-docs.py
 finish benchmarks manual
 launch deployment .build/moto/bin/python -B -m unittest discover -v -s Tests/Deployment
-finish deployment
+launch api .build/api/bin/python -B -m unittest discover -v -s Tests/API
+finish deployment api
 # Chaos and drains with real nodes: a short round of each, or with OCR_LONG a long one.
 start faults --no-parallel --filter "$faults"
 finish faults

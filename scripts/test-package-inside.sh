@@ -58,6 +58,20 @@ remove_batches() {
         ocr-node batch rm "$name" --yes >/dev/null
     done
 }
+# exits STATUS TEXT COMMAND…: the command must exit with this status and print this text.
+exits() {
+    local said status=0
+    said=$("${@:3}" 2>&1) || status=$?
+    [[ $status = "$1" && $said == *"$2"* ]] || fail "${*:3} exited with $status, not $1 and '$2': $said"
+}
+restart_service() {
+    if has_systemd; then
+        systemctl restart ocr-node || fail "the service does not start"
+    else
+        ocr-node stop >/dev/null 2>&1 || true
+    fi
+    start_service
+}
 is_nodejs() { [[ "$(node --version 2>&1)" == v[0-9]* ]]; }
 
 step "From apt install to the first text"
@@ -105,6 +119,43 @@ soon sandbox --data-dir /srv/free >/dev/null || fail "the second node reports no
 [[ "$(sandbox)" == *seccomp* && "$(sandbox)" == "$(sandbox --data-dir /srv/free)" ]] ||
     fail "the service's workers are less confined than others: $(sandbox)"
 kill "$(cat /srv/free/lock)"
+
+step "Each user is told what to do, and no command hides the service"
+exits 0 "sudo ocr-node doctor" as stranger ocr-node doctor
+exits 0 "the service is running" as member ocr-node doctor
+exits 3 "use sudo" as stranger ocr-node start
+exits 3 "already running" timeout 60 ocr-node start --http
+exits 78 "without the cluster key" timeout 60 ocr-node join 127.0.0.1:7401
+install -d -m 700 /root/private
+cp "$share/scans/eng_letter.png" /root/private/
+exits 3 "the user ocr" ocr-node submit /root/private
+[ ! -e node-data ] || fail "a command has left ./node-data"
+
+step "Nothing that root runs keeps the service from starting"
+config=/etc/ocr-cluster/cluster.conf
+cp "$config" /srv/cluster.conf
+printf '[http]\nlisten = "127.0.0.1:7480"\ntoken_file = "%s"\n' "$data/http.tokens" >"$config"
+exits 0 "http://127.0.0.1:7480/" ocr-node http-token
+exits 0 "wrote" ocr-node keygen "$data/spare.key"
+exits 0 "backed up" ocr-node backup /root/ocr.backup
+exits 0 "stopped" ocr-node stop
+exits 0 "" ocr-node doctor
+if has_systemd; then
+    soon unit_has ActiveState inactive || fail "the service is $(unit ActiveState)"
+    exits 3 "systemctl start ocr-node" timeout 60 ocr-node start
+    exits 3 "which is not running" ocr-node run "$share/scans/zxx_blank.tif" --data-dir "$data"
+    # As after a copy with sudo.
+    chown root:root "$data"/ledger.sqlite*
+    exits 1 "root owns ledger.sqlite" ocr-node doctor
+else
+    exits 0 "is ready" ocr-node start --detach
+fi
+restart_service
+[ -z "$(find "$data" ! -user ocr)" ] || fail "root owns $(find "$data" ! -user ocr)"
+cp /srv/cluster.conf "$config"
+remove_batches
+exits 0 "restored" ocr-node restore /root/ocr.backup
+[ "$(total "done")" -gt 0 ] || fail "the restore has no results"
 remove_batches
 userdel --remove member 2>/dev/null
 userdel stranger
@@ -222,9 +273,24 @@ if has_systemd; then
     apt purge ocr-cluster
     rm -rf "$data" /etc/ocr-cluster
     apt install "$share/new.deb"
-    # As in docs/operating/cluster.md#create-a-cluster. A join that found no node would run one itself, as root.
-    install -o ocr -m 400 /srv/bucket/cluster.key "$data/"
-    systemctl restart ocr-node
-    timeout 60 ocr-node join 127.0.0.1:7401 --data-dir "$data" >/dev/null || fail "join ended with $?"
-    soon has nodes_alive 2 || fail "the node has not joined"
+    for port in 7402 7403; do
+        ocr-node join 127.0.0.1:7401 --detach --data-dir "/srv/seed-$port" --key /srv/bucket/cluster.key \
+            --listen "127.0.0.1:$port" --workers 1 >/dev/null
+    done
+    ocr-node keygen wrong.key >/dev/null
+    exits 2 "error: wrong cluster key" ocr-node join 127.0.0.1:7401 --key wrong.key --timeout 5s
+    # As in docs/operating/cluster.md#create-a-cluster.
+    exits 0 "joined" ocr-node join 127.0.0.1:7401 --key /srv/bucket/cluster.key
+    soon has nodes_alive 4 || fail "the node has not joined"
+    soon ocr-node status >/dev/null || fail "status exits with $?"
+    exits 0 "; safe to terminate" ocr-node drain
+
+    step "A key that was copied with sudo is enough for join"
+    apt purge ocr-cluster
+    rm -rf "$data"
+    apt install "$share/new.deb"
+    install -m 600 /srv/bucket/cluster.key "$data/"
+    exits 0 "joined" ocr-node join 127.0.0.1:7401
+    soon has nodes_alive 4 || fail "the node has not joined"
+    [ ! -e node-data ] || fail "a command has left ./node-data"
 fi

@@ -33,14 +33,6 @@ import Testing
         #expect(NodeConfiguration.standardPaths == ["./cluster.conf", "/etc/ocr-cluster/cluster.conf"])
     }
 
-    @Test func `the data directory comes from the flag, the environment or the file, in this order`() throws {
-        let configuration = try NodeConfiguration.parse(bytes: Array("data_dir = \"file\"".utf8), path: "x")
-        #expect(configuration.dataDirectory(flag: nil, environment: [:]) == "file")
-        #expect(configuration.dataDirectory(flag: nil, environment: ["NODE_DATA_DIR": "named"]) == "named")
-        #expect(configuration.dataDirectory(flag: "flag", environment: ["NODE_DATA_DIR": "named"]) == "flag")
-        #expect(NodeConfiguration().dataDirectory(flag: nil, environment: ["NODE_DATA_DIR": ""]) == "./node-data")
-    }
-
     @Test func `a file as editors of Windows save it is read, and one in another encoding names the line`() throws {
         let text = "# für alle\r\nname = \"n\"\r\n[work]\r\nmax_attempts = 7\r\n"
         let wide = ([0xFEFF] + Array(text.utf16)).flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] }

@@ -147,8 +147,8 @@ private func parsed(_ text: String) throws -> NodeConfiguration {
         (
             "[zebra]", "cluster.conf:1: [zebra]: unknown table",
             """
-            the tables are cloud, cluster, http, limits, listen, log, membership, ocr, readers.NAME, s3, search, storage, \
-            work, worker
+            the tables are api, cloud, cluster, http, limits, listen, log, membership, ocr, readers.NAME, s3, search, \
+            storage, work, worker
             """
         ),
         ("zebra = 1", "cluster.conf:1: zebra: unknown key", "cluster.conf.example explains every key"),

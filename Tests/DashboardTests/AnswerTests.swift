@@ -88,7 +88,10 @@ import Testing
             try change(#"{"kind":"redo","below":40,"batch":"b","rotates_pages":true,"quality":"better"}"#)
                 == .redoPoor(
                     batch: "b", below: 40, Change.Reading(options: ["quality": "better", "rotate_pages": "true"])))
+        #expect(try change(#"{"kind":"cancel","batch":"b"}"#) == .cancel(batch: "b"))
+        #expect(try change(#"{"kind":"cancel","file":"ab"}"#) == .cancelFile(job: "ab"))
         for wrong in [
+            #"{"kind":"cancel"}"#, #"{"kind":"remove","batch":""}"#, #"{"kind":"resume"}"#,
             "", "[]", "{}", #"{"kind":"drain"}"#, #"{"kind":"format","node":"a"}"#, #"{"kind":"redo"}"#,
             #"{"kind":"redo","below":0}"#,
         ] {

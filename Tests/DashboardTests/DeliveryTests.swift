@@ -38,4 +38,20 @@ import Testing
             }
         }
     }
+
+    @Test(.timeLimit(.minutes(5)))
+    func `a download that fails midway does not end like a whole one`() async throws {
+        let router = Router(context: VisitContext.self)
+        router.get("/:end") { _, context in
+            let (pieces, maker) = AsyncThrowingStream.makeStream(of: [UInt8].self)
+            maker.yield([1, 2, 3])
+            maker.finish(throwing: context.parameters.get("end") == "whole" ? nil : CancellationError())
+            return Delivery(connection: context.connection).response(
+                of: Download(pieces: pieces), batch: "b", format: .jsonl, isPartial: false)
+        }
+        try await Application(router: router).test(.live) { client in
+            try await client.execute(uri: "/whole", method: .get) { #expect($0.body.readableBytes == 3) }
+            await #expect(throws: (any Error).self) { try await client.execute(uri: "/broken", method: .get) }
+        }
+    }
 }

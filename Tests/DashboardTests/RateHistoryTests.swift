@@ -24,6 +24,16 @@ import Testing
         #expect(history.points.map(\.perSecond) == [1, 1, 1, 1, 0])
     }
 
+    @Test func `pages per second are unknown, not 0, for the time in which pages were not counted`() {
+        var history = RateHistory()
+        let counts: [UInt64?] = [nil, 600, 720, 840]
+        for (minute, pages) in counts.enumerated() {
+            history.note(done: 0, pages: pages, at: start + Int64(minute * 60))
+        }
+        #expect(history.points.map(\.pagesPerSecond) == [nil, 2, 2])
+        #expect(RateHistory(text: history.text).points == history.points)
+    }
+
     @Test func `a clock that was put back takes away what it had not reached`() {
         var history = RateHistory()
         for minute in 0..<5 { history.note(done: UInt64(minute * 60), at: start + Int64(minute * 60)) }

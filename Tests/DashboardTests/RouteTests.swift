@@ -37,6 +37,7 @@ struct FixedAnswers: Answers {
         maker.finish()
         return Download(pieces: pieces)
     }
+    func files(_ question: FilesQuestion) async throws(OperationError) -> FilesAnswer { FilesAnswer() }
     func review(_ question: ReviewQuestion) async throws(OperationError) -> ReviewAnswer {
         ReviewAnswer(jobs: [])
     }
@@ -94,6 +95,8 @@ struct FixedAnswers: Answers {
             let response = try await client.execute(uri: "/api/export?batch=a%2Fb%0D&format=csv", method: .get)
             #expect(String(buffer: response.body) == "a\nb\n")
             #expect(response.headers[.contentDisposition] == "attachment; filename*=UTF-8''a%2Fb%0D.csv")
+            let partial = try await client.execute(uri: "/api/export?batch=b&format=csv&partial=true", method: .get)
+            #expect(partial.headers[.contentDisposition] == "attachment; filename*=UTF-8''b.partial.csv")
             #expect(try await client.execute(uri: "/api/export?batch=b&format=exe", method: .get).status == .badRequest)
         }
     }
@@ -105,6 +108,7 @@ struct FixedAnswers: Answers {
                 ("/api/page?job=x", .badRequest), ("/api/page?job=\(String(repeating: "a", count: 32))", .notFound),
                 ("/api/page?job=\(String(repeating: "a", count: 32))&page=0", .badRequest),
                 ("/api/review?below=nan", .badRequest), ("/api/review?limit=501", .badRequest),
+                ("/api/files?state=lost", .badRequest), ("/api/files?after=%21", .badRequest),
             ] {
                 let response = try await client.execute(uri: path, method: .get)
                 #expect(response.status == status, "\(path)")

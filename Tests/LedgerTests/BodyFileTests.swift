@@ -222,7 +222,7 @@ struct BodyFileTests {
         try connection.execute(
             """
             ALTER TABLE batches DROP COLUMN creations; ALTER TABLE records DROP COLUMN cohorts;
-            DROP TABLE holdings; DROP TABLE inventories; DROP TABLE inventory_versions;
+            DROP TABLE holdings; DROP TABLE inventories; DROP TABLE inventory_versions; DROP TABLE parts;
             DROP TABLE unsunk; PRAGMA user_version = 3
             """)
         let again = try SQLiteLedger(directory: path)

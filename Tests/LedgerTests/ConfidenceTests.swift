@@ -32,7 +32,7 @@ import Testing
         try ConfidenceIndex(
             reader: LedgerReader(directory: directory.path), node: ledger.nodeID, layout: ledger.layout
         ) { body in
-            body.min().map { PageRating(poorCount: body.count { $0 < 60 }, lowest: Float($0)) }
+            PageRating(pageCount: body.count, poorCount: body.count { $0 < 60 }, lowest: body.min().map { Float($0) })
         }
     }
 
@@ -60,6 +60,21 @@ import Testing
         #expect(try records(index, below: 9) == [])
         #expect(try records(index, below: 100, batch: first) == [1, 2])
         #expect(try index.records(below: 100, batch: nil, shards: .all(.standard), after: 1, limit: 1) == [2])
+    }
+
+    @Test func `every result is counted with its pages, also after a restart and when one has gone`() throws {
+        let ledger = try SQLiteLedger(directory: directory.path)
+        let results: [[UInt8]] = [[90, 90, 90], [20], []]
+        for (number, pages) in results.enumerated() { try store(ledger, number, pages) }
+        func counts() throws -> [Int] {
+            let index = try open(ledger)
+            #expect(try index.catchUp(within: .seconds(60)))
+            let tally = try #require(try index.pages(shards: .all(.standard))[Workload.batchIDs[0]])
+            return [tally.resultCount, tally.pageCount]
+        }
+        #expect(try counts() == [3, 4])
+        try store(ledger, 0, nil, epoch: 1)
+        #expect(try counts() == [2, 1])
     }
 
     @Test func `results are counted by the confidence of their worst page`() throws {
@@ -117,5 +132,11 @@ import Testing
         close(descriptor)
         for suffix in ["-wal", "-shm"] { unlink(path + suffix) }
         #expect(try pages(try open(ledger)) == [batch: 1])
+    }
+}
+
+extension ConfidenceIndex {
+    fileprivate func poorPages(shards: ShardSet) throws -> [BatchID: Int] {
+        try pages(shards: shards).mapValues(\.poorCount).filter { $0.value > 0 }
     }
 }

@@ -169,7 +169,7 @@ struct MigrationTests {
             ALTER TABLE batches ADD COLUMN models TEXT DEFAULT 'best'; ALTER TABLE batches ADD COLUMN rotates INTEGER DEFAULT 0;
             ALTER TABLE batches ADD COLUMN deskews INTEGER DEFAULT 1;
             ALTER TABLE batches DROP COLUMN creations; ALTER TABLE records DROP COLUMN cohorts;
-            DROP TABLE holdings; DROP TABLE inventories; DROP TABLE inventory_versions;
+            DROP TABLE holdings; DROP TABLE inventories; DROP TABLE inventory_versions; DROP TABLE parts;
             PRAGMA user_version = 6
             """)
         let ledger = try SQLiteLedger(directory: directory.path, layout: layout)

@@ -73,7 +73,7 @@ struct SearchTests {
         #expect(found == ["/1", "/2"])
     }
 
-    @Test("names the page of the file that matches best, and that with most of the words where no page has all")
+    @Test("names the page of the file that matches, and that with most of the words where no page has all")
     func pages() throws {
         let ledger = try SQLiteLedger(directory: directory.path)
         try store(ledger, 0, 1, "alpha\u{0C}\u{0C}the beta fox\u{0C}gamma")
@@ -86,6 +86,34 @@ struct SearchTests {
         #expect(try hit("beta") == ["3/4 the \u{2}beta\u{3} fox"])
         #expect(try hit("alpha beta fox") == ["3/4 the \u{2}beta\u{3} \u{2}fox\u{3}"])
         #expect(try index.search("delta", batch: nil, limit: 10).map(\.page) == [6])
+    }
+
+    @Test("finds every matching page of a job, up to the limit, whatever the job's other pages exclude")
+    func everyPage() throws {
+        let ledger = try SQLiteLedger(directory: directory.path)
+        try store(ledger, 0, 1, "fox\u{0C}fox dog\u{0C}cat\u{0C}a fox", pages: .pages(first: 5, last: 8))
+        let index = try open(ledger)
+        try catchUp(index)
+        func pages(_ query: String, limit: Int = 10) throws -> [Int] {
+            try index.search(query, batch: nil, limit: limit).map(\.page)
+        }
+        #expect(try pages("fox") == [5, 6, 8])
+        #expect(try pages("fox", limit: 2) == [5, 6])
+        #expect(try pages("dog OR cat") == [6, 7])
+        #expect(try pages("fox NOT dog") == [5, 8])
+        #expect(try pages("(fox NOT (dog OR a)) OR cat NOT fox") == [5, 7])
+        #expect(try pages("dog NOT fox") == [])
+        #expect(try index.matches(of: "fox", in: ["fox", "", "fox"]).map(\.page) == [0, 2])
+    }
+
+    @Test("leaves the exclusions out of a query, and nothing else")
+    func exclusions() {
+        let queries: [(String, String?)] = [
+            ("a b", nil), ("a \"x NOT y\" NOTE not", nil), ("a NOT b c AND d", "a AND d"), ("a NOT b NOT c", "a "),
+            ("(a NOT (b OR c)) OR d", "(a ) OR d"), ("a NOT \"b) OR \"\" c\" OR ü*", "a OR ü*"),
+            ("a NOT NEAR(b c, 2) OR d", "a OR d"),
+        ]
+        for (query, wider) in queries { #expect(QueryText.withoutExclusions(query) == wider, "\(query)") }
     }
 
     @Test("follows results that are superseded, and survives a restart and the loss of its file")

@@ -111,7 +111,7 @@ struct PagesTests {
         #expect(shown.compactMap { $0["epoch"] as? Int } == [0, 1, 0])
         let short = try tiff(2, tallPage: 2, in: node.directory)
         for epoch in 0...1 {
-            let run = node.command("run", short)
+            let run = node.command("run", short, "--to", node.directory + "/text")
             #expect(run.exitCode == 1 && run.errors.contains("2.tif page 2: too-many-pixels"), "\(run.errors)")
             #expect(node.command("show", short, "--json").json["epoch"] as? Int == epoch)
         }

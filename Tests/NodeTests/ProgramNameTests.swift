@@ -23,8 +23,9 @@ import Testing
         #expect(lost.errors.contains("`\(name) start`"), "\(lost.errors)")
         let tokens = try said(as: name, "http-token", "--help").output
         #expect(tokens.contains("Example: \(name) http-token"), "\(tokens)")
-        let mistyped = try said(as: name, "sumbit")
-        #expect(mistyped.exitCode == 64)
+        let mistyped = try said(as: name, "stauts")
+        #expect(mistyped.exitCode == 64 && mistyped.errors.contains("Did you mean '\(name) status'?"))
+        #expect(help.firstMatch(of: #/\((ocr-)?node\s+readers\)/#)?.output.0.hasPrefix("(" + name) != false, "\(help)")
         #expect(mistyped.errors.contains("'\(name) --help'"), "\(mistyped.errors)")
     }
 }

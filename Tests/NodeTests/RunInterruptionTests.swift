@@ -74,6 +74,33 @@ import Testing
         #expect(again.errors.contains("2 done, 0 failed"), "\(again.errors)")
     }
 
+    @Test(arguments: [false, true])
+    func `Ctrl-C cancels its jobs in a running node, unless they were there before`(isShared: Bool) throws {
+        let home = try RunCommandTests.Home(["a.tif": "zxx_blank.tif"])
+        let node = try RunningNode()
+        func count(_ outcome: String) -> Int? { (node.status()["work"] as? [String: Any])?[outcome] as? Int }
+        node.command("pause")
+        if isShared { node.command("submit", home.path + "/scans") }
+        try FileManager.default.copyItem(atPath: home.path + "/scans/a.tif", toPath: home.path + "/scans/b.tif")
+        let words = [home.path + "/scans", "--to", home.path + "/text", "--data-dir", node.dataDirectory]
+        let command = try Command(home, words)
+        try waitUntil("the jobs are submitted", log: command.errors) { count("pending") == 2 }
+        command.send(SIGINT)
+        #expect(command.exitCode == 130 && count("pending") == (isShared ? 2 : 0), "\(command.errors)")
+        #expect(command.errors.contains(isShared ? "cancel --batch" : "cancelled 2 jobs"), "\(command.errors)")
+        node.command("resume")
+        let again = try Command(home, words)
+        #expect(again.exitCode == 0 && again.errors.contains("2 done, 0 failed;"), "\(again.errors)")
+    }
+
+    @Test func `a list from a pipe is read whole`() throws {
+        let home = try RunCommandTests.Home(["a.tif": "zxx_blank.tif", "b.tif": "zxx_blank.tif"])
+        // More than is read to tell a list from an image, and than a pipe holds.
+        let shell = #"(echo "$HOME/scans/a.tif"; yes "" | head -n 100000; echo "$HOME/scans/b.tif") | "$0" "$@""#
+        let command = try Command(home, ["-", "--to", home.path + "/text", "-j1"], shell: shell)
+        #expect(command.exitCode == 0 && command.errors.contains("2 done, 0 failed"), "\(command.errors)")
+    }
+
     /// For a command whose temporary files are below its home.
     private static let withOwnFolder = #"export TMPDIR="$HOME/tmp"; mkdir "$TMPDIR"; exec "$0" "$@""#
 

@@ -76,11 +76,11 @@ struct SameImageTests {
         Self.submit(node, folder + "/b.webp", "--batch", "known", "--language", "deu")
         #expect(Self.recognised(node.rows("known")).isEmpty)
 
-        // The index is gone after a restart: that costs a recognition.
+        // The index survives a restart.
         #expect(node.end(SIGTERM) == 0)
         try node.start()
         Self.submit(node, folder + "/a.webp", "--batch", "z")
-        #expect(Self.recognised(node.rows("z")).count == 1)
+        #expect(node.rows("z").count == 1 && Self.recognised(node.rows("z")).isEmpty)
         Self.submit(node, folder + "/b.webp", "--batch", "zz")
         #expect(Self.recognised(node.rows("zz")).isEmpty)
     }

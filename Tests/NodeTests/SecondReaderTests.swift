@@ -146,8 +146,10 @@ struct SecondReaderTests {
     @Test func `node run says that its reader refuses the key, and ends with the first text`() async throws {
         let server = try await FakeService { _ in ChatServer.problem(401, "wrong key") }
         let node = try RunningNode(configuration: "[readers.chat]\nurl = \"\(server.endpoint)/v1\"\nmodel = \"m\"\n")
-        let result = node.command("run", Self.image, "--reader", "chat", "--source-patience", "100ms")
-        #expect(result.exitCode == 2 && !result.output.isEmpty, "\(result.errors)")
+        let result = node.command(
+            "run", Self.image, "--reader", "chat", "--source-patience", "100ms", "--to", node.directory + "/text",
+            "--json")
+        #expect(result.exitCode == 2 && result.json["written"] as? Int == 1, "\(result.errors)")
         #expect(result.errors.contains("waiting: reader chat: ") && result.errors.contains("401"))
         try node.wait("node wait says so, too") {
             node.command("wait", "--timeout", "500ms").errors.contains("waiting: reader chat: ")

@@ -54,6 +54,13 @@ struct SubmitAgainTests {
         #expect(anew["new"] as? Int == 3 && anew["batch"] as? String != batch)
     }
 
+    @Test func `a document on standard input is refused, and leaves no batch`() throws {
+        let node = try RunningNode()
+        let refused = node.command("submit", "-", "--batch", "x", input: "%PDF-1.7\n")
+        #expect(refused.exitCode == 1 && refused.errors.contains("not a list of names"), "\(refused.errors)")
+        #expect(node.command("status", "--batch", "x").errors.contains("there is no batch x"))
+    }
+
     @Test func `a source that is named and missing ends the command with 1, and other files are counted`() throws {
         let node = try RunningNode()
         #expect(node.command("pause").exitCode == 0)

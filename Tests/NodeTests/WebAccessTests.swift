@@ -70,7 +70,7 @@ import Transport
     @Test(arguments: [
         ("", "10.0.0.5:8080", "http://10.0.0.5:8080"), ("listen = \"[fe80::1]:90\"\n", nil, "http://[fe80::1]:90"),
         ("listen = \"127.0.0.1:7480\"\nnames = [\"ocr.example.org\"]\n", nil, "http://ocr.example.org:7480"),
-        ("", "0.0.0.0:8080", "http://\(machine):8080"),
+        ("", "0.0.0.0:8080", "http://\(machine):8080"), ("", "8080", "http://127.0.0.1:8080"),
     ])
     func `the links lead where the page is served`(file: String, flag: String?, address: String) throws {
         let configuration = try NodeConfiguration.parse(bytes: Array("[http]\n\(file)".utf8), path: "cluster.conf")

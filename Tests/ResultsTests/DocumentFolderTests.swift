@@ -51,7 +51,7 @@ import Testing
             for row in rows { try folder.write(row) }
             try folder.endPass()
         }
-        return folder.writtenCount
+        return folder.report.written
     }
 
     @Test func `the tree is that of the sources, and what is elsewhere keeps its path`() throws {
@@ -126,6 +126,44 @@ import Testing
         try "mine".write(toFile: place.path + "/a.png.txt", atomically: true, encoding: .utf8)
         try run(place, [record("/scans/a.png", "a")])
         #expect(place.text("a.png.txt") == "a" && place.text("a.png.txt~") == "mine")
+    }
+
+    @Test func `a document of an unknown source is kept as a backup`() throws {
+        let place = Place()
+        try run(place, [record("/scans/a.png", "box 1")])
+        // Earlier releases did not record sources.
+        try FileManager.default.removeItem(atPath: place.path + "/.ocr-sources")
+        try run(place, [record("/scans/a.png", "box 2")])
+        #expect(place.text("a.png.txt") == "box 2" && place.text("a.png.txt~") == "box 1")
+    }
+
+    @Test func `two sources of one run never share a document`() throws {
+        let place = Place()
+        let folder = try DocumentFolder(
+            Array(place.path.utf8), kinds: [.text], base: Array("scans".utf8), overwrites: true)
+        var other = record("/scans/x/a.png", "inside")
+        other.result?.sourceSHA256[0] = 2
+        for row in [other, record("/x/a.png", "outside")] { try folder.write(row) }
+        try folder.endPass()
+        #expect(folder.report.conflicts.count == 1 && place.text("x/a.png.txt") == "inside")
+    }
+
+    @Test func `pruning spares sources that exist or are only unavailable, and survives a torn record`() throws {
+        let place = Place()
+        try run(place, ["away", "corrupt", "gone", "other"].map { (name: String) in record("/scans/" + name, name) })
+        let log = try #require(FileHandle(forWritingAtPath: place.path + "/.ocr-sources"))
+        try log.seekToEnd()
+        try log.write(contentsOf: Data("torn\0/sc".utf8))
+        let folder = try DocumentFolder(Array(place.path.utf8), kinds: [.text], base: Array("scans".utf8))
+        for (name, reason) in [("away", "source-unreadable: no"), ("corrupt", "undecodable: no")] {
+            var failed = record("/scans/\(name)", nil, outcome: "failed")
+            failed.reason = reason
+            try folder.write(failed)
+        }
+        try folder.endPass()
+        try folder.findStale(prunes: true) { $0.text == "/scans/gone" }
+        #expect(place.names == ["away.txt", "other.txt"] && folder.report.stale.names == ["away.txt"])
+        #expect(place.text(".ocr-sources")?.contains("torn") == false)
     }
 
     @Test func `two commands do not write to one folder`() throws {

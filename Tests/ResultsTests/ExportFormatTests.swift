@@ -230,7 +230,7 @@ import Wire
         #expect(index[0].hasPrefix(#"{"file":"a.png.txt","job":"0","source":"/s/x/a.png","#))
         #expect(index[5].hasPrefix(#"{"file":null,"#))
         #expect(try scratch.names() == ["tree"])
-        #expect(throws: ExportError.self) { try scratch.run(.text, "tree") }
+        #expect(throws: ExportError.self) { try export(.text, "tree", records) }
     }
 
     @Test func `a tree has one text for all parts of a file, in their order`() throws {

@@ -51,14 +51,14 @@ import Wire
 
     @Test func `the screen shows work, batches, nodes and slots`() {
         #expect(
-            StatusReport(Self.response).screen(width: 110) == """
+            StatusReport(Self.response).screen(width: 120) == """
                 scans: 1 of 1 nodes alive, 1,024 shards × 1
-                ! 7 jobs have failed permanently → `node jobs --outcome failed` shows why; `node retry` requeues them
+                ! 7 jobs have failed permanently → `node jobs --outcome failed` shows why; `node retry --failed` requeues them
                 3,400,000 pending, 2 running, 1,200,000 done, 7 failed, 0 cancelled, 4,600,009 total
                 [##########------------------------------] 26.0 %  12.3 jobs/s  ETA 3 d 4 h
 
-                BATCH        PENDING  RUNNING  DONE  FAILED  CANCELLED  TOTAL
-                letters\u{FFFD}[2J        –        –     5       –          –      5
+                BATCH        PENDING  RUNNING  DONE  FAILED  CANCELLED  TOTAL  FILES  PAGES
+                letters\u{FFFD}[2J        –        –     5       –          –      5      –      –
 
                 NODE  ADDRESS  STATE  BUSY  PENDING  DONE  FAILED  JOBS/S  AGE  BOOT
                 box            alive   1/2        –     –       –       –    –     –
@@ -68,6 +68,27 @@ import Wire
                    1  busy      –  2 s  deu       /scans/a.png
 
                 """)
+    }
+
+    @Test func `files, pages and pages per second are shown where they are known`() {
+        var response = Self.response
+        #expect(StatusReport(response).json.line.contains(#""files":null,"pages":null,"pages_per_second":null"#))
+        (response.work.files, response.work.pagesPerSecond) = (1, 48.2)
+        let screen = StatusReport(response).screen(width: 80)
+        #expect(screen.contains("\n1 file in 4,600,009 jobs, – pages done\n"), "\(screen)")
+        #expect(screen.contains("26.0 %  48.2 pages/s  12.3 jobs/s  ETA 3 d 4 h\n"), "\(screen)")
+    }
+
+    @Test func `the status of one batch has its counts and its verdict, not those of the cluster`() throws {
+        var response = Self.response
+        response.batches[0].name = "b"
+        response.batches[0].completeness.state = "short"
+        response.batches[0].completeness.missing = 2
+        let report = try StatusReport(response).restricted(toBatch: "b")
+        let work = report.response.work
+        #expect(work.total == 5 && work.failed == 0 && !work.complete && work.completeness.missing == 2)
+        #expect(report.troubles.map(\.text) == ["batch b: 2 jobs are lost"])
+        #expect(throws: (any Error).self) { try StatusReport(response).restricted(toBatch: "c") }
     }
 
     @Test func `no line of the screen is wider than the terminal`() {

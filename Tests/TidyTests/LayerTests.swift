@@ -28,9 +28,9 @@ import Testing
     /// Packages that are the business of a few targets only.
     private static let reserved: [String: Set<String>] = [
         "CToml": ["ClusterConfiguration"],
-        "AsyncHTTPClient": ["CloudMetadata", "ObjectStorage", "Readers"],
+        "AsyncHTTPClient": ["CloudMetadata", "ObjectStorage", "Operations", "Readers"],
         "ArgumentParser": ["node", "simulate"],
-        "Hummingbird": ["Dashboard"],
+        "Hummingbird": ["Dashboard", "NodeWeb"],
         "CSQLite": ["SQLite", "Ledger", "SearchWords"],
         "Terminal": ["node"],
         // They bring ICU into the binary.

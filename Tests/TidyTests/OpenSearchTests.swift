@@ -70,6 +70,21 @@ import Testing
         #expect(code == 0 && said.isEmpty, "\(said)")
     }
 
+    @Test func `the mapping separates words at punctuation, in texts and in queries`() throws {
+        let file = try Data(contentsOf: SourceTree.root.appending(path: "packaging/opensearch/index.json"))
+        let index = try JSONSerialization.jsonObject(with: file) as? [String: [String: Any]]
+        let analysis = try #require(index?["settings"]?["analysis"] as? [String: [String: [String: Any]]])
+        for analyzer in ["page", "page_search"] {
+            var text = "d'Aubigny Miller’s J.Wagner Schul-\nze Wag=\nner MÜL-\nLER Anglo-\nSaxon"
+            for name in try #require(analysis["analyzer"]?[analyzer]?["char_filter"] as? [String]) {
+                let filter = try #require(analysis["char_filter"]?[name] as? [String: String])
+                text = text.replacingOccurrences(
+                    of: filter["pattern"] ?? "", with: filter["replacement"] ?? "", options: .regularExpression)
+            }
+            #expect(text == "d Aubigny Miller s J Wagner Schulze Wagner MÜLLER Anglo \nSaxon")
+        }
+    }
+
     @Test func `a refused document is named, and the exit code is 1`() throws {
         let (code, said) = try load(["a-1", "bad-1"] + (0..<1_500).map { "b-\($0)" })
         #expect(code == 1 && said.contains("1 documents were refused"), "\(said)")

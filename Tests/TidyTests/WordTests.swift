@@ -37,6 +37,7 @@ import Testing
             "rate of checks whether the cluster is idle"
         ),
         ("Sources/Node/NodeServices/Admin/AdminService+DrainGroup.swift", "Task.sleep", "rate of checks of the sinks"),
+        ("Sources/Interfaces/Operations/Backup/BackupOperation.swift", "Task.sleep", "polls an unsettled batch"),
         ("Sources/Interfaces/node/IdleCommand.swift", "Task.sleep", "pause before a failed command is run again"),
         ("Sources/Node/NodeEngine/Sources/SpoolSweeper.swift", "Task.sleep", "rate of sweeps"),
         ("Sources/Node/NodeRuntime/Node.swift", "Task.sleep", "gives open streams a bounded time to end"),
@@ -104,6 +105,12 @@ import Testing
             "Sources/Interfaces/Operations/Run/RunObstacle.swift", "Task.sleep",
             "rate of questions for what keeps sources waiting"
         ),
+        ("Sources/Interfaces/Dashboard/Serving/DashboardServer.swift", "Task.sleep", "bounds the end of open requests"),
+        ("Sources/Interfaces/NodeWeb/API/API+Jobs.swift", "Task.sleep", "polls the nodes that hold a job"),
+        ("Sources/Interfaces/NodeWeb/WebhookSender.swift", "Task.sleep", "polls batches, and backs off"),
+        ("Sources/Interfaces/Operations/Remote/FileUploader.swift", "Task.sleep", "backs off from a busy node"),
+        ("Sources/Interfaces/Operations/Remote/NodeTransport.swift", "Task.sleep", "rate of heartbeats"),
+        ("Sources/Interfaces/Operations/Wait/BatchState.swift", "Task.sleep", "bounds a long poll"),
         ("Sources/Network/CloudMetadata/NoticeWatch.swift", "Task.sleep", "rate of looks at the metadata service"),
         (
             "Sources/Network/CloudMetadata/WholeExchange.swift", "Task.sleep",

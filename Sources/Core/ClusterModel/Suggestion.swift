@@ -23,9 +23,11 @@ package enum Suggestion {
         return plain.joined() + (text.count > 200 ? "…" : "")
     }
 
-    /// Levenshtein's.
+    /// Levenshtein's, except that swapping two neighbours is one edit.
     private static func distance(_ left: [UInt8], _ right: [UInt8]) -> Int {
+        var earlier: [Int] = []
         var previous = Array(0...right.count)
+
         for (row, leftByte) in left.enumerated() {
             var current = [row + 1]
             for (column, rightByte) in right.enumerated() {
@@ -33,8 +35,11 @@ package enum Suggestion {
                     min(
                         previous[column + 1] + 1, current[column] + 1,
                         previous[column] + (leftByte == rightByte ? 0 : 1)))
+                if row > 0, column > 0, leftByte == right[column - 1], left[row - 1] == rightByte {
+                    current[column + 1] = min(current[column + 1], earlier[column - 1] + 1)
+                }
             }
-            previous = current
+            (earlier, previous) = (previous, current)
         }
         return previous[right.count]
     }

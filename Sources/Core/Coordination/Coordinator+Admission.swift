@@ -198,7 +198,9 @@ extension Coordinator {
         if entries.count > 1 { step.ledger.expect(entries.map(\.key), of: batch.id) }
         for entry in entries where entry.specification.batch == batch.id {
             var record = Record(key: entry.key, specification: entry.specification, epoch: entry.fileEpoch)
-            if let sunk = entry.sunk { try adopt(sunk, by: &choice, in: &step) }
+            if let sunk = entry.sunk, try adopt(sunk, by: &choice, in: &step), isInSink(entry, of: batch) {
+                try step.ledger.noteSunk(entry.key, remainder: nil)
+            }
             let existing = try step.ledger.record(entry.key)
             if existing == nil, entry.isBeyondEnd { continue }
             shards.insert(layout.shard(of: entry.key))
@@ -261,6 +263,7 @@ extension Coordinator {
 
     /// The epoch in which a known job begins anew as it is submitted now; nil when it stays as it is.
     private static func nextEpoch(of existing: Record, for entry: Submission) -> UInt32? {
+        if entry.isRestored { return entry.fileEpoch > existing.epoch ? entry.fileEpoch : nil }
         if existing.isRejected {
             // It has never run. It restarts once it is given in a form that can, and fails anew for another reason.
             let isSame = existing.outcome == .failed && existing.reason == entry.rejection

@@ -9,7 +9,8 @@ extension Coordinator {
         if let complaint = BatchName.complaint(about: draft.name) { return .invalidName(complaint) }
         let known = try step.ledger.batches().filter { $0.id.name == draft.name }
         // Clusters that have merged may have several live batches of one name.
-        let live = known.filter { !$0.isRemoved }
+        // A backup may have such twins too, so a restore continues only the batch that it was taken of.
+        let live = known.filter { !$0.isRemoved && (draft.restoredGeneration == nil || draft.describes($0)) }
         let alike = live.last { $0.profile == draft.profile && $0.sink == draft.sink }
         if let latest = alike ?? live.last {
             // Who submits to a second pass by its name names none of what it betters.
@@ -36,6 +37,7 @@ extension Coordinator {
     /// same batch for the same options and different batches for different ones.
     private static func generation(for draft: BatchDraft, after latest: UInt32?) -> UInt32 {
         let next = latest.map { $0 + 1 } ?? 0
+        if let restored = draft.restoredGeneration, restored >= next, restored < 1 << 30 { return restored }
         guard draft.improves == nil, draft.profile != .standard || draft.sink != nil, next < 1 << 30 else {
             return next
         }
@@ -59,6 +61,14 @@ extension Coordinator {
             publish(news, in: &step)
         }
         return .done
+    }
+}
+
+extension BatchDraft {
+    /// Whether a batch is the one that the draft would create, in any generation.
+    package func describes(_ batch: Batch) -> Bool {
+        batch.id.name == name && batch.createdSeconds == createdSeconds && batch.profile == profile
+            && batch.sink == sink
     }
 }
 

@@ -45,19 +45,19 @@ extension Coordinator {
         }
     }
 
-    /// Restores a record that the sink has and this node lacks, or has in an earlier state: the cluster is new, or has lost
-    /// it. Called before its submission is admitted, so the job is never queued.
+    /// Restores a record that a sink or a backup has and this node lacks, or has in an earlier state: the cluster is new, or
+    /// has lost it. Called before its submission is admitted, so the job is never queued. Returns whether it was stored.
     mutating func adopt(_ sunk: RecordCopy, by choice: inout CohortChoice, in step: inout Step<some Ledger>)
-        throws(LedgerError)
+        throws(LedgerError) -> Bool
     {
         var record = sunk.record
         if let own = try step.ledger.record(record.key) {
-            guard (own.epoch, own.outcome) < (record.epoch, record.outcome) else { return }
+            guard (own.epoch, own.outcome) < (record.epoch, record.outcome) else { return false }
             // Within an epoch the merge would give the result of one version of a source to another.
             if own.epoch == record.epoch, let now = own.specification.fingerprint,
                 let then = record.specification.fingerprint, now.isOther(than: then)
             {
-                return
+                return false
             }
             takeOut(record.key, of: [.queue, .lease, .backup, .mark])
             record.cohorts = own.cohorts
@@ -66,7 +66,14 @@ extension Coordinator {
             record.cohorts = cohorts(in: cell, by: &choice)
         }
         try store(record, result: sunk.result, in: &step)
-        try step.ledger.noteSunk(record.key, remainder: nil)
+        return true
+    }
+
+    /// Whether the sink has the record that comes with a submission. Of a backup's, only a remainder proves that.
+    func isInSink(_ entry: Submission, of batch: Batch) -> Bool {
+        guard entry.isRestored else { return true }
+        guard batch.sink != nil, let result = entry.sunk?.result else { return false }
+        return configuration.makeRemainder(result) == result
     }
 
     /// Whether a drain that has just begun lets the shell write to the sinks before it hands records over: what is sunk by

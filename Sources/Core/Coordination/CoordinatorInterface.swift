@@ -20,6 +20,9 @@ package struct BatchDraft: Hashable, Sendable {
     package var sink: String?
     /// The batch of which this one is a second pass.
     package var improves: BatchID?
+    /// Of a batch from a backup: the generation that it had, on which the IDs of its jobs depend. It keeps that unless the
+    /// cluster has used it or a later one.
+    package var restoredGeneration: UInt32?
 
     package init(
         name: String, profile: Profile, language: String, createdSeconds: Int64, sink: String? = nil,

@@ -62,6 +62,8 @@ package struct SourceResolver: Sendable {
         package var replicas: @Sendable (JobKey) -> [NodeID]
         /// The label of a node, for reasons.
         package var name: @Sendable (NodeID) -> String
+        /// Nodes that may have an upload, most likely first.
+        package var uploadHolders: @Sendable (JobSpecification) -> [NodeID] = { _ in [] }
 
         package init(
             replicas: @escaping @Sendable (JobKey) -> [NodeID], name: @escaping @Sendable (NodeID) -> String
@@ -76,6 +78,8 @@ package struct SourceResolver: Sendable {
     let spool: Spool?
     let peers: any SourcePeers
     let remotes: any RemoteSources
+    /// Reads the URLs of API callers, and follows only the redirects that the configuration allows them.
+    package var confinedRemotes: (any RemoteSources)?
     let neighbourhood: Neighbourhood
     package let directories: SharedDirectories
     let digests: DigestCache
@@ -112,6 +116,7 @@ package struct SourceResolver: Sendable {
         if specification.source.remoteScheme != nil {
             return fetchRemote(specification, cancellation: cancellation, grant: grant)
         }
+        if specification.isUpload { return fetchUpload(key, specification, cancellation: cancellation, grant: grant) }
         guard let origin = specification.origin, origin != node, specification.source.isPath else {
             return ownFiles.open(specification.source, maximumBytes: maximumBytes)
                 .map { ResolvedSource($0, way: .local) }
@@ -141,6 +146,34 @@ package struct SourceResolver: Sendable {
         }
         return .failure(
             Failure(.sourceUnreachable, "its file is on \(neighbourhood.name(origin)), \(reason)"))
+    }
+
+    private func fetchUpload(
+        _ key: JobKey, _ specification: JobSpecification, cancellation: SourceCancellation, grant: (Int) -> MemoryGrant?
+    ) -> Result<ResolvedSource, Failure> {
+        var failure = Failure(.sourceMissing, "no node has the uploaded file; upload it again and retry the job")
+        guard specification.fingerprint?.isUpload == true else { return .failure(failure) }
+        if let copy = spool?.open(key, specification.fingerprint) {
+            guard copy.facts.byteCount <= maximumBytes else {
+                return .failure(FileSource.tooLarge(copy.facts.byteCount, limit: maximumBytes))
+            }
+            return .success(ResolvedSource(copy, way: .spooled))
+        }
+        let request = SourceRequest(key: key, specification)
+        for holder in neighbourhood.uploadHolders(specification) where holder != node {
+            switch fetch(request, from: holder, cancellation: cancellation, grant: grant) {
+            case .file(let source): return .success(source)
+            case .cancelled: return .failure(Self.cancelled)
+            case .notHere: continue
+            case .failed(let cause) where failure.code != .sourceUnreachable:
+                failure = Self.failure(cause, on: neighbourhood.name(holder))
+            case .failed: continue
+            case .unreachable(let why):
+                failure = Failure(
+                    .sourceUnreachable, "its upload may be on \(neighbourhood.name(holder)), which is down (\(why))")
+            }
+        }
+        return .failure(failure)
     }
 
     /// Nobody asked for it any more; no attempt's fault.
@@ -251,6 +284,7 @@ extension SourceResolver {
         _ specification: JobSpecification, cancellation: SourceCancellation, grant: (Int) -> MemoryGrant?
     ) -> Result<ResolvedSource, Failure> {
         let source = specification.source
+        let remotes = specification.origin == .remoteCaller ? confinedRemotes ?? NoRemotes() : remotes
         var expected = min(maximumBytes, Self.guessedByteCount)
         if let byteCount = specification.fingerprint?.byteCount {
             guard byteCount > 0 else { return .failure(Failure(.emptyFile, "\(source.text) is empty")) }
@@ -282,6 +316,16 @@ extension SourceResolver {
             }
         }
         return .failure(Failure(.sourceUnreadable, "\(source.text) changes size every time it is read"))
+    }
+}
+
+/// For resolvers that never serve API callers.
+private struct NoRemotes: RemoteSources {
+    func readRemote(
+        _ source: SourceReference, fingerprint: SourceFingerprint?, cancellation: SourceCancellation,
+        into consumer: any SourceConsumer
+    ) -> Result<Void, Failure> {
+        .failure(Failure(.sourceUnreadable, "\(source.text) came through the API, and cannot be fetched here"))
     }
 }
 

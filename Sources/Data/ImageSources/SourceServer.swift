@@ -17,7 +17,7 @@ package final class ServedSource: Sendable {
     private let file: OpenFile
     private let offset = Mutex<Int64>(0)
 
-    init(_ file: OpenFile, of source: SourceReference, digest: SourceDigest? = nil) {
+    package init(_ file: OpenFile, of source: SourceReference, digest: SourceDigest? = nil) {
         self.file = file
         self.source = source
         description = SourceDescription(
@@ -87,6 +87,10 @@ package struct SourceServer: Sendable {
     ///   other node.
     package func open(_ request: SourceRequest) -> Result<ServedSource, Refusal> {
         guard request.source.isPath else { return .failure(.notHere("the source is not a path")) }
+        if request.fingerprint?.isUpload == true {
+            return resolver.spool?.open(request.key, request.fingerprint).map { serve($0, request) }
+                ?? .failure(.notHere("it has no copy of the upload"))
+        }
         let isOrigin: Bool
         let specification: JobSpecification?
         do {

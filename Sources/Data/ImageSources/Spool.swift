@@ -57,11 +57,28 @@ package final class Spool: Sendable {
         var copies: [String: Int64] = [:]
         /// Copies that are being written, with the bytes that were promised to them.
         var incoming: [String: Int64] = [:]
+        /// The names of the copies of uploads, by their content.
+        var uploads: [SourceFingerprint: Set<String>] = [:]
         var temporaryCount: UInt64 = 0
 
         var byteCount: Int64 { copyBytes + incomingBytes }
         var copyBytes: Int64 = 0
         var incomingBytes: Int64 = 0
+
+        mutating func add(_ name: String, byteCount: Int64) {
+            copies[name] = byteCount
+            copyBytes += byteCount
+            if let content = Spool.parse(name)?.fingerprint, content.isUpload {
+                uploads[content, default: []].insert(name)
+            }
+        }
+
+        mutating func remove(_ name: String) {
+            copyBytes -= copies.removeValue(forKey: name) ?? 0
+            guard let content = Spool.parse(name)?.fingerprint else { return }
+            uploads[content]?.remove(name)
+            if uploads[content]?.isEmpty == true { uploads[content] = nil }
+        }
     }
 
     let directory: String
@@ -88,13 +105,15 @@ package final class Spool: Sendable {
         }
         let copies = found
         state.withLock { state in
-            state.copies = copies
-            state.copyBytes = copies.values.reduce(0, +)
+            for (name, byteCount) in copies { state.add(name, byteCount: byteCount) }
         }
     }
 
     /// Copies and their bytes.
     package var usage: (count: Int, bytes: Int64) { state.withLock { ($0.copies.count, $0.copyBytes) } }
+
+    /// Whether half of the room is taken, so that copies that are merely useful should go. Blocks.
+    package var isCrowded: Bool { refusal(of: max(1, usage.bytes)) != nil }
 
     /// All copies, by key.
     package var copies: [SpooledCopy] {
@@ -114,8 +133,12 @@ package final class Spool: Sendable {
 
     /// Opens the copy of a file as it was submitted; nil when there is none. Blocks.
     package func open(_ key: JobKey, _ fingerprint: SourceFingerprint?) -> OpenFile? {
-        let name = Self.name(key, fingerprint)
-        guard state.withLock({ $0.copies[name] != nil }) else { return nil }
+        let own = Self.name(key, fingerprint)
+        // An upload is stored once, and also serves the other parts of its file and their second passes.
+        let found = state.withLock { state in
+            state.copies[own] != nil ? own : fingerprint.flatMap { state.uploads[$0]?.first }
+        }
+        guard let name = found else { return nil }
         let descriptor = Glibc.open(directory + "/" + name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK)
         guard descriptor >= 0 else { return nil }
         guard let facts = FileFacts(of: descriptor), facts.byteCount > 0 else {
@@ -135,9 +158,7 @@ package final class Spool: Sendable {
         guard state.withLock({ $0.copies[name] != nil }) else { return false }
         // Somebody may have deleted it by hand: the aim is reached.
         guard unlink(directory + "/" + name) == 0 || errno == ENOENT else { throw Self.systemError("remove \(name)") }
-        state.withLock { state in
-            if let byteCount = state.copies.removeValue(forKey: name) { state.copyBytes -= byteCount }
-        }
+        state.withLock { $0.remove(name) }
         return true
     }
 

@@ -49,7 +49,7 @@ package struct SpoolReceiver: Sendable {
     }
 
     private func canRead(_ offer: SpoolOffer, _ cancellation: SourceCancellation) -> Bool {
-        guard let origin = offer.specification.origin else { return false }
+        guard let origin = offer.specification.origin, !offer.specification.isUpload else { return false }
         if origin == resolver.node {
             let file = FileSource.openFile(offer.specification.source, maximumBytes: resolver.maximumBytes)
             return (try? file.get()) != nil

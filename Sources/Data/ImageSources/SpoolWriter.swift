@@ -58,8 +58,7 @@ extension Spool {
     fileprivate func take(_ name: String, byteCount: Int64) {
         state.withLock { state in
             if let promised = state.incoming.removeValue(forKey: name) { state.incomingBytes -= promised }
-            state.copies[name] = byteCount
-            state.copyBytes += byteCount
+            state.add(name, byteCount: byteCount)
         }
     }
 }

@@ -13,6 +13,12 @@ package struct RunSummary: Sendable {
     }
 
     package private(set) var done: UInt64 = 0
+    /// Of the done jobs, those that an earlier run finished.
+    package private(set) var unchanged: UInt64 = 0
+    /// Of the done jobs, those that took the result of an identical image, as a moved or renamed file does.
+    package private(set) var reused: UInt64 = 0
+    /// The nodes that recognised the other done jobs, up to `Self.nodeLimit`.
+    package private(set) var nodes: Set<String> = []
     package private(set) var failed: UInt64 = 0
     package private(set) var cancelled: UInt64 = 0
     /// Jobs that have not ended.
@@ -22,6 +28,7 @@ package struct RunSummary: Sendable {
     private var failures: [String: Group] = [:]
     /// The worst, in order.
     private var worst: [(confidence: Float, source: String, page: Int)] = []
+    private static let nodeLimit = 10_000
     private static let namedSourceCount = 3
     private static let namedPageCount = 10
 
@@ -30,9 +37,18 @@ package struct RunSummary: Sendable {
     /// Counts jobs that have not ended and have no record, as in a sink.
     package mutating func addPending(_ count: UInt64) { pending += count }
 
-    package mutating func add(_ record: ExportRecord) {
+    /// - Parameter isUnchanged: whether the job was done before this run began.
+    package mutating func add(_ record: ExportRecord, isUnchanged: Bool = false) {
         switch record.outcome {
-        case "done": done += 1
+        case "done":
+            done += 1
+            if isUnchanged {
+                unchanged += 1
+            } else if record.result?.reused != nil {
+                reused += 1
+            } else if let node = record.node, nodes.count < Self.nodeLimit {
+                nodes.insert(node)
+            }
         case "cancelled": cancelled += 1
         case "failed":
             failed += 1
@@ -73,10 +89,19 @@ package struct RunSummary: Sendable {
         return parts.joined(separator: ", ")
     }
 
-    /// Lines for a person: each reason with its cure and some files, then the pages that are damaged or were read worst.
-    package var notes: [String] {
+    /// Of the done jobs, those that went through OCR in this run.
+    package var recognised: UInt64 { done - unchanged - reused }
+
+    /// "3 recognised, 1 reused, 67 unchanged".
+    package var work: String {
+        "\(HumanText.count(recognised)) recognised, \(HumanText.count(reused)) reused, "
+            + "\(HumanText.count(unchanged)) unchanged"
+    }
+
+    /// Lines for a person: each reason for failures with its fix and some files, then the damaged pages.
+    package var problems: [String] {
         let groups = failures.sorted { ($1.value.count, $0.key) < ($0.value.count, $1.key) }
-        var lines = groups.flatMap { name, group in
+        let lines = groups.flatMap { name, group in
             let cure =
                 group.areRejected
                 ? "correct the input and rerun the command" : Failure.Code.allCases.first { $0.name == name }?.cure
@@ -84,7 +109,12 @@ package struct RunSummary: Sendable {
             return ["\(HumanText.count(group.count)) \(name)" + (cure.map { " → \($0)" } ?? "")]
                 + group.sources.map { "  \($0)" } + (more > 0 ? ["  … and \(HumanText.count(more)) more"] : [])
         }
-        lines += damage.notes
+        return lines + damage.notes
+    }
+
+    /// `problems`, then the pages with the lowest confidence.
+    package var notes: [String] {
+        var lines: [String] = problems
         if let note = PoorPages.note(poorPages, isListed: false) {
             lines.append("to review: \(note)")
             lines += worst.map { "  \(HumanText.printable($0.source)) page \($0.page): \(Int($0.confidence))" }
@@ -98,7 +128,8 @@ package struct RunSummary: Sendable {
     package var members: [(String, JSONValue)] {
         [
             ("done", .unsigned(done)), ("failed", .unsigned(failed)), ("cancelled", .unsigned(cancelled)),
-            ("pending", .unsigned(pending)),
+            ("pending", .unsigned(pending)), ("recognised", .unsigned(recognised)), ("reused", .unsigned(reused)),
+            ("unchanged", .unsigned(unchanged)),
             (
                 "failures",
                 .array(

@@ -58,6 +58,8 @@ package struct StatusReport: Sendable {
             ("cost_to_finish", .known(work.hasCostToFinish, work.costToFinish)),
             ("poor_pages", .known(work.hasPoorPages, work.poorPages)),
             ("poor_pages_complete", .bool(work.poorPagesComplete)), ("completeness", work.completeness.json),
+            ("files", .known(work.hasFiles, work.files)), ("pages", .known(work.hasPages, work.pages)),
+            ("pages_per_second", .known(work.hasPagesPerSecond, work.pagesPerSecond)),
         ])
     }
 
@@ -76,6 +78,7 @@ package struct StatusReport: Sendable {
             ("damaged", .known(batch.hasDamaged, batch.damaged)),
             ("poor_pages", .known(batch.hasPoorPages, batch.poorPages)),
             ("completeness", batch.completeness.json), ("selector", .text(batch.label)),
+            ("files", .known(batch.hasFiles, batch.files)), ("pages", .known(batch.hasPages, batch.pages)),
         ]
     }
 
@@ -178,6 +181,7 @@ package struct StatusReport: Sendable {
                     node.refusedConnections.sorted { $0.key < $1.key }.map { ($0.key, JSONValue.unsigned($0.value)) })
             ),
             ("slots", .array(node.slots.map(json))),
+            ("pages_per_second", .known(node.hasPagesPerSecond, node.pagesPerSecond)),
         ]
     }
 

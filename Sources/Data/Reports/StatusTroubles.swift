@@ -31,7 +31,8 @@ extension StatusReport {
     /// The worst first.
     package var troubles: [Trouble] {
         let groups: [[Trouble]] = [
-            batchTroubles, disks, healthTroubles, Self.machineTroubles(on: present), Self.failingMachines(on: present),
+            batchTroubles, pause, disks, healthTroubles, Self.machineTroubles(on: present),
+            Self.failingMachines(on: present),
             Self.mixedModels(on: present),
             fillingDisks, absences, unanswered,
             languages, options, readers, places, network, settings, failures,
@@ -115,6 +116,11 @@ extension StatusReport {
     }
 
     // MARK: What waits
+
+    private var pause: [Trouble] {
+        guard response.work.clusterPaused else { return [] }
+        return [Trouble(text: "the cluster is paused: no jobs start", cure: "run `node resume --cluster`")]
+    }
 
     private struct Wait: Hashable {
         let what: String
@@ -260,7 +266,7 @@ extension StatusReport {
         return [
             Trouble(
                 text: "\(HumanText.count(count)) \(count == 1 ? "job has" : "jobs have") failed permanently",
-                cure: "`node jobs --outcome failed` shows why; `node retry` requeues them")
+                cure: "`node jobs --outcome failed` shows why; `node retry --failed` requeues them")
         ]
     }
 

@@ -35,6 +35,9 @@ package struct StreamDigest: Sendable {
 
     /// 64 hexadecimal digits.
     package var sha256: String { HexText.text(hash.finalize()) }
+
+    /// The first 64 bits of the SHA-256.
+    package var prefix: UInt64 { Array(hash.finalize()).prefix(8).reduce(0) { $0 << 8 | UInt64($1) } }
 }
 
 /// Bytes that wait to be taken. Whoever writes must see to it that they are taken: nothing bounds them.

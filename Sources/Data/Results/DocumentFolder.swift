@@ -1,7 +1,8 @@
 // A folder that gets the documents of a batch while it is worked at, in the tree of the sources.
 //
 // Each document appears under its name when it is complete. The folder may be read, edited and added to meanwhile: what was
-// not written here, or was changed since, is set aside as NAME~ and never lost. `.ocr-documents` remembers what was written.
+// not written here, or was changed since, is set aside as NAME~ and never lost. `.ocr-documents` remembers what was written,
+// and `.ocr-sources` from which source. A document is not replaced by that of another source with other content.
 
 internal import CShims
 import ClusterModel
@@ -11,7 +12,19 @@ import SystemSupport
 
 /// Writes documents of any number of passes over a batch; each adds what has ended since the one before.
 package final class DocumentFolder {
+    /// How a source stood in the current pass.
+    private enum Standing {
+        /// It has a document, of this content.
+        case delivered(UInt64)
+        /// It has no document: the file is not a readable image.
+        case corrupt
+        /// It has no document, for a reason that may pass.
+        case unavailable
+    }
+
     private let path: [UInt8]
+    private let kinds: [TreeKind]
+    private let overwrites: Bool
     private let base: [[UInt8]]
     private let root: CInt
     private let work: [UInt8]
@@ -19,10 +32,13 @@ package final class DocumentFolder {
     private var written: WrittenDocuments
     /// The folder of the last document: the next one is most often in it as well.
     private var cached: (components: [[UInt8]], descriptor: CInt)?
-    /// Documents that are new or changed.
-    package private(set) var writtenCount: UInt64 = 0
-    /// Files of others that were set aside, by their new names.
-    package private(set) var setAside: [String] = []
+    private var origins: DocumentOrigins
+    /// Of the current pass, by the hash of the source.
+    private var standings: [UInt64: Standing] = [:]
+    /// The documents that the current pass has written or found up to date.
+    private var current: Set<UInt64> = []
+    package private(set) var report = FolderReport()
+    /// Backups of one name.
     private static let setAsideLimit = 100
 
     /// Opens the folder for this writer alone, and makes it where it is missing.
@@ -31,10 +47,13 @@ package final class DocumentFolder {
     ///   - path: the folder.
     ///   - kinds: which documents each source gets.
     ///   - base: the folder of the sources of which the tree is a copy; sources elsewhere keep their whole path.
-    package init(_ path: [UInt8], kinds: [TreeKind], base: [UInt8]) throws(ExportError) {
+    ///   - overwrites: whether a document may replace one that an earlier run wrote for another source.
+    package init(_ path: [UInt8], kinds: [TreeKind], base: [UInt8], overwrites: Bool = false) throws(ExportError) {
         let path = TreeWriter.withoutSlash(path)
         let name = SourceReference(bytes: path).text
         self.path = path
+        self.kinds = kinds
+        self.overwrites = overwrites
         self.base = base.isEmpty ? [] : TreeName.components(of: SourceReference(bytes: base))
         work = path + Array("/.ocr-unfinished".utf8)
         try Self.make(path)
@@ -51,7 +70,8 @@ package final class DocumentFolder {
             let folder = CPath.with(work) { Glibc.open($0, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
             guard folder >= 0 else { throw .system("\(name) cannot be written") }
             defer { close(folder) }
-            documents = try SourceDocuments(kinds, work: folder)
+            documents = try SourceDocuments(kinds, work: folder, name: path)
+            origins = try DocumentOrigins(in: path)
             written = try WrittenDocuments(in: root)
         } catch {
             OutputFile.release(root)
@@ -71,48 +91,148 @@ package final class DocumentFolder {
     }
 
     deinit {
+        // After a pass that broke off. Without these entries, the next run would make needless backups.
+        try? save()
         if let cached { close(cached.descriptor) }
         TemporaryTree.remove(work)
         OutputFile.release(root)
     }
 
     /// Begins a pass; what one has left that broke off is forgotten.
-    package func beginPass() { documents.drop() }
+    package func beginPass() {
+        documents.drop()
+        (standings, current, report.conflicts) = ([:], [], FolderReport.Sample())
+    }
 
     /// Takes the next row of a pass, in the order of an export.
-    package func write(_ record: ExportRecord) throws(ExportError) { try documents.add(record, place) }
+    package func write(_ record: ExportRecord) throws(ExportError) {
+        try documents.add(record, place)
+        let source: UInt64 = InventoryHash.of(record.source.bytes)
+        guard standings[source] == nil else { return }
+        standings[source] =
+            record.outcome == "failed" && record.failureCode?.isOfTheFile == true ? .corrupt : .unavailable
+    }
 
     /// Ends a pass: what it wrote is on disk.
     package func endPass() throws(ExportError) {
         try documents.end(place)
-        guard written.isChanged else { return }
-        try written.save()
-        guard folder_sync(root) == 0 else { throw .system("the documents cannot be written") }
+        try save()
+    }
+
+    private func save() throws(ExportError) {
+        guard written.isChanged || origins.isChanged else { return }
+        try origins.save()
+        try written.save(in: path)
+        guard folder_sync(root) == 0 else { throw .system("\(SourceReference(bytes: path).text) cannot be written") }
+    }
+
+    // MARK: Stale documents
+
+    /// Finds the documents of earlier runs that are outdated. Call it once, after a pass over all sources of the run.
+    ///
+    /// - Parameters:
+    ///   - prunes: removes them, unless they were edited or their source is only unavailable.
+    ///   - isGone: whether a source that has no document in this pass no longer exists.
+    package func findStale(prunes: Bool, isGone: (SourceReference) -> Bool) throws(ExportError) {
+        let others = origins.byDocument.filter { !current.contains(WrittenDocuments.key($0.key)) }
+        for (document, origin) in others.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
+            guard FileStatus(path + [Self.slash] + document, followsLinks: false) != nil else {
+                if errno == ENOENT { origins.note(nil, of: document) }
+                continue
+            }
+            let mayRemove: Bool
+            switch standings[InventoryHash.of(origin.source.bytes)] {
+            case .delivered(let content):
+                // A format that this run does not ask for is valid for as long as the scan is the same.
+                let isAsked: Bool = kinds.contains {
+                    document.suffix($0.ending.utf8.count).elementsEqual($0.ending.utf8)
+                }
+                guard isAsked || content != origin.content else { continue }
+                mayRemove = true
+            case .corrupt: mayRemove = true
+            case .unavailable: mayRemove = isGone(origin.source)
+            case nil:
+                guard isGone(origin.source) else { continue }
+                mayRemove = true
+            }
+            if prunes, mayRemove, try remove(document) {
+                report.pruned += 1
+            } else {
+                report.stale.add(TreeIndex.text(document))
+            }
+        }
+        try save()
+    }
+
+    /// Removes a document, and the folders that this leaves empty. Returns false, and keeps it, if it was edited.
+    private func remove(_ document: [UInt8]) throws(ExportError) -> Bool {
+        var components: [[UInt8]] = document.split(separator: Self.slash).map(Array.init)
+        let name: [UInt8] = components.removeLast()
+        let folder = try open(components)
+        guard let there = Self.digest(of: name, in: folder), there == written[WrittenDocuments.key(document)] else {
+            return false
+        }
+        guard CPath.with(name, { unlinkat(folder, $0, 0) }) == 0 else {
+            throw .system("\(text(document)) cannot be removed")
+        }
+        origins.note(nil, of: document)
+        while let last = components.popLast() {
+            let parent = try open(components)
+            guard CPath.with(last, { unlinkat(parent, $0, AT_REMOVEDIR) }) == 0 else { break }
+        }
+        return true
     }
 
     // MARK: Placing
 
+    private static let slash = UInt8(ascii: "/")
+
+    /// The whole path of a document, for messages.
+    private func text(_ document: [UInt8]) -> String { SourceReference(bytes: path + [Self.slash] + document).text }
+
+    /// Nil where there is no regular file to read.
+    private static func digest(of name: [UInt8], in folder: CInt) -> UInt64? {
+        let file = CPath.with(name) { openat(folder, $0, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC) }
+        guard file >= 0 else { return nil }
+        defer { close(file) }
+        return try? FileDigest.of(file).prefix
+    }
+
     private func place(_ finished: SourceDocuments.Finished) throws(ExportError) {
         let components = TreeName.place(of: finished.source, below: base, finished.kind, job: finished.job)
         let name = components.last ?? []
-        let key = WrittenDocuments.key(components)
-        let digest = WrittenDocuments.short(finished.digest)
+        let document = Array(components.joined(separator: [Self.slash]))
+        let key = WrittenDocuments.key(document)
+        let digest = finished.digest.prefix
+        let origin = DocumentOrigins.Origin(source: finished.source, content: finished.content)
+        let source: UInt64 = InventoryHash.of(finished.source.bytes)
         let folder = try open(Array(components.dropLast()))
-        let found = CPath.with(name) { openat(folder, $0, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC) }
-        if found >= 0 || errno != ENOENT {
-            defer { if found >= 0 { close(found) } }
+        func accept() {
+            if written[key] != digest { written.note(key, digest) }
+            origins.note(origin, of: document)
+            current.insert(key)
+            standings[source] = .delivered(origin.content)
+        }
+        if CPath.with(name, { faccessat(folder, $0, F_OK, AT_SYMLINK_NOFOLLOW) }) == 0 || errno != ENOENT {
             // Written before, and not changed by a result since. Whoever edited it keeps that.
-            if written[key] == digest { return }
-            let there = found < 0 ? nil : (try? FileDigest.of(found)).map(WrittenDocuments.short)
-            if there == digest { return written.note(key, digest) }
-            if there == nil || there != written[key] { try setAside(name, components, in: folder) }
+            if written[key] == digest { return accept() }
+            let there = Self.digest(of: name, in: folder)
+            if there == digest { return accept() }
+            let earlier: DocumentOrigins.Origin? = origins.byDocument[document]
+            if let earlier, earlier.source != origin.source, earlier.content != origin.content,
+                !overwrites || current.contains(key)
+            {
+                return report.conflicts.add(
+                    "\(TreeIndex.text(document)) is from \(earlier.source.text), not \(origin.source.text)")
+            }
+            if earlier == nil || there == nil || there != written[key] { try setAside(name, components, in: folder) }
         }
         let status = DocumentFile.name.withCString { from in
             CPath.with(name) { renameat(finished.folder, from, folder, $0) }
         }
-        guard status == 0 else { throw .system("the document of \(finished.source.text) cannot be written") }
-        written.note(key, digest)
-        writtenCount += 1
+        guard status == 0 else { throw .system("\(text(document)) cannot be written") }
+        accept()
+        report.written += 1
     }
 
     /// Keeps a file that is not known here under another name.
@@ -124,9 +244,7 @@ package final class DocumentFolder {
                 CPath.with(name, { from in CPath.with(other) { renameat(folder, from, folder, $0) } }) == 0
             else { break }
             let whole = components.dropLast() + [other]
-            if setAside.count < Self.setAsideLimit {
-                setAside.append(SourceReference(bytes: Array(whole.joined(separator: [UInt8(ascii: "/")]))).text)
-            }
+            report.backups.add(TreeIndex.text(Array(whole.joined(separator: [Self.slash]))))
             return
         }
         throw .system("\(SourceReference(bytes: path + [UInt8(ascii: "/")] + name).text) is in the way")
@@ -146,7 +264,8 @@ package final class DocumentFolder {
             let code = errno
             close(current)
             guard next >= 0 else {
-                throw .system("the folder \(String(decoding: component, as: UTF8.self)) cannot be created", code)
+                throw .system(
+                    "the folder \(text(Array(components.joined(separator: [Self.slash])))) cannot be created", code)
             }
             current = next
         }
@@ -203,19 +322,16 @@ private struct WrittenDocuments {
         for number in [key, digest] { withUnsafeBytes(of: number.littleEndian) { unsaved += $0 } }
     }
 
-    mutating func save() throws(ExportError) {
-        try OutputFile.writeAll(unsaved, to: file, name: Array(Self.name.utf8))
-        unsaved = []
+    mutating func save(in folder: [UInt8]) throws(ExportError) {
+        defer { unsaved = [] }
+        try OutputFile.writeAll(unsaved, to: file, name: folder + Array("/\(Self.name)".utf8))
     }
 
-    static func key(_ components: [[UInt8]]) -> UInt64 {
+    static func key(_ document: [UInt8]) -> UInt64 {
         var digest = StreamDigest()
-        digest.update(Array(components.joined(separator: [UInt8(ascii: "/")])))
-        return short(digest)
+        digest.update(document)
+        return digest.prefix
     }
-
-    /// The first 64 bits of a SHA-256.
-    static func short(_ digest: StreamDigest) -> UInt64 { UInt64(digest.sha256.prefix(16), radix: 16) ?? 0 }
 
     private static func number(_ bytes: ArraySlice<UInt8>) -> UInt64 {
         bytes.reversed().reduce(0) { $0 << 8 | UInt64($1) }

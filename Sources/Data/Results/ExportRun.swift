@@ -59,7 +59,9 @@ package final class ExportRun {
         if let kind = plan.format.tree {
             if plan.isPacked { return try TarWriter(try stream(), kind: kind, hasParagraphs: plan.hasParagraphs) }
             if let path = plan.path {
-                return try TreeWriter(path: path, kind: kind, hasParagraphs: plan.hasParagraphs, resuming: resuming)
+                return try TreeWriter(
+                    path: path, kind: kind, hasParagraphs: plan.hasParagraphs, overwrites: plan.overwrites,
+                    resuming: resuming)
             }
         } else if let path = plan.path {
             return try SQLiteWriter(path: path, resuming: resuming)

@@ -16,6 +16,8 @@ package struct ExportPlan: Sendable {
     package var isForExcel = false
     /// Texts with a line for each paragraph instead of the lines of the page.
     package var hasParagraphs = false
+    /// Whether a tree replaces an earlier export with other contents.
+    package var overwrites = false
     /// A tree as one tar.
     package var isPacked = false
     /// Where manifest and failures go of an export without a path; nil: nowhere.

@@ -162,6 +162,9 @@ final class FailureList {
 
 /// manifest.json
 enum ManifestText {
+    /// How every manifest begins.
+    static let opening: String = "{\n  \"manifest_version\": "
+
     static func json(
         _ plan: ExportPlan, _ facts: ExportFacts, _ tally: ExportTally, _ files: ExportFiles, failures: StreamDigest
     ) -> [UInt8] {

@@ -11,6 +11,7 @@ package final class OutputFile: ByteOutput {
     /// Nil for standard output, and after the end.
     private var file: AtomicFile?
     private var descriptor: CInt { file?.descriptor.rawValue ?? (path == nil ? STDOUT_FILENO : -1) }
+    private var isFinished: Bool = false
     private var buffer: [UInt8] = []
     package private(set) var digest = StreamDigest()
     private static let bufferByteCount = 256 << 10
@@ -24,6 +25,11 @@ package final class OutputFile: ByteOutput {
         self.path = path
         guard let path else { return }
         let name = SourceReference(bytes: path).text
+        // The rename at the end would replace a device or a pipe, or a link such as /dev/stdout.
+        if let status = FileStatus(path, followsLinks: !path.starts(with: "/dev/".utf8)), !status.isFile {
+            throw ExportError(
+                "\(name) exists and is not a regular file", hint: "specify a file, or - for standard output")
+        }
         do throws(Errno) {
             file = try AtomicFile(path, temporary: Self.partialName(for: path), options: [], permissions: 0o666)
         } catch {
@@ -90,11 +96,12 @@ package final class OutputFile: ByteOutput {
         } catch {
             throw .system("\(SourceReference(bytes: path).text) cannot be written", error.rawValue)
         }
-        file = nil
+        (file, isFinished) = (nil, true)
     }
 
     package func abandon() {
-        guard let path else { return }
+        // After its end, PATH.partial may be another writer's.
+        guard let path, !isFinished else { return }
         CPath.with(Self.partialName(for: path)) { _ = unlink($0) }
         suspend()
     }

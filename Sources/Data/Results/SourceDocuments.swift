@@ -12,6 +12,8 @@ final class SourceDocuments {
         let source: SourceReference
         /// The job of the source's first row.
         let job: String
+        /// The first 64 bits of the source's SHA-256.
+        let content: UInt64
         let kind: TreeKind
         let folder: CInt
         let digest: StreamDigest
@@ -23,7 +25,8 @@ final class SourceDocuments {
     /// - Parameters:
     ///   - kinds: each once.
     ///   - work: an open folder for files that are not finished; it gets a folder for each kind.
-    init(_ kinds: [TreeKind], work: CInt) throws(ExportError) {
+    ///   - name: the path that errors name.
+    init(_ kinds: [TreeKind], work: CInt, name: [UInt8]) throws(ExportError) {
         var parts: [(TreeKind, CInt, DocumentFile)] = []
         for kind in kinds {
             let folder = kind.rawValue.withCString { name in
@@ -33,9 +36,9 @@ final class SourceDocuments {
             guard folder >= 0 else {
                 let code = errno
                 for part in parts { close(part.1) }
-                throw .system("documents cannot be written", code)
+                throw .system("\(SourceReference(bytes: name).text) cannot be written", code)
             }
-            parts.append((kind, folder, DocumentFile(kind: kind, folder: folder, hasParagraphs: false)))
+            parts.append((kind, folder, DocumentFile(kind: kind, folder: folder, place: name, hasParagraphs: false)))
         }
         self.parts = parts
     }
@@ -64,12 +67,15 @@ final class SourceDocuments {
     func end(_ deliver: (Finished) throws(ExportError) -> Void) throws(ExportError) {
         guard let first = rows.first else { return }
         let isWhole = Self.isWhole(rows)
+        let content: UInt64 = rows.lazy.compactMap(\.result).first?.sourceDigestPrefix ?? 0
         rows = []
         for part in parts where part.document.isOpen {
             let digest = try part.document.end()
             guard isWhole else { continue }
             try deliver(
-                Finished(source: first.source, job: first.job, kind: part.kind, folder: part.folder, digest: digest))
+                Finished(
+                    source: first.source, job: first.job, content: content, kind: part.kind, folder: part.folder,
+                    digest: digest))
         }
     }
 
@@ -87,31 +93,37 @@ final class SourceDocuments {
     }
 }
 
-/// Documents on standard output, in the order of their sources.
+extension JobResult {
+    /// The first 64 bits of the source's SHA-256.
+    package var sourceDigestPrefix: UInt64 { sourceSHA256.prefix(8).reduce(0) { $0 << 8 | UInt64($1) } }
+}
+
+/// Documents on standard output or in one file, in the order of their sources.
 package final class DocumentStream {
     private let scratch: ScratchFolder
     private let documents: SourceDocuments
     private let kind: TreeKind
     private let output: any ByteOutput
-    private var count = 0
+    /// Documents that were written.
+    package private(set) var count: UInt64 = 0
 
     package init(_ kind: TreeKind, to output: any ByteOutput) throws(ExportError) {
         self.output = output
         scratch = try ScratchFolder()
         let work = CPath.with(scratch.path) { open($0, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
-        guard work >= 0 else { throw .system("documents cannot be written") }
+        guard work >= 0 else { throw .system("\(SourceReference(bytes: scratch.path).text) cannot be written") }
         defer { close(work) }
-        documents = try SourceDocuments([kind], work: work)
+        documents = try SourceDocuments([kind], work: work, name: scratch.path)
         self.kind = kind
     }
 
     /// Takes the next row of the batch.
     package func write(_ record: ExportRecord) throws(ExportError) { try documents.add(record, copy) }
 
-    /// Writes what is left, behind the last row.
+    /// Writes what is left, after the last row. Without any document, an existing file is not replaced.
     package func finish() throws(ExportError) {
         try documents.end(copy)
-        try output.finish()
+        if count > 0 { try output.finish() } else { output.abandon() }
     }
 
     private func copy(_ finished: SourceDocuments.Finished) throws(ExportError) {
@@ -120,7 +132,7 @@ package final class DocumentStream {
             guard kind == .text else {
                 try output.synchronise()
                 throw ExportError(
-                    "standard output takes one \(kind.rawValue) document, and there are more",
+                    "the output takes one \(kind.rawValue) document, and there are more",
                     hint: "specify a folder: --to DIR")
             }
             try output.write(kind.separator)

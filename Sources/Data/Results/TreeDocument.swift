@@ -21,7 +21,7 @@ package enum TreeKind: String, Sendable {
     }
 
     /// The end of a file's name, with its dot.
-    var ending: String {
+    package var ending: String {
         switch self {
         case .text: ".txt"
         case .hocr: ".hocr"
@@ -153,6 +153,8 @@ final class DocumentFile {
     static let name = "document"
     private let kind: TreeKind
     private let folder: CInt
+    /// "a document in PATH", for errors.
+    private let label: String
     private let hasParagraphs: Bool
     private var descriptor: CInt = -1
     private var digest = StreamDigest()
@@ -161,8 +163,10 @@ final class DocumentFile {
 
     /// - Parameters:
     ///   - folder: an open directory.
+    ///   - place: the path that errors name.
     ///   - hasParagraphs: of texts, whether a paragraph is a line.
-    init(kind: TreeKind, folder: CInt, hasParagraphs: Bool) {
+    init(kind: TreeKind, folder: CInt, place: [UInt8], hasParagraphs: Bool) {
+        label = "a document in \(SourceReference(bytes: place).text)"
         self.hasParagraphs = hasParagraphs
         self.kind = kind
         self.folder = folder
@@ -181,7 +185,7 @@ final class DocumentFile {
         guard let body = kind.body(of: result, record) else {
             throw ExportError(
                 "the result of job \(record.job) has no \(kind.output.rawValue)",
-                hint: "it was recognised with another profile: node redo")
+                hint: "submit its source with --outputs text,\(kind.rawValue)")
         }
         if kind == .pdf, partCount > 0 { try setPartAside() }
         if kind == .pdf || partCount == 0 { try begin() }
@@ -195,12 +199,12 @@ final class DocumentFile {
         descriptor = Self.name.withCString {
             openat(folder, $0, O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0o666)
         }
-        guard descriptor >= 0 else { throw .system("a document cannot be written") }
+        guard descriptor >= 0 else { throw .system("\(label) cannot be written") }
     }
 
     private func write(_ bytes: [UInt8]) throws(ExportError) {
         digest.update(bytes)
-        try OutputFile.writeAll(bytes, to: descriptor, name: Array("a document".utf8))
+        try OutputFile.writeAll(bytes, to: descriptor, name: Array(label.utf8))
     }
 
     private func partName(_ number: Int) -> String { "part-\(number).pdf" }
@@ -210,7 +214,7 @@ final class DocumentFile {
         let number = partCount - 1
         guard
             Self.name.withCString({ from in partName(number).withCString { renameat(folder, from, folder, $0) } }) == 0
-        else { throw .system("a part of a document cannot be written") }
+        else { throw .system("a part of \(label) cannot be written") }
     }
 
     /// Completes the document. Returns its size and SHA-256, and leaves the file `document` in the folder.
@@ -232,7 +236,7 @@ final class DocumentFile {
         for number in 0..<partCount { partName(number).withCString { _ = unlinkat(folder, $0, 0) } }
         digest = StreamDigest()
         let merged = Self.name.withCString { openat(folder, $0, O_RDONLY | O_CLOEXEC) }
-        guard merged >= 0 else { throw .system("a document cannot be read") }
+        guard merged >= 0 else { throw .system("\(label) cannot be read") }
         defer { Glibc.close(merged) }
         digest = try FileDigest.of(merged)
     }

@@ -20,10 +20,10 @@ final class TreeIndex {
         self.path = path
         byteCount = kept
         descriptor = CPath.with(path) { open($0, O_RDWR | O_CREAT | O_CLOEXEC, 0o666) }
-        guard descriptor >= 0 else { throw .system("the index cannot be written") }
+        guard descriptor >= 0 else { throw .system("\(SourceReference(bytes: path).text) cannot be written") }
         try entries(from: kept) { _, components in if !components.isEmpty { dropped(components) } }
         guard ftruncate(descriptor, off_t(kept)) == 0, lseek(descriptor, 0, SEEK_END) == off_t(kept) else {
-            throw .system("the index cannot be written")
+            throw .system("\(SourceReference(bytes: path).text) cannot be written")
         }
     }
 
@@ -58,12 +58,14 @@ final class TreeIndex {
             if hasDocument { for component in components ?? [] { entries += [0] + component } }
             entries += [0, 0]
         }
-        try OutputFile.writeAll(entries, to: descriptor, name: Array("the index".utf8))
+        try OutputFile.writeAll(entries, to: descriptor, name: path)
         byteCount += entries.count
     }
 
     func synchronise() throws(ExportError) {
-        guard fdatasync(descriptor) == 0 else { throw .system("the index cannot be written") }
+        guard fdatasync(descriptor) == 0 else {
+            throw .system("\(SourceReference(bytes: path).text) cannot be written")
+        }
     }
 
     /// Calls `body` with each entry from an offset on; one that is not complete ends them.

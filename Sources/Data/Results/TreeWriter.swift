@@ -13,6 +13,7 @@ internal import Glibc
 final class TreeWriter: ExportWriter {
     private let path: [UInt8]
     private let kind: TreeKind
+    private let overwrites: Bool
     private let temporary: [UInt8]
     private var root: CInt = -1
     private let index: TreeIndex
@@ -27,7 +28,11 @@ final class TreeWriter: ExportWriter {
     private var waiting = TreeFiles()
     private static let checkpointFileCount = 1_024
 
-    init(path: [UInt8], kind: TreeKind, hasParagraphs: Bool, resuming: ExportState? = nil) throws(ExportError) {
+    /// - Parameter overwrites: whether an earlier export with other contents is replaced.
+    init(
+        path: [UInt8], kind: TreeKind, hasParagraphs: Bool, overwrites: Bool, resuming: ExportState? = nil
+    ) throws(ExportError) {
+        self.overwrites = overwrites
         self.path = Self.withoutSlash(path)
         self.kind = kind
         temporary = OutputFile.partialName(for: self.path)
@@ -35,7 +40,10 @@ final class TreeWriter: ExportWriter {
         // rmdir on the wanted folder tells an empty one from a used one without a race with its rename.
         if CPath.with(self.path, { rmdir($0) }) != 0, errno != ENOENT {
             guard errno == ENOTEMPTY || errno == EEXIST else { throw .system("\(name) cannot be written") }
-            throw ExportError("\(name) exists and is not empty", hint: "specify a new folder with -o")
+            guard EarlierExport.exists(at: self.path) else {
+                throw ExportError(
+                    "\(name) is not empty, and is not an earlier export", hint: "specify a new folder with -o")
+            }
         }
         root = try Self.openRoot(temporary, name: name, isKept: resuming != nil)
         let tree = resuming?.tree
@@ -54,7 +62,7 @@ final class TreeWriter: ExportWriter {
             close(root)
             throw error
         }
-        document = DocumentFile(kind: kind, folder: root, hasParagraphs: hasParagraphs)
+        document = DocumentFile(kind: kind, folder: root, place: temporary, hasParagraphs: hasParagraphs)
         common = tree?.common
         files = tree?.files ?? TreeFiles()
     }
@@ -95,7 +103,9 @@ final class TreeWriter: ExportWriter {
     func checkpoint(_ state: inout ExportState) throws(ExportError) {
         try endSource()
         try index.synchronise()
-        guard folder_sync(root) == 0 else { throw .system("the documents cannot be written") }
+        guard folder_sync(root) == 0 else {
+            throw .system("\(SourceReference(bytes: temporary).text) cannot be written")
+        }
         waiting = TreeFiles()
         state.tree = ExportState.Tree(indexByteCount: index.byteCount, common: common, files: files)
     }
@@ -186,15 +196,39 @@ final class TreeWriter: ExportWriter {
             try OutputFile.writeAll(manifest, to: target, name: Array(TreeName.manifest.utf8))
         }
         try write(TreeName.failures, in: folder) { target throws(ExportError) in try closing.copyFailures(to: target) }
-        guard folder_sync(root) == 0 else { throw .system("the documents cannot be written") }
+        guard folder_sync(root) == 0 else {
+            throw .system("\(SourceReference(bytes: temporary).text) cannot be written")
+        }
         close(folder)
         cached = nil
-        guard CPath.with(top, { from in CPath.with(path) { renameat(root, from, AT_FDCWD, $0) } }) == 0 else {
-            throw .system("\(SourceReference(bytes: path).text) cannot be written")
-        }
+        try publish(top)
         // The index and the empty folders above the common one.
         abandon()
         return made
+    }
+
+    /// Gives the finished tree its name. A repeated export that finds all of its files there changes nothing.
+    private func publish(_ top: [UInt8]) throws(ExportError) {
+        let name: String = SourceReference(bytes: path).text
+        func move() -> Bool {
+            CPath.with(top, { from in CPath.with(path) { renameat(root, from, AT_FDCWD, $0) } }) == 0
+        }
+        if move() { return }
+        guard errno == ENOTEMPTY || errno == EEXIST else { throw .system("\(name) cannot be written") }
+        guard overwrites, EarlierExport.exists(at: path) else {
+            if EarlierExport.at(path, hasAllOf: temporary + [UInt8(ascii: "/")] + top) { return }
+            throw ExportError(
+                "\(name) holds an export with other contents, and only --overwrite replaces it",
+                hint: "add --overwrite, or specify a new folder with -o")
+        }
+        // Inside of PATH.partial, with which it is removed.
+        let replaced: [UInt8] = temporary + Array("/replaced".utf8)
+        TemporaryTree.remove(replaced)
+        guard CPath.with(path, { from in CPath.with(replaced) { rename(from, $0) } }) == 0, move() else {
+            let code = errno
+            CPath.with(replaced) { from in CPath.with(path) { _ = rename(from, $0) } }
+            throw .system("\(name) cannot be replaced", code)
+        }
     }
 
     private func write<Result>(

@@ -84,7 +84,32 @@ extension SourceFeed {
 
     /// Gives out what standard input names, one source a line.
     func readStandardInput(_ body: (FeedItem) -> Bool) throws(SubmissionError) -> Bool {
-        try readNames(ByteSource(descriptor: STDIN_FILENO, name: "standard input"), body)
+        var early: [UInt8]? = earlyInput
+        let source = ByteSource { () throws(SubmissionError) in
+            if let piece = early.take() { return piece }
+            return try Self.standardInput.read()
+        }
+        return try readNames(source, body)
+    }
+
+    private static var standardInput: ByteSource { ByteSource(descriptor: STDIN_FILENO, name: "standard input") }
+    /// A producer that takes longer for its first bytes is checked once the submission has begun.
+    private static let earlyInputMilliseconds: CInt = 200
+
+    /// Checks the beginning of standard input, so that an image or a table is refused before a batch is created.
+    package mutating func checkStandardInput() throws(SubmissionError) {
+        var waiting = pollfd(fd: STDIN_FILENO, events: Int16(POLLIN), revents: 0)
+        guard sources.contains([UInt8(ascii: "-")]), !isNullSeparated,
+            poll(&waiting, 1, Self.earlyInputMilliseconds) > 0
+        else { return }
+        let piece: [UInt8] = try Self.standardInput.read()
+        earlyInput = piece
+        // The piece may end inside a compressed block or a line, which is not an error.
+        guard var source = try? ByteSource(bytes: piece).text(),
+            let (beginning, _) = try? source.beginning(limit: Self.lineByteLimit, until: { $0.contains(0x0A) }),
+            beginning.contains(0x0A) || ForeignFile.kind(of: beginning) != nil
+        else { return }
+        try requireNames(beginning)
     }
 
     /// The same of any bytes.
@@ -116,6 +141,14 @@ extension SourceFeed {
     /// What ends the lines of a list: LF, or CR alone where no LF is. Waits for no more than the first line.
     private func lineEnd(_ source: inout ByteSource) throws(SubmissionError) -> UInt8 {
         let (beginning, isAll) = try source.beginning(limit: Self.lineByteLimit) { $0.contains(0x0A) }
+        try requireNames(beginning)
+        guard !beginning.contains(0x0A), beginning.contains(0x0D) else { return 0x0A }
+        // One name with a CR in it, and no line end.
+        let isName = isAll && FileFacts.look(at: RawPath.absolute(beginning, base: base), followLinks: true) != nil
+        return isName ? 0x0A : 0x0D
+    }
+
+    private func requireNames(_ beginning: [UInt8]) throws(SubmissionError) {
         if let kind = ForeignFile.kind(of: beginning) {
             throw SubmissionError("standard input is \(kind.name), not a list of names", hint: kind.cure)
         }
@@ -125,10 +158,6 @@ extension SourceFeed {
                 "standard input is a table: '\(LegacyText.text(firstLine))'",
                 hint: "save it as a file and pass it with --manifest; here every line is one source")
         }
-        guard !beginning.contains(0x0A), beginning.contains(0x0D) else { return 0x0A }
-        // One name with a CR in it, and no line end.
-        let isName = isAll && FileFacts.look(at: RawPath.absolute(beginning, base: base), followLinks: true) != nil
-        return isName ? 0x0A : 0x0D
     }
 
     /// Whether a line is the header of a table, and no file's name.

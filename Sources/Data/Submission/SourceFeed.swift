@@ -43,6 +43,8 @@ package struct SourceFeed: Sendable {
     let remotes: any RemoteListing
     /// Absolute folder that relative sources start from.
     let base: [UInt8]
+    /// What `checkStandardInput` has read already.
+    var earlyInput: [UInt8]?
 
     /// - Throws: when the current directory is unknown, or a source is of a kind that this version does not read.
     package init(

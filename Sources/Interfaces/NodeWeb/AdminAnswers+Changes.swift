@@ -26,8 +26,13 @@ extension AdminAnswers {
                 }
             case .retryFailed(let batch, let reason?):
                 try await retry(try await failedJobs(in: batch).filter { $0.reason == reason }.map(\.job))
-            case .pause(let node): try await pause(node, resumes: false)
-            case .resume(let node): try await pause(node, resumes: true)
+            case .retryFile(let job): try await retryFile(of: job)
+            case .cancel(let batch): try await cancel { $0.batch = batch }
+            case .cancelFile(let job): try await cancelFile(of: job)
+            case .remove(let batch): try await remove(batch)
+            case .pause(let node): try await pause(node)
+            case .resume(let node): try await resume(node)
+            case .resumeCluster: try await resume(nil)
             case .drain(let node, let isTrial, let allowsFewer):
                 try await drain(node, isTrial: isTrial, allowsFewerReplicas: allowsFewer)
             }
@@ -46,11 +51,38 @@ extension AdminAnswers {
     private func retry(_ fill: (inout Ocr_V1_RetryRequest) -> Void) async throws -> ChangeAnswer {
         var request = Ocr_V1_RetryRequest()
         fill(&request)
-        let answer = try await client.retry(request, options: Self.options)
-        let rest = answer.unknownShards == 0 ? "" : " \(answer.unknownShards) shards did not respond: try again later."
+        return Self.answer("Requeued", try await client.retry(request, options: Self.options))
+    }
+
+    private func retryFile(of job: String) async throws -> ChangeAnswer {
+        let line = try await self.job(PageQuestion(job: job, page: nil), withResult: false).line
+        return try await retry { ($0.batch, $0.sources) = (line.batch, [line.source]) }
+    }
+
+    private func cancelFile(of job: String) async throws -> ChangeAnswer {
+        let line = try await self.job(PageQuestion(job: job, page: nil), withResult: false).line
+        return try await cancel { ($0.batch, $0.sources) = (line.batch, [line.source]) }
+    }
+
+    private func cancel(_ fill: (inout Ocr_V1_CancelRequest) -> Void) async throws -> ChangeAnswer {
+        var request = Ocr_V1_CancelRequest()
+        fill(&request)
+        return Self.answer("Cancelled", try await client.cancel(request, options: Self.options))
+    }
+
+    private func remove(_ batch: String) async throws -> ChangeAnswer {
+        var request = Ocr_V1_RemoveBatchRequest()
+        request.name = batch
+        let count = try await client.removeBatch(request, options: Self.options).count
+        return ChangeAnswer("Deleted the batch and its results.", count: count)
+    }
+
+    private static func answer(_ verb: String, _ changed: Ocr_V1_CountResponse) -> ChangeAnswer {
+        let rest =
+            changed.unknownShards == 0 ? "" : " \(changed.unknownShards) shards did not respond: try again later."
         return ChangeAnswer(
-            "Requeued \(HumanText.count(answer.count)) \(answer.count == 1 ? "job" : "jobs")." + rest,
-            count: answer.count)
+            "\(verb) \(HumanText.count(changed.count)) \(changed.count == 1 ? "job" : "jobs")." + rest,
+            count: changed.count)
     }
 
     private func redo(
@@ -86,13 +118,21 @@ extension AdminAnswers {
             said.isEmpty ? "Nothing to reprocess." : said.joined(separator: " "), count: sum(\.newCount))
     }
 
-    private func pause(_ node: String, resumes: Bool) async throws -> ChangeAnswer {
+    /// - Parameter node: nil for the cluster.
+    private func resume(_ node: String?) async throws -> ChangeAnswer {
+        var request = Ocr_V1_PauseRequest()
+        if let node { request.node = node } else { request.cluster = true }
+        let answer = try await client.resume(request, options: Self.options)
+        guard node != nil else { return ChangeAnswer("Cluster resumed.") }
+        return ChangeAnswer(
+            answer.paused
+                ? "The node is still paused because the whole cluster is. Resume the cluster on the overview."
+                : "Node resumed.")
+    }
+
+    private func pause(_ node: String) async throws -> ChangeAnswer {
         var request = Ocr_V1_PauseRequest()
         request.node = node
-        if resumes {
-            _ = try await client.resume(request, options: Self.options)
-            return ChangeAnswer("Node resumed.")
-        }
         let answer = try await client.pause(request, options: Self.options)
         return ChangeAnswer("Node paused; \(answer.running) jobs still running.")
     }

@@ -19,6 +19,7 @@ extension Overview {
             failures: failures, batches: status.batches.map { BatchRow($0) },
             nodes: status.nodes.filter { $0.state != "left" }.map { NodeRow($0) },
             readers: ReaderRow.sums(of: readers))
+        departed = Set(status.nodes.map(\.name)).subtracting(nodes.map(\.name)).sorted()
     }
 
     /// What the screen of `node status` tells in its figures.
@@ -51,6 +52,10 @@ extension WorkRow {
                 cancelled: work.cancelled, total: work.total, damaged: work.damaged),
             isComplete: work.complete, unknownShards: work.unknownShards)
         incompleteReason = work.completeness.problem ?? ""
+        isPaused = work.clusterPaused
+        files = work.hasFiles ? work.files : nil
+        pages = work.hasPages ? work.pages : nil
+        pagesPerSecond = work.hasPagesPerSecond ? work.pagesPerSecond : nil
         jobsPerSecond = work.hasJobsPerSecond ? work.jobsPerSecond : nil
         etaSeconds = work.hasEtaSeconds ? work.etaSeconds : nil
         // It grows while nothing else changes: pages need not hear of less than a cent.
@@ -60,14 +65,28 @@ extension WorkRow {
     }
 }
 
+extension JobCounts {
+    fileprivate init(_ batch: Ocr_V1_BatchStatus) {
+        self.init(
+            pending: batch.pending, running: batch.running, done: batch.done, failed: batch.failed,
+            cancelled: batch.cancelled, total: batch.total, damaged: batch.damaged)
+    }
+}
+
 extension BatchRow {
     init(_ batch: Ocr_V1_BatchStatus) {
+        self.init(name: batch.label, jobs: JobCounts(batch), poorPages: batch.hasPoorPages ? batch.poorPages : nil)
+        files = batch.hasFiles ? batch.files : nil
+        pages = batch.hasPages ? batch.pages : nil
+        incompleteReason = batch.completeness.problem ?? ""
+    }
+}
+
+extension FileRow {
+    init(_ line: Ocr_V1_JobLine) {
         self.init(
-            name: batch.label,
-            jobs: JobCounts(
-                pending: batch.pending, running: batch.running, done: batch.done, failed: batch.failed,
-                cancelled: batch.cancelled, total: batch.total, damaged: batch.damaged),
-            poorPages: batch.hasPoorPages ? batch.poorPages : nil)
+            job: JobRow(line), jobs: JobCounts(line.file.jobs), pages: line.hasFilePages ? Int(line.filePages) : nil,
+            damage: line.hasDamage ? line.damage : nil)
     }
 }
 
@@ -81,6 +100,7 @@ extension NodeRow {
         busy = node.hasBusy ? node.busy : nil
         pending = node.hasPending ? node.pending : nil
         jobsPerSecond = node.hasJobsPerSecond ? node.jobsPerSecond : nil
+        pagesPerSecond = node.hasPagesPerSecond ? node.pagesPerSecond : nil
         stolenIn = node.hasStolenIn ? node.stolenIn : nil
         stolenOut = node.hasStolenOut ? node.stolenOut : nil
         drainDeadline = node.hasDrainDeadline ? node.drainDeadline.rounded() : nil

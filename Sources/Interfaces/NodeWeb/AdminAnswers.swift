@@ -13,7 +13,7 @@ import Wire
 
 /// Asks this node as a command does.
 struct AdminAnswers: Answers {
-    typealias Client = Ocr_V1_Admin.Client<HTTP2ClientTransport.Posix>
+    typealias Client = AdminClient
 
     let client: Client
     let machine: MachineGauges
@@ -22,7 +22,7 @@ struct AdminAnswers: Answers {
     let configurationFile: String?
     /// This node alone, without its jobs in the ledger: asks nobody else.
     let own: @Sendable () async throws -> Ocr_V1_NodeStatus
-    let downloads = DownloadSeats()
+    let downloads = Seats(4, of: "downloads")
     private let failures = AnswerMemory<FailureSummary>(lasting: .seconds(300))
     private let distributions = AnswerMemory<[UInt64]>(lasting: .seconds(60))
     private let clusterFigures = ClusterFigures()
@@ -95,11 +95,13 @@ struct AdminAnswers: Answers {
 
     /// Failures of a batch, or of all. They are listed again only when there are others, and not at every look.
     private func failures(_ total: UInt64, in batch: String? = nil) async throws -> FailureSummary {
+        // Not remembered: the first failure must show at once.
+        guard total > 0 else { return FailureSummary() }
         if var known = failures.value(of: batch, with: total, at: .now) {
             known.total = total
             return known
         }
-        let summary = total == 0 ? FailureSummary() : FailureSummary(try await failedJobs(in: batch), total: total)
+        let summary = FailureSummary(try await failedJobs(in: batch), total: total)
         failures.keep(summary, of: batch, with: total, at: .now)
         return summary
     }
@@ -139,6 +141,32 @@ struct AdminAnswers: Answers {
                 createdSeconds: found.createdSeconds, sink: found.hasSink ? found.sink : nil,
                 failures: try await failures(found.counts.failed, in: name),
                 confidences: try await confidences(found.counts.done, in: name))
+        }
+    }
+
+    func files(_ question: FilesQuestion) async throws(OperationError) -> FilesAnswer {
+        try await Self.asking {
+            var request = Ocr_V1_JobsRequest()
+            if let batch = question.batch { request.batch = batch }
+            if let state = question.state { request.outcome = state.rawValue }
+            request.files.contains = question.text
+            request.files.after = Data(question.after)
+            request.files.limit = UInt32(clamping: question.limit)
+            return try await client.jobs(request, options: Self.options) { response in
+                var answer = FilesAnswer()
+                do {
+                    for try await line in response.messages {
+                        if line.hasNextFiles { answer.next = line.nextFiles.base64EncodedString() }
+                        if line.hasFile { answer.files.append(FileRow(line)) }
+                    }
+                } catch {
+                    // While a submission runs, the files so far are still worth showing.
+                    let failure = OperationError(from: error)
+                    guard failure.kind == .incomplete else { throw failure }
+                    answer.incompleteReason = failure.message
+                }
+                return answer
+            }
         }
     }
 
@@ -190,11 +218,16 @@ struct AdminAnswers: Answers {
     func page(_ question: PageQuestion) async throws(OperationError) -> PageAnswer {
         try await Self.asking {
             let job = try await job(question, withResult: true)
-            var answer = try PageAnswer(job, page: question.page)
+            var answer = try PageAnswer(job, page: question.isOfFile ? nil : question.page)
             // Without a result a job knows its own pages only.
             let others = answer.pageCount == nil ? await parts(of: job) : FileParts()
-            answer.findNeighbours(of: job, in: try await pictures.batch(job.line.batch), others: others)
-            return answer
+            let batch = try await pictures.batch(job.line.batch)
+            answer.findNeighbours(of: job, in: batch, others: others)
+            guard question.isOfFile, let wanted = question.page, wanted != answer.page else { return answer }
+            guard let place = answer.place(of: wanted, from: job, in: batch, others: others) else {
+                throw OperationError("the file has no page \(wanted)", kind: .notFound)
+            }
+            return try await page(PageQuestion(job: place.job, page: wanted))
         }
     }
 
@@ -214,7 +247,7 @@ struct AdminAnswers: Answers {
         return parts
     }
 
-    private func job(_ question: PageQuestion, withResult: Bool) async throws -> Ocr_V1_JobDetail {
+    func job(_ question: PageQuestion, withResult: Bool) async throws -> Ocr_V1_JobDetail {
         var request = Ocr_V1_ShowRequest()
         request.job = question.job
         request.withResult = withResult
@@ -237,10 +270,13 @@ struct AdminAnswers: Answers {
             if let batch = question.batch { request.batch = batch }
             request.limit = UInt32(clamping: question.limit)
             return try await client.search(request, options: Self.options) { response in
-                var hits: [FoundPage] = []
+                var answer = SearchAnswer(hits: [])
                 // The others only say that the answer takes its time.
-                for try await hit in response.messages where !hit.hasIndexing { hits.append(.init(hit)) }
-                return SearchAnswer(hits: hits)
+                for try await hit in response.messages where !hit.hasIndexing {
+                    answer.hits.append(FoundPage(hit))
+                    answer.hasMore = hit.more
+                }
+                return answer
             }
         }
     }

@@ -2,10 +2,12 @@
 // export must not take the node's memory. The request and the error cross as JSON, the file on standard output.
 
 import ClusterModel
+import Dashboard
 import FoundationEssentials
 import Glibc
 import Operations
 import Results
+import Synchronization
 import SystemPackage
 import SystemSupport
 import WorkerPool
@@ -19,6 +21,8 @@ package final class DownloadProcess: Sendable {
         let isPartial: Bool
         let dataDirectory: String
         let configurationFile: String?
+        /// Only this file, as a `DocumentFormat`.
+        var source: [UInt8]?
     }
 
     /// The first argument of the child; not for people.
@@ -29,10 +33,21 @@ package final class DownloadProcess: Sendable {
     private let process: SpawnedProcess
     private let output: FileDescriptor
     private let errors: FileDescriptor
-    private let seat: DownloadSeats.Seat
+    private let seat: Seats.Seat
     private let reads = BlockingQueue("download")
 
-    init(_ request: Request, _ seat: DownloadSeats.Seat) throws {
+    /// Starts the child and waits for its first bytes, so that a refusal is an error and not a broken file.
+    static func start(_ request: Request, _ seat: Seats.Seat) async throws -> Download {
+        let process = try DownloadProcess(request, seat)
+        let first = Mutex<[UInt8]?>(try await process.next())
+        return Download(
+            pieces: AsyncThrowingStream {
+                if let piece = first.withLock({ $0.take() }) { return piece }
+                return try await process.next()
+            })
+    }
+
+    private init(_ request: Request, _ seat: Seats.Seat) throws {
         let json = String(decoding: try JSONEncoder().encode(request), as: UTF8.self)
         let ends = try SpawnedProcess.pipe()
         defer { ends.write.release() }
@@ -73,16 +88,23 @@ package final class DownloadProcess: Sendable {
         signal(SIGPIPE, SIG_IGN)
         do {
             let request = try JSONDecoder().decode(Request.self, from: Data(json.utf8))
+            let context = OperationContext(
+                dataDirectory: .success(Array(request.dataDirectory.utf8)),
+                configurationFile: request.configurationFile,
+                environment: ProcessInfo.processInfo.environment, program: command, report: { _ in })
+            if let source = request.source, let format = DocumentFormat(rawValue: request.format) {
+                try await context.document(
+                    of: SourceReference(bytes: source), in: request.batch, as: format,
+                    acceptsPartial: request.isPartial,
+                    to: try OutputFile(path: nil))
+                return 0
+            }
             guard let format = ExportFormat(rawValue: request.format) else {
                 throw OperationError.badUsage("no such format")
             }
             var plan = ExportPlan(format: format, path: nil)
             plan.isPacked = format.tree != nil
             plan.isForExcel = format == .csv
-            let context = OperationContext(
-                dataDirectory: .success(Array(request.dataDirectory.utf8)),
-                configurationFile: request.configurationFile,
-                environment: ProcessInfo.processInfo.environment, program: command, report: { _ in })
             _ = try await context.export(
                 ExportRequest(batch: request.batch, plan: plan, acceptsPartial: request.isPartial),
                 stream: try OutputFile(path: nil))

@@ -2,6 +2,7 @@
 
 import ClusterModel
 import Dashboard
+import NodeEngine
 import NodeServices
 import Wire
 
@@ -13,28 +14,29 @@ extension PageAnswer {
     ///   - batch: the one that the job names.
     ///   - others: the other parts of its file, where the job itself cannot tell how many pages there are: it has no result.
     mutating func findNeighbours(of job: Ocr_V1_JobDetail, in batch: BatchID, others: FileParts = FileParts()) {
-        let specification = JobSpecification(job, batch: batch)
-        var end = pageCount
-        if end == nil {
+        if pageCount == nil {
             pageCount = others.pageCount
-            end = others.pageCount ?? others.lastPage
-            if let end, specification.pages == .all, case .pages(_, let last) = PageSplit.firstPart(pageCount: end) {
+            let end = others.pageCount ?? others.lastPage
+            if let end, !job.line.hasFirstPage, case .pages(_, let last) = PageSplit.firstPart(pageCount: end) {
                 lastPage = last
             }
             lastPage = max(firstPage, min(lastPage, end ?? lastPage))
         }
-        func place(_ page: Int) -> PagePlace? {
-            if (firstPage...lastPage).contains(page) { return PagePlace(job: self.job.job, page: page) }
-            // Whoever submits pages of a file by their numbers has no jobs for the others.
-            guard let end, page >= 1, page <= end,
-                PageSplit.part(with: firstPage, pageCount: end) == specification.pages
-            else { return nil }
-            let pages = PageSplit.part(with: page, pageCount: end)
-            let key = JobKeys.key(batch: batch, source: specification.source, pages: pages)
-            return PagePlace(job: key.bits.hex, page: page)
-        }
-        previous = place(page - 1)
-        next = place(page + 1)
+        previous = place(of: page - 1, from: job, in: batch, others: others)
+        next = place(of: page + 1, from: job, in: batch, others: others)
+    }
+
+    /// The job that has a page of this file; nil if the file has no such page. Valid after `findNeighbours`.
+    func place(of page: Int, from job: Ocr_V1_JobDetail, in batch: BatchID, others: FileParts) -> PagePlace? {
+        if (firstPage...lastPage).contains(page) { return PagePlace(job: self.job.job, page: page) }
+        let specification = JobSpecification(job, batch: batch)
+        // Whoever submits pages of a file by their numbers has no jobs for the others.
+        guard let end = pageCount ?? others.lastPage, page >= 1, page <= end,
+            PageSplit.part(with: firstPage, pageCount: end) == specification.pages
+        else { return nil }
+        let pages = PageSplit.part(with: page, pageCount: end)
+        return PagePlace(
+            job: JobKeys.key(batch: batch, source: specification.source, pages: pages).bits.hex, page: page)
     }
 }
 

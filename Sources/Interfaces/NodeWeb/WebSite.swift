@@ -1,4 +1,4 @@
-// The web page of a running node: its server, and the connection over which it asks.
+// What a running node does over HTTP: it delivers webhooks and, with `--http`, serves the dashboard and the API.
 
 import ClusterModel
 import Dashboard
@@ -8,57 +8,84 @@ import Logging
 import NodeEngine
 import NodeServices
 import NodeSupport
+import Operations
 import Wire
 
-/// The dashboard of a running node.
+/// The front end of a running node.
 package struct WebSite: FrontEnd {
-    private let dashboard: DashboardServer
-    private let connection: Task<Void, Never>
-    private let pictures: PictureSource
+    private struct Served {
+        let server: DashboardServer
+        let connection: Task<Void, Never>
+        let pictures: PictureSource
+        let api: API
+    }
 
-    /// Above the largest result with all that surrounds it.
-    private static let messageByteLimit = Limits.resultByteCount + (4 << 20)
+    private let webhooks: Task<Void, Never>
+    private let served: Served?
 
     /// Returns when the port is open; what is asked there waits until the admin socket is.
     ///
-    /// - Parameter configurationFile: the absolute path that `--config` named, for downloads.
-    package static func start(_ settings: DashboardSettings, configurationFile: String?, _ node: FrontEndParts)
-        async throws -> WebSite
-    {
-        let (socketPath, engine, logger) = (node.socketPath, node.engine, node.logger)
+    /// - Parameters:
+    ///   - settings: nil opens no port.
+    ///   - configurationFile: the absolute path that `--config` named.
+    package static func start(
+        _ settings: DashboardSettings?, _ rules: CallerRules, configurationFile: String?, environment: [String: String],
+        _ node: FrontEndParts
+    ) async throws -> WebSite {
+        let context = OperationContext(
+            dataDirectory: .success(Array(node.options.dataDirectory.utf8)), configurationFile: configurationFile,
+            environment: environment, program: settings?.program ?? "node", report: { _ in })
+        var served: Served?
+        if let settings { served = try await serve(settings, rules, context, node) }
+        let sender = WebhookSender(service: node.service, context: context, logger: node.logger)
+        return WebSite(webhooks: Task { await sender.run() }, served: served)
+    }
+
+    private static func serve(
+        _ settings: DashboardSettings, _ rules: CallerRules, _ context: OperationContext, _ node: FrontEndParts
+    ) async throws -> Served {
+        let (engine, own) = (node.engine, node.service.own)
         let pictures = PictureSource(
             beside: node.options.workers, node: engine.facts.id, resolver: engine.sources.resolver,
-            batch: { try await node.answers.batch(named: $0).id })
+            batch: { try await own.batch(named: $0).id })
         let service = MethodConfig(
             names: [MethodConfig.Name(service: Ocr_V1_Admin.descriptor.fullyQualifiedService)], waitForReady: true,
-            maxResponseMessageBytes: messageByteLimit)
-        let client = GRPCClient(
-            transport: try HTTP2ClientTransport.Posix(
-                target: .unixDomainSocket(path: socketPath), transportSecurity: .plaintext,
-                config: .defaults {
-                    $0.http2.targetWindowSize = 1 << 20
-                    // The admin socket comes later than the page.
-                    $0.backoff.max = .seconds(2)
-                },
-                serviceConfig: ServiceConfig(methodConfig: [service])))
-        let connection = Task { _ = try? await client.runConnections() }
+            maxResponseMessageBytes: NodeClient.messageByteLimit)
+        let socket = try HTTP2ClientTransport.Posix(
+            target: .unixDomainSocket(path: node.socketPath), transportSecurity: .plaintext,
+            config: .defaults {
+                $0.http2.targetWindowSize = 1 << 20
+                // The admin socket comes later than the page.
+                $0.backoff.max = .seconds(2)
+            },
+            serviceConfig: ServiceConfig(methodConfig: [service]))
+        let client = GRPCClient(transport: NodeTransport.socket(socket))
         let answers = AdminAnswers(
             client: .init(wrapping: client), machine: engine.gauges, pictures: pictures,
-            configurationFile: configurationFile, own: { try await node.answers.ownStatus() })
+            configurationFile: context.configurationFile, own: { try await own.ownStatus() })
+        let api = try await API(node, rules: rules, context: context, client: client, answers: answers)
+        let connection = Task { _ = try? await client.runConnections() }
         do {
-            let dashboard = try await DashboardServer.start(settings, answers, logger: logger)
-            logger.info("the dashboard is at \(dashboard.address)")
-            return WebSite(dashboard: dashboard, connection: connection, pictures: pictures)
+            let server = try await DashboardServer.start(settings, answers, api: api, logger: node.logger)
+            node.logger.info("the dashboard is at \(server.address)")
+            return Served(server: server, connection: connection, pictures: pictures, api: api)
         } catch {
             connection.cancel()
             throw OperationError(error.message, hint: error.hint, kind: .configuration)
         }
     }
 
+    package func closePort() async {
+        webhooks.cancel()
+        await served?.server.closePort()
+        await served?.pictures.stop()
+        await served?.api.stopWorkers()
+    }
+
     package func stop() async {
-        await pictures.stop()
-        await dashboard.stop()
+        await closePort()
+        await served?.server.stop()
         // Not gracefully: see `GRPCClient.use`.
-        connection.cancel()
+        served?.connection.cancel()
     }
 }

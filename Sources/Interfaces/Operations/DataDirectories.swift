@@ -1,7 +1,10 @@
 // Where nodes keep their data.
 
+import ClusterConfiguration
 import ClusterModel
 import FoundationEssentials
+import Glibc
+import NodeCluster
 import SystemPackage
 import SystemSupport
 
@@ -10,17 +13,67 @@ package enum DataDirectories {
     /// Where a node keeps its data unless told otherwise.
     package static let usualDirectory: String = "./node-data"
     /// That of the packaged service.
-    static let serviceDirectory: String = "/var/lib/ocr"
+    package static let serviceDirectory: String = "/var/lib/ocr"
 
-    /// The directory of the package's service where the usual one was meant and is not there.
-    package static func orService(
-        _ directory: [UInt8],
+    /// The data directory that a command means: the one rule of docs/reference/cli.md#which-node.
+    ///
+    /// - Parameters:
+    ///   - variable: the value of `NODE_DATA_DIR`.
+    ///   - configured: `data_dir` of the configuration, which is read only if it decides.
+    package static func locate(
+        flag: [UInt8]?, variable: [UInt8]?, configured: () throws -> String,
         isFolder: (String) -> Bool = { FileStatus($0)?.isFolder ?? false }
-    ) -> [UInt8] {
-        guard directory.elementsEqual(usualDirectory.utf8), !isFolder(usualDirectory), isFolder(serviceDirectory) else {
-            return directory
+    ) rethrows -> [UInt8] {
+        if let flag { return flag }
+        if let variable, !variable.isEmpty { return variable }
+        let directory: String = try configured()
+        let isService: Bool = directory == usualDirectory && !isFolder(usualDirectory) && isFolder(serviceDirectory)
+        return Array((isService ? serviceDirectory : directory).utf8)
+    }
+
+    /// The same as an absolute path, for a command that has read the configuration.
+    ///
+    /// - Parameter mayBeService: false for a node that is meant to run beside the service.
+    package static func locate(
+        flag: String?, environment: [String: String], _ configuration: NodeConfiguration, mayBeService: Bool = true
+    ) -> String {
+        let directory: [UInt8] = locate(
+            flag: flag.flatMap { $0.isEmpty ? nil : Array($0.utf8) },
+            variable: environment["NODE_DATA_DIR"].map { Array($0.utf8) }, configured: { configuration.dataDirectory },
+            isFolder: { mayBeService && FileStatus($0)?.isFolder == true })
+        return absolute(String(decoding: directory, as: UTF8.self))
+    }
+
+    /// Whether two paths lead to one existing place.
+    package static func isSame(_ one: String, _ other: String) -> Bool {
+        let (first, second) = (realpath(one, nil), realpath(other, nil))
+        defer {
+            free(first)
+            free(second)
         }
-        return Array(serviceDirectory.utf8)
+        guard let first, let second else { return false }
+        return strcmp(first, second) == 0
+    }
+
+    /// Gives a file that root has created for a node to the owner of its data directory, so that the node can read it.
+    package static func give(_ file: String, toOwnerOf directory: String) throws {
+        guard geteuid() == 0, let status = FileStatus(directory), status.owner != 0 else { return }
+        guard lchown(file, status.owner, status.group) != 0 else { return }
+        throw OperationError(
+            "\(file) cannot be given to the owner of \(directory): \(Errno.latest.reason)",
+            hint: "make the node's user its owner")
+    }
+
+    /// Removes a data directory that a failed start has created, unless a node was ever ready in it or is starting there.
+    ///
+    /// - Returns: whether it was removed.
+    package static func removeIfUnused(_ directory: String) -> Bool {
+        let lock: CInt = open(directory + "/lock", O_RDWR | O_CLOEXEC)
+        defer { if lock >= 0 { close(lock) } }
+        guard lock < 0 || flock(lock, LOCK_EX | LOCK_NB) == 0, !ClusterFiles.hasServed(directory: directory) else {
+            return false
+        }
+        return (try? FileManager.default.removeItem(atPath: directory)) != nil
     }
 
     /// The path from the root, without "." and "..".

@@ -1,6 +1,7 @@
 // Files with a cluster key.
 
 import ClusterModel
+import NodeCluster
 import Results
 import SystemPackage
 import SystemSupport
@@ -10,6 +11,9 @@ import Wire
 package enum KeyFile {
     /// Far above the 65 bytes of a key file.
     private static let byteLimit = 4_096
+
+    /// Whether the node of a data directory has a cluster key, rather than only the one that it made for loopback.
+    package static func isLoaded(in directory: String) -> Bool { ClusterFiles.hasKeyring(directory: directory) }
 
     /// Throws `OperationError` when the file cannot be read or holds no key.
     package static func read(_ path: String) throws -> ClusterKey {

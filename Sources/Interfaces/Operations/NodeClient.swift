@@ -9,7 +9,7 @@ import SystemPackage
 import SystemSupport
 import Wire
 
-package typealias AdminClient = Ocr_V1_Admin.Client<HTTP2ClientTransport.Posix>
+package typealias AdminClient = Ocr_V1_Admin.Client<NodeTransport>
 
 /// Connects to `DATA_DIR/node.sock`.
 ///
@@ -18,7 +18,7 @@ package typealias AdminClient = Ocr_V1_Admin.Client<HTTP2ClientTransport.Posix>
 package enum NodeClient {
     private static let socketName = "node.sock"
     /// Above the largest result with all that surrounds it.
-    private static let messageByteLimit = Limits.resultByteCount + (4 << 20)
+    package static let messageByteLimit = Limits.resultByteCount + (4 << 20)
 
     /// Runs `body` with a connected client.
     /// - Throws: `OperationError` with exit code 69 when no node answers.
@@ -40,9 +40,13 @@ package enum NodeClient {
             target: .unixDomainSocket(path: path), transportSecurity: .plaintext,
             config: .defaults { $0.http2.targetWindowSize = 1 << 20 },
             serviceConfig: ServiceConfig(methodConfig: [service]))
-        return try await GRPCClient(transport: transport).use { client in
-            try await body(AdminClient(wrapping: client))
-        }
+        return try await with(.socket(transport), body)
+    }
+
+    static func with<Result: Sendable>(
+        _ transport: NodeTransport, _ body: @Sendable (AdminClient) async throws -> Result
+    ) async throws -> Result {
+        try await GRPCClient(transport: transport).use { try await body(AdminClient(wrapping: $0)) }
     }
 
     /// Connects once and hangs up: a node that is not there is found out at once, without the retries of a channel.

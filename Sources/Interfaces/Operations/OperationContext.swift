@@ -33,13 +33,15 @@ package enum OperationEvent: Sendable {
 package struct OperationContext: Sendable {
     /// The data directory of the node to ask. Its error is thrown only by operations that need it.
     package let dataDirectory: Result<[UInt8], OperationError>
+    /// The remote node to ask instead; nil for none.
+    package var server: Result<RemoteServer, OperationError>?
     /// The configuration file that the user named; nil uses `environment` and the usual paths.
     package let configurationFile: String?
     package let environment: [String: String]
     /// The name by which this program starts itself again.
     package let program: String
     /// Called on any thread.
-    package let report: @Sendable (OperationEvent) -> Void
+    package var report: @Sendable (OperationEvent) -> Void
 
     /// The least time between two events with running totals that change with every row.
     static let progressInterval: Duration = .milliseconds(200)
@@ -63,7 +65,8 @@ package struct OperationContext: Sendable {
     /// Runs `body` with a connection to the node.
     package func withNode<Value: Sendable>(_ body: @Sendable (AdminClient) async throws -> Value) async throws -> Value
     {
-        try await NodeClient.with(dataDirectory: try dataDirectory.get(), body)
+        if let server { return try await NodeClient.with(.http(try server.get()), body) }
+        return try await NodeClient.with(dataDirectory: try dataDirectory.get(), body)
     }
 
     /// The data directory as an absolute path.

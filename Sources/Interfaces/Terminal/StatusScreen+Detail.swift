@@ -25,6 +25,7 @@ extension StatusReport {
         let dash = "–"
         let busy = "\(count(node.hasBusy, node.busy)) of \(count(node.hasWorkers, node.workers)) workers busy"
         let rate = HumanText.rate(node.hasJobsPerSecond ? node.jobsPerSecond : nil)
+        let pages = node.hasPagesPerSecond ? ", \(HumanText.rate(node.pagesPerSecond)) pages/s" : ""
         var facts = [
             ("name", HumanText.printable(node.name)), ("id", HumanText.printable(node.id)),
             ("address", HumanText.printable(node.address)),
@@ -34,7 +35,7 @@ extension StatusReport {
             ("incarnation", node.hasIncarnation ? String(node.incarnation) : dash),
             ("last update", time(node.hasAgeSeconds, node.ageSeconds) + " ago"),
             ("zone", node.hasZone && !node.zone.isEmpty ? HumanText.printable(node.zone) : dash),
-            ("work", "\(busy), \(rate) jobs/s"),
+            ("work", "\(busy), \(rate) jobs/s\(pages)"),
             (
                 "jobs",
                 "\(count(node.hasPending, node.pending)) pending, \(count(node.hasRunning, node.running)) running, "

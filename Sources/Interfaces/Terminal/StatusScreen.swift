@@ -108,17 +108,17 @@ extension StatusReport {
             let shards = "\(work.unknownShards) shards did not respond"
             line += " (\(work.unknownShards > 0 ? shards : work.completeness.problem ?? shards))"
         }
-        var lines = [line]
+        var lines = [line] + fileLines
         // A share of an unknown total would read as progress that nobody has proven.
         if work.hasTotal, work.total > 0, work.complete || work.pending + work.running > 0 {
             let finished = work.done + work.failed + work.cancelled
-            let bar = ProgressText.bar(finished: finished, total: work.total, width: min(40, max(0, width - 40)))
             let isMoving = work.hasPending && work.hasRunning && work.pending + work.running > 0
+            let pages = isMoving && work.hasPagesPerSecond ? "\(HumanText.rate(work.pagesPerSecond)) pages/s  " : ""
+            let bar = ProgressText.bar(
+                finished: finished, total: work.total, width: min(40, max(0, width - 40 - pages.count)))
             let rate = HumanText.rate(work.hasJobsPerSecond ? work.jobsPerSecond : nil)
-            lines.append(
-                isMoving
-                    ? "\(bar)  \(rate) jobs/s  ETA \(HumanText.duration(work.hasEtaSeconds ? work.etaSeconds : nil))"
-                    : bar)
+            let eta = HumanText.duration(work.hasEtaSeconds ? work.etaSeconds : nil)
+            lines.append(isMoving ? "\(bar)  \(pages)\(rate) jobs/s  ETA \(eta)" : bar)
         }
         if work.hasCostSoFar {
             var line = "$\(HumanText.amount(work.costSoFar)) so far"
@@ -137,11 +137,24 @@ extension StatusReport {
         }
         let members = response.nodes.filter { $0.state != "left" }
         let paused = members.filter { $0.paused && $0.state != "dead" }
-        if !paused.isEmpty {
+        // A paused cluster is among the problems, with another command.
+        if !paused.isEmpty, !work.clusterPaused {
             let who = members.count == 1 ? "" : " \(paused.count) of \(members.count) nodes:"
             lines.append("PAUSED:\(who) no jobs start until `node resume`")
         }
         return lines
+    }
+
+    /// "3 files in 7 jobs, 22 pages done"; nothing without jobs, or where no node counts either.
+    private var fileLines: [String] {
+        let work = response.work
+        guard work.total > 0, work.hasFiles || work.hasPages else { return [] }
+        func counted(_ value: UInt64?, _ noun: String) -> String {
+            "\(HumanText.count(value)) \(noun)\(value == 1 ? "" : "s")"
+        }
+        let jobs = work.hasFiles && work.files != work.total ? " in \(counted(work.total, "job"))" : ""
+        let pages = counted(work.hasPages ? work.pages : nil, "page")
+        return ["\(counted(work.hasFiles ? work.files : nil, "file"))\(jobs), \(pages) done"]
     }
 
     /// "reader qwen: 1,204 pages, $2.41 spent": of each that has been used, summed over the nodes.
@@ -180,7 +193,7 @@ extension StatusReport {
     package static func table(of batches: [Ocr_V1_BatchStatus]) -> [String] {
         var table = TextTable([
             .text("BATCH"), .number("PENDING"), .number("RUNNING"), .number("DONE"), .number("FAILED"),
-            .number("CANCELLED"), .number("TOTAL"),
+            .number("CANCELLED"), .number("TOTAL"), .number("FILES"), .number("PAGES"),
         ])
         for batch in batches {
             table.add([
@@ -190,6 +203,8 @@ extension StatusReport {
                 HumanText.count(batch.hasFailed ? batch.failed : nil),
                 HumanText.count(batch.hasCancelled ? batch.cancelled : nil),
                 HumanText.count(batch.hasTotal ? batch.total : nil),
+                HumanText.count(batch.hasFiles ? batch.files : nil),
+                HumanText.count(batch.hasPages ? batch.pages : nil),
             ])
         }
         return table.lines

@@ -23,6 +23,7 @@ extension RootCommand {
             name: "Cluster",
             subcommands: [
                 StartCommand.self, StopCommand.self, PauseCommand.self, ResumeCommand.self, DoctorCommand.self,
+                BackupCommand.self, RestoreCommand.self,
             ]),
         CommandGroup(
             name: "Setup",

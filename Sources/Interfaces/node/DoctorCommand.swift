@@ -1,4 +1,4 @@
-// `node doctor`: is everything there that a node needs? Each line ok, warn or fail, with its cure.
+// `node doctor`: is everything there that a node needs? Each line ok, warn or fail, with its fix.
 
 import ArgumentParser
 import CloudMetadata
@@ -20,7 +20,7 @@ struct DoctorCommand: AsyncParsableCommand {
             Also checks the worker sandbox. Each seed is tested separately over UDP and TCP, with the key that the \
             node would use.
 
-            Example: node doctor --data-dir /var/lib/ocr 10.0.0.1
+            Example: node doctor 10.0.0.1
             """)
 
     @Argument(
@@ -42,12 +42,25 @@ struct DoctorCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
+        try await runCommand {
+            try ProcessImage.dropRoot(for: checkedService)
+            return 0
+        }
         let context = OperationContext(
             dataDirectory: .success([]), configurationFile: config, environment: ProcessInfo.processInfo.environment,
             program: CommandLine.arguments[0], report: { Output.show($0) })
         let report = await context.doctor(DoctorRequest(seeds: seeds, sources: sources, dataDirectory: dataDir))
         try show(report)
         if !report.healthy { throw ExitCode(OperationError.Kind.failed.exitStatus) }
+    }
+
+    /// The service, if it is checked with its own configuration: its user must be able to use all of it.
+    private var checkedService: SystemService? {
+        let environment = ProcessInfo.processInfo.environment
+        let path = NodeConfiguration.locate(flag: config, environment: environment)
+        guard path?.hasPrefix(SystemService.configurationDirectory + "/") ?? true else { return nil }
+        let configuration = (try? NodeConfiguration.load(path: path)) ?? NodeConfiguration()
+        return SystemService(directory: DataDirectories.locate(flag: dataDir, environment: environment, configuration))
     }
 
     private func show(_ report: DoctorReport) throws {
@@ -61,8 +74,9 @@ struct DoctorCommand: AsyncParsableCommand {
             func padded(_ text: String, _ width: Int) -> String {
                 String((text + String(repeating: " ", count: width)).prefix(width))
             }
-            print("\(padded(finding.verdict.rawValue, 5)) \(padded(finding.check, 14)) \(finding.message)")
-            if !finding.cure.isEmpty { print("                     → \(finding.cure)") }
+            let (message, cure) = (ProgramName.spelled(finding.message), ProgramName.spelled(finding.cure))
+            print("\(padded(finding.verdict.rawValue, 5)) \(padded(finding.check, 14)) \(message)")
+            if !cure.isEmpty { print("                     → \(cure)") }
         }
     }
 

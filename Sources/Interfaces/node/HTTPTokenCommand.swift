@@ -2,6 +2,7 @@
 
 import ArgumentParser
 import ClusterConfiguration
+import ClusterModel
 import Dashboard
 import FoundationEssentials
 import Operations
@@ -13,7 +14,7 @@ struct HTTPTokenCommand: AsyncParsableCommand {
         discussion: """
             Creates the tokens if they do not exist. Restart a running node to load them.
 
-            Example: node http-token --data-dir /var/lib/ocr
+            Example: node http-token --http 0.0.0.0:7480
             """)
 
     @Option(help: "The node's data directory.") var dataDir: String?
@@ -33,10 +34,13 @@ struct HTTPTokenCommand: AsyncParsableCommand {
     func run() async throws {
         try await runCommand {
             let configuration = try NodeConfiguration.found(flag: config)
-            let directory = DataDirectories.absolute(
-                configuration.dataDirectory(flag: dataDir, environment: ProcessInfo.processInfo.environment))
+            let directory = DataDirectories.locate(
+                flag: dataDir, environment: ProcessInfo.processInfo.environment, configuration)
             let path = WebAccess.tokenFile(configuration, directory: directory)
-            let tokens = try WebAccess.readTokens(at: path) ?? WebAccess.writeTokens(at: path)
+            if SystemService(directory: directory)?.caller == .other {
+                throw OperationError("the tokens at \(path) belong to the service", hint: "use sudo", kind: .refused)
+            }
+            let tokens = try WebAccess.readTokens(at: path) ?? Self.create(at: path, for: directory)
             if json {
                 let document = JSONValue.object([
                     ("file", .text(path)), ("read", .text(tokens.read)), ("operator", .text(tokens.operating)),
@@ -51,6 +55,12 @@ struct HTTPTokenCommand: AsyncParsableCommand {
         }
     }
 
+    private static func create(at path: String, for directory: String) throws -> AccessTokens {
+        let tokens = try WebAccess.writeTokens(at: path)
+        try DataDirectories.give(path, toOwnerOf: directory)
+        return tokens
+    }
+
     /// As others would write it: the name of a proxy where there is one, else the address that is served, or that of this machine
     /// where it means all of them.
     static func address(_ configuration: NodeConfiguration, flag: String?) -> String {
@@ -58,7 +68,7 @@ struct HTTPTokenCommand: AsyncParsableCommand {
         let scheme = http.certificateFile.isEmpty ? "http" : "https"
         let served = WebAccess.address(flag ?? http.listen) ?? "0.0.0.0:7480"
         let colon = served.lastIndex(of: ":") ?? served.endIndex
-        let isForAll = ["0.0.0.0", "[::]"].contains(served[..<colon]) || AddressText.isLoopback(served)
+        let isForAll = ["0.0.0.0", "[::]"].contains(served[..<colon])
         let machine = WebAccess.machineHost(http, isIPv4: !served.hasPrefix("["))
         let host = http.names.first ?? (isForAll ? machine : String(served[..<colon]))
         return "\(scheme)://\(isForAll && host.contains(":") ? "[\(host)]" : host)\(served[colon...])"

@@ -16,12 +16,13 @@ package struct JoinCommand: AsyncParsableCommand {
         commandName: "join", abstract: "Start a node and join a cluster, or tell the running node to join.",
         discussion: """
             Joins through any of the seeds (default port: 7400) and retries until one responds. If a node is already \
-            running in this data directory, it is told to join and the command returns.
+            running in this data directory, it is told to join and the command returns. For the packaged service, \
+            --key installs the key and restarts the service.
 
             Exit status: 0 joined (or, in the foreground, shut down cleanly); 2 no seed responded in time; 3 refused, \
             because the seed belongs to another cluster; 78 no cluster key.
 
-            Example: node join 10.0.0.1 10.0.0.2:7400 --key /etc/ocr-cluster/cluster.key
+            Example: node join 10.0.0.1 10.0.0.2:7400 --key cluster.key
             """)
 
     @Argument(help: ArgumentHelp("Existing cluster members, as HOST or HOST:PORT.", valueName: "seed"))
@@ -58,22 +59,59 @@ package struct JoinCommand: AsyncParsableCommand {
         try await runCommand {
             let configuration = try options.configuration()
             let directory = options.dataDirectory(configuration)
-            if let process = await AdminProbe.processID(dataDirectory: directory) {
-                if !startFlags.isEmpty {
-                    Output.message(
-                        "note: the node is already running (pid \(process)); \(startFlags.joined(separator: ", ")) "
-                            + "would require a restart")
-                }
-                report(try await tell(directory))
-                return 0
+            var ignored = startFlags
+            if let service = SystemService(directory: directory), service.isManaged, service.caller == .root {
+                if try await prepare(service, configuration) { ignored.removeAll { $0 == "--key" } }
+            } else if await AdminProbe.processID(dataDirectory: directory) == nil {
+                return try await start(configuration, in: directory)
             }
-            var node = try options.nodeOptions(configuration, seeds: seeds)
-            node.isJoining = true
-            node.joinTimeout = timeout?.duration
+            guard KeyFile.isLoaded(in: directory) else { throw missingKey(directory) }
+            if !ignored.isEmpty {
+                Output.message(
+                    "note: the node is already running; \(ignored.joined(separator: ", ")) would require a restart")
+            }
+            report(try await tell(directory))
+            return 0
+        }
+    }
+
+    /// Runs a node that joins.
+    private func start(_ configuration: NodeConfiguration, in directory: String) async throws -> Int32 {
+        try await StartCommand.yieldToService(in: directory)
+        var node = try options.nodeOptions(configuration, seeds: seeds)
+        node.isJoining = true
+        node.joinTimeout = timeout?.duration
+        return try await StartCommand.leavingNothingOnFailure(node) {
             if options.detach { return try await joinDetached(node) }
             try await StartCommand.runInForeground(node, configuration, dashboard: try options.dashboard(configuration))
             return 0
         }
+    }
+
+    /// Has systemd run the service with the cluster key. Returns whether that is the key of `--key`.
+    private func prepare(_ service: SystemService, _ configuration: NodeConfiguration) async throws -> Bool {
+        let configured = configuration.cluster.keyFile
+        let isNew: Bool? = try configured.isEmpty ? options.key.flatMap { try service.install(KeyFile.read($0)) } : nil
+        let isLoaded = KeyFile.isLoaded(in: service.directory)
+        guard isLoaded || FileStatus(configured.isEmpty ? service.directory + "/cluster.key" : configured) != nil else {
+            throw missingKey(service.directory)
+        }
+        let isRunning = await AdminProbe.processID(dataDirectory: service.directory) != nil
+        if !isRunning || !isLoaded || isNew == true {
+            Output.message(isRunning ? "restarting the service with the cluster key" : "starting the service")
+            try await service.restart()
+        }
+        return isNew != nil
+    }
+
+    private func missingKey(_ directory: String) -> OperationError {
+        let seed = seeds.first ?? "SEED"
+        let hint =
+            SystemService(directory: directory)?.isManaged == true
+            ? "copy cluster.key from a member, and run `sudo \(ProgramName.current) join \(seed) --key cluster.key`"
+            : "stop it with `node stop`, and run `node join \(seed) --key FILE` with the key of a member"
+        return OperationError(
+            "the node in \(directory) was started without the cluster key", hint: hint, kind: .configuration)
     }
 
     /// Flags that only a node that starts can take.

@@ -1,7 +1,10 @@
 // `node keygen`: makes the key that admits a node to a cluster.
 
 import ArgumentParser
+import ClusterConfiguration
+import ClusterModel
 import Glibc
+import Operations
 import SystemPackage
 import SystemSupport
 import Wire
@@ -21,6 +24,23 @@ struct KeygenCommand: ParsableCommand {
             StartCommand.complain("\(file) was not written: \(reason)", hint: "choose another file name")
             throw ExitCode(error == .fileExists ? 3 : 1)
         }
+        if isForService {
+            do {
+                try DataDirectories.give(file, toOwnerOf: DataDirectories.serviceDirectory)
+            } catch {
+                Output.failure(OperationError(from: error))
+                throw ExitCode.failure
+            }
+        }
         print("wrote \(file) (key \(key.digest)); copy it to every machine in the cluster and keep it secret")
+    }
+
+    /// Whether the file is in one of the service's directories, or is the key that its configuration names.
+    private var isForService: Bool {
+        guard let service = SystemService() else { return false }
+        let folder = FilePath(DataDirectories.absolute(file)).removingLastComponent().string
+        let configuration = try? NodeConfiguration.load(path: SystemService.configurationDirectory + "/cluster.conf")
+        return [service.directory, SystemService.configurationDirectory].contains { DataDirectories.isSame($0, folder) }
+            || DataDirectories.isSame(configuration?.cluster.keyFile ?? "", file)
     }
 }

@@ -1,6 +1,7 @@
 // What the program is called. Node.js has a `node`, too: on machines with it this one is `ocr-node`, and says so.
 
 import ArgumentParser
+import ClusterModel
 
 /// The name by which this process was started.
 enum ProgramName {
@@ -22,11 +23,16 @@ enum ProgramName {
     private static let commands = Set(RootCommand.configuration.subcommands.compactMap { $0.configuration.commandName })
         .union(["--help", "--version"])
 
+    /// The command that a mistyped first argument may mean.
+    static func command(resembling word: String) -> String? {
+        commands.contains(word) ? nil : Suggestion.nearest(to: word, among: commands.sorted())
+    }
+
     /// Replaces "node COMMAND" where it begins a piece of code, a hint or an example, and leaves "the node waits".
     static func spelled(_ text: String, as name: String, commands: Set<String>) -> String {
-        text.replacing(#/(?<before>^|\n *|[`(]|: |; |&& |→ )node (?<command>[a-z-]+)/#) { match in
+        text.replacing(#/(?<before>^|\n *|[`(]|: |; |&& |→ )node(?<gap> |\n +)(?<command>[a-z-]+)/#) { match in
             guard commands.contains(String(match.output.command)) else { return String(match.output.0) }
-            return "\(match.output.before)\(name) \(match.output.command)"
+            return "\(match.output.before)\(name)\(match.output.gap)\(match.output.command)"
         }
     }
 }
@@ -44,6 +50,12 @@ extension RootCommand {
         } catch {
             let text = fullMessage(for: error)
             let code = exitCode(for: error)
+            if code == .validationFailure,
+                let meant = CommandLine.arguments.dropFirst().first.flatMap(ProgramName.command(resembling:))
+            {
+                Output.message("\(text)\n  Did you mean '\(ProgramName.current) \(meant)'?")
+                exit(withError: code)
+            }
             guard !text.isEmpty, ProgramName.current == ProgramName.other else { exit(withError: error) }
             if code.isSuccess { Output.resultLine(ProgramName.spelled(text)) } else { Output.message(text) }
             exit(withError: code)

@@ -135,21 +135,24 @@ package struct RunOptions: ParsableArguments {
         return options
     }
 
-    /// What starts the dashboard; nil where none is wanted.
+    /// What delivers webhooks, and serves the dashboard and the API where they are wanted.
     func dashboard(_ configuration: NodeConfiguration) throws -> FrontEndFactory? {
-        guard var settings = try WebAccess.settings(flag: http, configuration, directory: dataDirectory(configuration))
-        else { return nil }
-        settings.program = ProgramName.current
-        let file = config.map(DataDirectories.absolute)
-        return { [settings] in try await WebSite.start(settings, configurationFile: file, $0) }
+        var settings = try WebAccess.settings(flag: http, configuration, directory: dataDirectory(configuration))
+        settings?.program = ProgramName.current
+        let (file, rules) = (config.map(DataDirectories.absolute), try CallerRules(configuration.api))
+        return { [settings] in
+            try await WebSite.start(
+                settings, rules, configurationFile: file, environment: ProcessInfo.processInfo.environment, $0)
+        }
     }
 
     /// Reads the configuration that the flags and the environment name. Throws `OperationError`.
     func configuration() throws -> NodeConfiguration { try .found(flag: config) }
 
+    /// With `--listen`, the node is one beside the service, whose address is in its configuration.
     func dataDirectory(_ configuration: NodeConfiguration) -> String {
-        DataDirectories.absolute(
-            configuration.dataDirectory(flag: dataDir, environment: ProcessInfo.processInfo.environment))
+        DataDirectories.locate(
+            flag: dataDir, environment: ProcessInfo.processInfo.environment, configuration, mayBeService: listen == nil)
     }
 
     static func logLevel(_ configuration: NodeConfiguration) -> Logger.Level {

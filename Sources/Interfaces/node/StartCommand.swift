@@ -23,7 +23,7 @@ package struct StartCommand: AsyncParsableCommand {
             Runs in the foreground unless --detach is given. Without configured seeds, the node starts a new cluster. \
             A node that listens on an address other than loopback needs a cluster key (`node keygen`).
 
-            Example: node start --data-dir /var/lib/ocr --workers 8
+            Example: node start --data-dir /srv/ocr --workers 8
             """)
 
     @OptionGroup package var options: RunOptions
@@ -41,6 +41,7 @@ package struct StartCommand: AsyncParsableCommand {
     package func run() async throws {
         try await runCommand {
             var configuration = try options.configuration()
+            try await Self.yieldToService(in: options.dataDirectory(configuration))
             var readersOf: String?
             if serves != nil {
                 configuration = PrivateNode.configuration(configuration)
@@ -51,14 +52,16 @@ package struct StartCommand: AsyncParsableCommand {
                 node.cloud = nil
                 Self.endWhenReleased(serves)
             }
-            if options.detach {
-                _ = try await Self.startDetached(node)
-            } else {
-                try await Self.runInForeground(node, configuration, dashboard: try options.dashboard(configuration))
-                // After a failure its command still reads the log, and removes the folder itself.
-                if serves != nil, scratch { ScratchFolder.remove(Array(node.dataDirectory.utf8)) }
+            return try await Self.leavingNothingOnFailure(node) {
+                if options.detach {
+                    _ = try await Self.startDetached(node)
+                } else {
+                    try await Self.runInForeground(node, configuration, dashboard: try options.dashboard(configuration))
+                    // After a failure its command still reads the log, and removes the folder itself.
+                    if serves != nil, scratch { ScratchFolder.remove(Array(node.dataDirectory.utf8)) }
+                }
+                return 0
             }
-            return 0
         }
     }
 
@@ -81,11 +84,41 @@ package struct StartCommand: AsyncParsableCommand {
 
     // MARK: Shared by the commands that run a node
 
+    /// Keeps this process from running a node that would displace the service, or leave files that it cannot use.
+    static func yieldToService(in directory: String) async throws {
+        guard let service = SystemService(directory: directory), service.caller != .owner else { return }
+        let isRunning = await AdminProbe.processID(dataDirectory: directory) != nil
+        if let refusal = service.refusalToStart(isRunning: isRunning) { throw refusal }
+        // Only the top level: below it, the service's user could redirect root through a link.
+        for name in (try? Files.names(in: directory)) ?? [] {
+            let path = directory + "/" + name
+            guard FileStatus(Array(path.utf8), followsLinks: false)?.owner == 0 else { continue }
+            try? DataDirectories.give(path, toOwnerOf: directory)
+        }
+        try ProcessImage.dropRoot(for: service)
+    }
+
+    /// Removes the data directory if `start` creates it and then fails: later commands would take it for a node's.
+    static func leavingNothingOnFailure(_ options: NodeOptions, _ start: () async throws -> Int32) async throws -> Int32
+    {
+        let isNew = FileStatus(options.dataDirectory) == nil && errno == ENOENT
+        do {
+            return try await start()
+        } catch {
+            guard isNew, DataDirectories.removeIfUnused(options.dataDirectory), options.logFile == nil,
+                let failure = error as? OperationError
+            else { throw error }
+            // The log is gone with the directory.
+            let hints = failure.hint.split(separator: "; ").filter { $0 != "see \(logPath(of: options))" }
+            throw OperationError(failure.message, hint: hints.joined(separator: "; "), kind: failure.kind)
+        }
+    }
+
     /// Runs until the node is asked to stop.
     static func runInForeground(_ options: NodeOptions, _ configuration: NodeConfiguration, dashboard: FrontEndFactory?)
         async throws
     {
-        let inherited = openFiles()
+        let inherited = ProcessImage.openFiles()
         let idleCommand = try IdleCommand(options.exitWhenIdle == nil ? [] : configuration.work.idleCommand)
         try DataDirectories.makeDirectory(options.dataDirectory)
         umask(0o077)
@@ -104,7 +137,7 @@ package struct StartCommand: AsyncParsableCommand {
                 try await idleCommand?.run(logger)
             case .startAgain:
                 await flush(log)
-                try startAgain(keeping: inherited)
+                try ProcessImage.restart(keeping: inherited)
             }
         } catch {
             // Through the log: writing to standard error here could block for ever.
@@ -144,31 +177,11 @@ package struct StartCommand: AsyncParsableCommand {
         // A thread that traps over a vanished socket must not change the exit status.
         for number in [SIGILL, SIGTRAP, SIGABRT] { signal(number) { _ in while true { Glibc.pause() } } }
         let nothing = open("/dev/null", O_RDWR | O_CLOEXEC)
-        for file in openFiles() where file > 2 {
+        for file in ProcessImage.openFiles() where file > 2 {
             var kind: CInt = 0
             var size = socklen_t(MemoryLayout<CInt>.size)
             if getsockopt(file, SOL_SOCKET, SO_TYPE, &kind, &size) == 0 { dup2(nothing, file) }
         }
-    }
-
-    private static func openFiles() -> Set<CInt> {
-        let names = (try? FileManager.default.contentsOfDirectory(atPath: "/proc/self/fd")) ?? []
-        // The listing itself had a descriptor, whose number will be used again.
-        return Set(names.compactMap { CInt($0) }.filter { fcntl($0, F_GETFD) >= 0 })
-    }
-
-    /// Becomes this program anew, with the same arguments and the same process id: whoever watches the node sees no end.
-    ///
-    /// - Parameter inherited: files that this process was given; somebody may watch its life by them.
-    private static func startAgain(keeping inherited: Set<CInt>) throws {
-        for file in openFiles().subtracting(inherited) where file > 2 { _ = fcntl(file, F_SETFD, FD_CLOEXEC) }
-        var none = sigset_t()
-        sigemptyset(&none)
-        pthread_sigmask(SIG_SETMASK, &none, nil)
-        var arguments = CommandLine.arguments.map { strdup($0) } + [nil]
-        execv("/proc/self/exe", &arguments)
-        throw OperationError(
-            "the node could not restart itself: \(Errno.latest)", hint: "start it manually")
     }
 
     static func complain(_ message: String, hint: String) { Output.failure(OperationError(message, hint: hint)) }

@@ -18,8 +18,10 @@ package struct RemoteStores: Sendable {
     }
 
     /// The object that a source names, to be opened and read.
+    ///
+    /// - Parameter isConfined: as in `StoreClient.file`.
     package func transfer(
-        _ source: SourceReference, expected: SourceFingerprint?
+        _ source: SourceReference, expected: SourceFingerprint?, isConfined: Bool = false
     ) throws(StoreError) -> ObjectTransfer {
         switch source.remoteScheme {
         case .s3:
@@ -27,7 +29,7 @@ package struct RemoteStores: Sendable {
                 throw StoreError(.unusable, "\(source.text) has no object key (s3://bucket/key)")
             }
             return s3.object(location, expected: expected)
-        case .http, .https: return try client.file(source, expected: expected)
+        case .http, .https: return try client.file(source, expected: expected, isConfined: isConfined)
         case nil: throw StoreError(.unusable, "\(source.text) is not an object store or web server URL")
         }
     }

@@ -14,7 +14,11 @@ package enum LocalServer {
     package static func transport(at path: String) -> HTTP2ServerTransport.Posix {
         HTTP2ServerTransport.Posix(
             address: .unixDomainSocket(path: path), transportSecurity: .plaintext,
-            config: .defaults { $0.http2.targetWindowSize = TransportLimits.windowByteCount }, eventLoopGroup: threads)
+            config: .defaults {
+                $0.http2.targetWindowSize = TransportLimits.windowByteCount
+                // A restore sends whole results.
+                $0.rpc.maxRequestPayloadSize = TransportLimits.requestByteCount
+            }, eventLoopGroup: threads)
     }
 
     /// For one answer of many messages; their weight is in bytes.

@@ -133,11 +133,17 @@ package enum ResultCodec {
     }
 
     /// The node that recognised a stored body, without a look at its texts; nil for bytes that name none.
-    package static func node(of body: [UInt8]) -> NodeID? {
+    package static func node(of body: [UInt8]) -> NodeID? { origin(of: body)?.node }
+
+    /// The same, with the name that a backup has recorded for the node.
+    package static func origin(of body: [UInt8]) -> (node: NodeID, name: String?)? {
         var options = BinaryDecodingOptions()
         options.discardUnknownFields = true
-        let message = try? Ocr_V1_ResultOriginMessage(serializedBytes: body, options: options)
-        return message.flatMap { Bits128(bytes: $0.node) }.map { NodeID($0) }
+        guard let message = try? Ocr_V1_ResultOriginMessage(serializedBytes: body, options: options),
+            let bits = Bits128(bytes: message.node)
+        else { return nil }
+        let isNamed = (1...Limits.memberLabelByteCount).contains(message.nodeName.utf8.count)
+        return (NodeID(bits), isNamed ? message.nodeName : nil)
     }
 
     /// What stays of a result whose texts and outputs are in a sink: the figures, under the digest of the whole. Nil for

@@ -253,5 +253,5 @@ extension ConfigurationKey {
             ConfigurationKey(
                 "cloud", "margin", .duration(\.cloud.margin, .seconds(0) ... .seconds(3_600)),
                 "safety margin between the end of a drain and the announced interruption"),
-        ] + membership + stores
+        ] + membership + stores + api
 }

@@ -26,13 +26,6 @@ extension NodeConfiguration {
         return standardPaths.first { access($0, F_OK) == 0 }
     }
 
-    /// The data directory: `--data-dir`, else `NODE_DATA_DIR`, else that of the file or its default.
-    package func dataDirectory(flag: String?, environment: [String: String]) -> String {
-        if let flag, !flag.isEmpty { return flag }
-        if let named = environment["NODE_DATA_DIR"], !named.isEmpty { return named }
-        return dataDirectory
-    }
-
     /// Reads and checks a file; nil gives the defaults.
     package static func load(path: String?) throws(ConfigurationError) -> NodeConfiguration {
         guard let path else { return NodeConfiguration() }

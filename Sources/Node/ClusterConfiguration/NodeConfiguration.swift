@@ -29,6 +29,7 @@ package struct NodeConfiguration: Hashable, Sendable {
     package var membership = MembershipConfiguration()
     package var s3 = ObjectStore()
     package var http = Web()
+    package var api = API()
     /// By their names.
     package var readers: [String: Reader] = [:]
     /// The reader whose table is being read; at its defaults before and after.

@@ -43,8 +43,9 @@ package enum ClusterFiles {
     /// - Parameters:
     ///   - file: the configured key file; nil looks for `cluster.key` in the data directory.
     ///   - makesKey: where there is none, a new key is made (for a node on loopback: nobody else has to know it).
+    ///   - stores: false leaves the ring on disk as it is.
     static func keyring(
-        directory: String, file: String?, makesKey: Bool
+        directory: String, file: String?, makesKey: Bool, stores: Bool = true
     ) throws(OperationError) -> (ring: Keyring, warning: String?) {
         let ringPath = keyringPath(in: directory)
         let path = file ?? defaultKeyPath(in: directory)
@@ -58,7 +59,7 @@ package enum ClusterFiles {
             let isOther = given.map { !ring.keys.contains($0) } ?? false
             if isOther, let given, isNewer(path, than: ringPath), try !removedKeys(directory).contains(given.digest) {
                 let adopted = try adopt(given, into: ring)
-                try write(keyring: adopted, directory: directory)
+                if stores { try write(keyring: adopted, directory: directory) }
                 return (adopted, "the key in \(path) is newer than the keyring: it is used from now on")
             }
             let warning =
@@ -86,11 +87,14 @@ package enum ClusterFiles {
     /// The keys that `keyring` would give, where there are any, without writing or making one.
     static func storedKeyring(directory: String, file: String?) throws(OperationError) -> Keyring? {
         if try read(keyringPath(in: directory)) != nil {
-            return try keyring(directory: directory, file: file, makesKey: false).ring
+            return try keyring(directory: directory, file: file, makesKey: false, stores: false).ring
         }
         if let given = try key(at: file ?? defaultKeyPath(in: directory), mustExist: false) { return Keyring(given) }
         return try key(at: loopbackKeyPath(in: directory), mustExist: false).map { Keyring($0) }
     }
+
+    /// Whether a node has ever started there with a cluster key.
+    package static func hasKeyring(directory: String) -> Bool { access(keyringPath(in: directory), F_OK) == 0 }
 
     /// Reads a key file. Returns nil when it is not there and need not be.
     private static func key(at path: String, mustExist: Bool) throws(OperationError) -> ClusterKey? {
@@ -270,6 +274,9 @@ package enum ClusterFiles {
     static func machine(directory: String) throws(OperationError) -> MachineFacts? {
         try read(machinePath(in: directory)).map { MachineFacts(text: $0) }
     }
+
+    /// Whether a node has ever completed its start there.
+    package static func hasServed(directory: String) -> Bool { access(machinePath(in: directory), F_OK) == 0 }
 
     package static func write(machine: MachineFacts, directory: String) throws(OperationError) {
         guard try Self.machine(directory: directory) != machine else { return }

@@ -46,9 +46,10 @@ extension ConfidenceIndex {
     convenience init(reader: LedgerReader, facts: NodeFacts) throws(LedgerError) {
         try self.init(reader: reader, node: facts.id, layout: facts.layout) { body in
             guard let result = try? ResultCodec.decode(body, withOutputs: false) else { return nil }
-            return result.pages.compactMap(\.confidence).min().map { lowest in
-                PageRating(poorCount: result.poorPages(below: Limits.poorConfidence).count, lowest: lowest)
-            }
+            return PageRating(
+                pageCount: result.pages.count - result.unreadPageCount,
+                poorCount: result.poorPages(below: Limits.poorConfidence).count,
+                lowest: result.pages.compactMap(\.confidence).min())
         }
     }
 }

@@ -1,4 +1,4 @@
-// Figures for `/metrics` that no command shows.
+// What the workers of a node have done, for `/metrics` and `status`.
 
 import Synchronization
 
@@ -9,12 +9,14 @@ package final class MachineGauges: Sendable {
         var sum = 0.0
         var count: UInt64 = 0
         var pageCount: UInt64 = 0
+        var rate = PageRate()
     }
 
     /// Seconds: a blank page takes a tenth of one, a newspaper a minute.
     private static let ends = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 60, 180]
 
     private let times = Mutex(Times())
+    private let start = ContinuousClock.now
     /// The data directory.
     package let directory: String
     private let commits: @Sendable () -> UInt64
@@ -34,6 +36,7 @@ package final class MachineGauges: Sendable {
             times.sum += seconds
             times.count += 1
             times.pageCount += UInt64(pageCount)
+            times.rate.note(pageCount: pageCount, taking: seconds, at: (.now - start) / .seconds(1))
             if let index = Self.ends.firstIndex(where: { seconds <= $0 }) { times.counts[index] += 1 }
         }
     }
@@ -50,6 +53,9 @@ package final class MachineGauges: Sendable {
     }
 
     package var pageCount: UInt64 { times.withLock { $0.pageCount } }
+
+    /// Over the last minute; 0 if no page was recognised in it.
+    package var pagesPerSecond: Double { times.withLock { $0.rate.perSecond(at: (.now - start) / .seconds(1)) } }
 
     package var commitCount: UInt64 { commits() }
 }

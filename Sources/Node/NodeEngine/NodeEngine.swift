@@ -209,7 +209,6 @@ package struct NodeEngine: Sendable {
         _ options: NodeOptions, node: NodeID, _ loop: StepLoop, _ sources: NodeSources,
         _ workerNote: WorkerNote, _ gauges: MachineGauges, _ secondReaders: SecondReaders, _ logger: Logger
     ) -> WorkerPool {
-        let servesFigures = options.webAddress != nil
         var configuration = options.workers
         configuration.arguments = ["worker", node.description]
         let cases = EngineCases(dataDirectory: options.dataDirectory)
@@ -224,8 +223,7 @@ package struct NodeEngine: Sendable {
             },
             onOutcome: { slot, assignment, reported, milliseconds in
                 let outcome = workerNote.faults.judge(reported, of: assignment)
-                // Each result is read once more for them: not where nobody can see them.
-                if servesFigures, let pages = Self.pageCount(of: outcome) {
+                if let pages = Self.pageCount(of: outcome) {
                     gauges.note(milliseconds: milliseconds, pageCount: pages)
                 }
                 sources.ended(assignment, outcome)

@@ -117,6 +117,7 @@ package struct Node: Sendable {
             watchdog.settle(within: parts.drainControl.relayTime) { conclusion(verdict, parts) }
             departure.advance(to: .left)
             await departure.followersAreTold(within: max(Self.streamPatience, parts.drainControl.relayTime))
+            await parts.site?.stop()
             await parts.cluster.close()
             server.beginGracefulShutdown()
             // Streams that follow something (wait, status) do not end by themselves.

@@ -86,7 +86,7 @@ struct NodeParts: Sendable {
                     SlotFigures(times: executor.times(), waitingShare: waiting.share, reused: reuse?.figures.reused)
                 },
                 prefetch: { prefetcher.figures() }, note: engine.workerNote,
-                readers: { engine.secondReaders.status }),
+                readers: { engine.secondReaders.status }, pagesPerSecond: { engine.gauges.pagesPerSecond }),
             notice: { notices.text }, departure: ending.departure, cluster: reference, watches: watches, sinks: sinks,
             costs: costs, verifyWorkers: verifyWorkers)
         let service = AdminService(
@@ -101,7 +101,7 @@ struct NodeParts: Sendable {
         do {
             site = try await frontEnd?(
                 FrontEndParts(
-                    options: options, socketPath: socketPath, engine: engine, answers: answers, logger: logger))
+                    options: options, socketPath: socketPath, engine: engine, service: service, logger: logger))
             cluster = try await Cluster.start(
                 ClusterSettings(facts, options), logger: logger,
                 parts: ClusterParts(
@@ -144,7 +144,7 @@ struct NodeParts: Sendable {
             mayWork: { loop.failing == nil && !parts.ending.departure.isUnderWay }, logger)
         return indexers + [
             // After the workers, so that an open page shows how they end.
-            ShutdownStep { await parts.site?.stop() },
+            ShutdownStep { await parts.site?.closePort() },
             engine.sources.sweeper(logger: logger),
             ShutdownStep { await BlockingQueue("costs").run { parts.costs.keep(isLast: true, logger) } },
             load,

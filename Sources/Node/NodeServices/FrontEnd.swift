@@ -6,7 +6,9 @@ import NodeSupport
 
 /// A running front end.
 package protocol FrontEnd: Sendable {
-    /// Closes its port and returns when nothing asks any more.
+    /// Closes its port and stops its own work. Open requests continue: one may be following this node's drain.
+    func closePort() async
+    /// Ends the open requests, and returns when nothing asks any more.
     func stop() async
 }
 
@@ -19,14 +21,14 @@ package struct FrontEndParts: Sendable {
     /// The admin socket, which opens later than the front end.
     package let socketPath: String
     package let engine: NodeEngine
-    package let answers: NodeAnswers
+    package let service: AdminService
     package let logger: Logger
 
-    package init(options: NodeOptions, socketPath: String, engine: NodeEngine, answers: NodeAnswers, logger: Logger) {
+    package init(options: NodeOptions, socketPath: String, engine: NodeEngine, service: AdminService, logger: Logger) {
         self.options = options
         self.socketPath = socketPath
         self.engine = engine
-        self.answers = answers
+        self.service = service
         self.logger = logger
     }
 }

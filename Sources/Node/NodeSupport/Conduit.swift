@@ -36,6 +36,27 @@ package final class Conduit<Element: Sendable>: Sendable {
         if state.withLock({ $0.isClosed }) { throw CancellationError() }
     }
 
+    /// Passes a value on only if the taker is waiting for one. Any task may call it, to send a heartbeat.
+    package func offer(_ value: Element) {
+        let taker = state.withLock { state -> CheckedContinuation<Void, Never>? in
+            guard let taker = state.taker.take() else { return nil }
+            state.values.append(value)
+            return taker
+        }
+        taker?.resume()
+    }
+
+    /// The values as a sequence, which ends with an error when the task that reads it is cancelled.
+    package var stream: AsyncThrowingStream<Element, any Error> {
+        AsyncThrowingStream { [self] in
+            try await withTaskCancellationHandler {
+                try await next()
+            } onCancel: {
+                finish(.failure(CancellationError()))
+            }
+        }
+    }
+
     /// No more values come. An error is thrown to the taker after the values that came before it.
     package func finish(_ end: Result<Void, any Error>) {
         let taker = state.withLock { state in

@@ -1,7 +1,7 @@
 // How well the pages of each result were read, in a file of its own that can be deleted at any time.
 //
-// The ledger keeps results as bytes. This index has a row for each result with words, so that nobody has to read them all to say how
-// many pages are poor, and which. It follows the ledger by the numbers of the results, in bounded steps. A record has one row: a
+// The ledger keeps results as bytes. This index has a row for each result, so that nobody has to read them all to say how
+// many pages there are, how many are poor, and which. It follows the ledger by the numbers of the results, in bounded steps. A record has one row: a
 // newer result takes the place of the older. Rows whose result has gone without a newer one (the job is to be done again, its
 // shard went to another node) are found by going round, which is done only when results have gone.
 
@@ -13,14 +13,42 @@ import Synchronization
 
 /// What a result says of its pages.
 package struct PageRating: Hashable, Sendable {
+    /// Pages that were read, blank ones included.
+    package let pageCount: Int
     /// Pages whose confidence is below `Limits.poorConfidence`.
     package let poorCount: Int
-    /// The confidence of the worst page, 0...100.
-    package let lowest: Float
+    /// The confidence of the worst page, 0...100; nil where no page has words.
+    package let lowest: Float?
 
-    package init(poorCount: Int, lowest: Float) {
+    package init(pageCount: Int, poorCount: Int, lowest: Float?) {
+        self.pageCount = pageCount
         self.poorCount = poorCount
         self.lowest = lowest
+    }
+}
+
+/// Sums over some results.
+package struct PageTally: Hashable, Sendable {
+    package var resultCount = 0
+    package var pageCount = 0
+    package var poorCount = 0
+
+    package init() {}
+
+    /// From three columns, which may be damaged: any number may stand there.
+    fileprivate init(_ row: SQLStatement, from column: Int32) {
+        func count(_ offset: Int32) -> Int { Int(min(max(row.integer(column + offset), 0), 1 << 40)) }
+        (resultCount, pageCount, poorCount) = (count(0), count(1), count(2))
+    }
+
+    fileprivate init(_ rating: PageRating?) {
+        (resultCount, pageCount, poorCount) = (1, rating?.pageCount ?? 0, rating?.poorCount ?? 0)
+    }
+
+    fileprivate mutating func add(_ other: PageTally, times sign: Int = 1) {
+        resultCount = max(0, resultCount + sign * other.resultCount)
+        pageCount = max(0, pageCount + sign * other.pageCount)
+        poorCount = max(0, poorCount + sign * other.poorCount)
     }
 }
 
@@ -31,10 +59,20 @@ package final class ConfidenceIndex: Sendable {
     private let rate: @Sendable ([UInt8]) -> PageRating?
     private let state: Mutex<State>
 
+    /// By batch row and shard. Nested, so that the copy which each step makes does not grow with all batches' shards.
+    private struct Tallies {
+        private(set) var batches: [Int: [Int: PageTally]] = [:]
+
+        mutating func add(_ tally: PageTally, batch: Int, shard: Int, times sign: Int = 1) {
+            batches[batch, default: [:]][shard, default: PageTally()].add(tally, times: sign)
+            if batches[batch]?[shard]?.resultCount == 0 { batches[batch]?[shard] = nil }
+            if batches[batch]?.isEmpty == true { batches[batch] = nil }
+        }
+    }
+
     private struct State {
         let connection: SQLConnection
-        /// Poor pages; no cell for none.
-        var counts: [ShardCell: Int] = [:]
+        var counts = Tallies()
         /// The last record that was looked at on the way round; nil between two rounds.
         var place: Int64?
         /// Results that had gone when the present round began, and when the last complete one did.
@@ -43,7 +81,7 @@ package final class ConfidenceIndex: Sendable {
     }
 
     /// Shape of the tables: `PRAGMA user_version`. Another one is made anew.
-    private static let version = 1
+    private static let version = 2
     /// Bodies that one step has in memory.
     private static let stepByteCount = 8 << 20
     private static let stepCount = 200
@@ -54,7 +92,7 @@ package final class ConfidenceIndex: Sendable {
     ///
     /// - Parameters:
     ///   - node: the ledger's identity; an index of another ledger is dropped.
-    ///   - rate: what the body of a result says; nil where it has no words.
+    ///   - rate: what the body of a result says; nil where it cannot be read.
     package init(
         reader: LedgerReader, node: NodeID, layout: ShardLayout, rate: @escaping @Sendable ([UInt8]) -> PageRating?
     ) throws(LedgerError) {
@@ -84,10 +122,10 @@ package final class ConfidenceIndex: Sendable {
                 """
                 BEGIN IMMEDIATE;
                 CREATE TABLE source(node BLOB NOT NULL, last_result INTEGER NOT NULL) STRICT;
-                -- Poor pages, and the confidence of the worst one in thousandths.
+                -- Pages, poor pages, and the confidence of the worst one in thousandths; null without words.
                 CREATE TABLE rated(
                     record INTEGER PRIMARY KEY, result INTEGER NOT NULL, batch INTEGER NOT NULL, shard INTEGER NOT NULL,
-                    poor INTEGER NOT NULL, lowest INTEGER NOT NULL) STRICT;
+                    pages INTEGER NOT NULL, poor INTEGER NOT NULL, lowest INTEGER) STRICT;
                 PRAGMA user_version = \(version);
                 """)
             let insert = try connection.prepare("INSERT INTO source(node, last_result) VALUES (?, 0)")
@@ -105,11 +143,11 @@ package final class ConfidenceIndex: Sendable {
             throw .invalid("the index of confidence belongs to another ledger")
         }
         query.reset()
-        var counts: [ShardCell: Int] = [:]
+        var counts = Tallies()
         let sums = try connection.prepare(
-            "SELECT batch, shard, sum(poor) FROM rated WHERE poor > 0 GROUP BY batch, shard")
+            "SELECT batch, shard, count(*), sum(pages), sum(poor) FROM rated GROUP BY batch, shard")
         while try sums.step() {
-            counts[ShardCell(batch: Int(sums.integer(0)), shard: Int(sums.integer(1)))] = pages(sums.integer(2))
+            counts.add(PageTally(sums, from: 2), batch: Int(sums.integer(0)), shard: Int(sums.integer(1)))
         }
         return State(connection: connection, counts: counts)
     }
@@ -147,19 +185,21 @@ package final class ConfidenceIndex: Sendable {
         guard let end = results.last else { return 0 }
         var counts = state.counts
         try connection.transaction { () throws(LedgerError) in
-            let insert = try connection.prepare("INSERT INTO rated VALUES (?, ?, ?, ?, ?, ?)")
+            let insert = try connection.prepare("INSERT INTO rated VALUES (?, ?, ?, ?, ?, ?, ?)")
             for result in results {
                 try Self.remove(record: result.sequence, connection, &counts)
-                guard let rating = rate(result.result.body) else { continue }
+                let rating = rate(result.result.body)
+                let tally = PageTally(rating)
                 let cell = ShardCell(batch: Int(result.batchRow), shard: layout.shard(of: result.record.key).rawValue)
                 insert.bind(1, result.sequence)
                 insert.bind(2, result.id)
                 insert.bind(3, cell.batch)
                 insert.bind(4, cell.shard)
-                insert.bind(5, rating.poorCount)
-                insert.bind(6, Self.thousandths(rating.lowest))
+                insert.bind(5, tally.pageCount)
+                insert.bind(6, tally.poorCount)
+                insert.bind(7, rating?.lowest.map { Int64(Self.thousandths($0)) })
                 try insert.run()
-                if rating.poorCount > 0 { counts[cell, default: 0] += rating.poorCount }
+                counts.add(tally, batch: cell.batch, shard: cell.shard)
             }
             let note = try connection.prepare("UPDATE source SET last_result = ?")
             note.bind(1, end.id)
@@ -172,19 +212,15 @@ package final class ConfidenceIndex: Sendable {
     }
 
     private static func remove(
-        record: Int64, _ connection: SQLConnection, _ counts: inout [ShardCell: Int]
+        record: Int64, _ connection: SQLConnection, _ counts: inout Tallies
     ) throws(LedgerError) {
-        let delete = try connection.prepare("DELETE FROM rated WHERE record = ? RETURNING batch, shard, poor")
+        let delete = try connection.prepare("DELETE FROM rated WHERE record = ? RETURNING batch, shard, 1, pages, poor")
         delete.bind(1, record)
         while try delete.step() {
-            let cell = ShardCell(batch: Int(delete.integer(0)), shard: Int(delete.integer(1)))
-            let left = counts[cell, default: 0] - pages(delete.integer(2))
-            counts[cell] = left > 0 ? left : nil
+            let (batch, shard) = (Int(delete.integer(0)), Int(delete.integer(1)))
+            counts.add(PageTally(delete, from: 2), batch: batch, shard: shard, times: -1)
         }
     }
-
-    /// A number of pages as it stands in the file, which may be damaged.
-    private static func pages(_ number: Int64) -> Int { Int(min(max(number, 0), 1 << 40)) }
 
     private static func thousandths(_ confidence: Float) -> Int {
         Int((min(max(confidence, 0), 100) * 1_000).rounded())
@@ -223,14 +259,16 @@ package final class ConfidenceIndex: Sendable {
 
     // MARK: Asking
 
-    /// Pages below `Limits.poorConfidence` by batch, of some shards; no batch that has none.
-    package func poorPages(shards: ShardSet) throws(LedgerError) -> [BatchID: Int] {
-        let counts = state.withLock { $0.counts }
+    /// The pages of some shards by batch; no batch without results. Results that have gone count until a round finds them.
+    package func pages(shards: ShardSet) throws(LedgerError) -> [BatchID: PageTally] {
+        let counts = state.withLock { $0.counts.batches }
         guard !counts.isEmpty else { return [:] }
         let batches = try reader.batchesByRow()
-        var pages: [BatchID: Int] = [:]
-        for (cell, count) in counts where Self.has(shards, cell.shard) && batches.indices.contains(cell.batch - 1) {
-            pages[batches[cell.batch - 1], default: 0] += count
+        var pages: [BatchID: PageTally] = [:]
+        for (row, tallies) in counts where row > 0 && row <= batches.count {
+            var sum = PageTally()
+            for (shard, tally) in tallies where Self.has(shards, shard) { sum.add(tally) }
+            if sum.resultCount > 0 { pages[batches[row - 1]] = sum }
         }
         return pages
     }
@@ -247,7 +285,8 @@ package final class ConfidenceIndex: Sendable {
         let rows = Set(try reader.liveBatchRows(batch))
         let outcome = state.withLock { state in
             Result { () throws(LedgerError) -> [UInt64] in
-                let query = try state.connection.prepare("SELECT batch, shard, lowest FROM rated")
+                let query = try state.connection.prepare(
+                    "SELECT batch, shard, lowest FROM rated WHERE lowest IS NOT NULL")
                 var counts = [UInt64](repeating: 0, count: 100)
                 while try query.step() {
                     guard rows.contains(query.integer(0)), Self.has(shards, Int(query.integer(1))) else { continue }

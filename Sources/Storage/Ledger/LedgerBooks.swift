@@ -46,6 +46,8 @@ struct LedgerBooks: RowNames {
     var unsunkCount = 0
     /// Changes of `counts` that `commit` writes.
     var shardChanges: [ShardCell: OutcomeCounts] = [:]
+    /// The same of `parts`.
+    var partChanges = PartCounts()
 
     init() {}
 

@@ -21,7 +21,7 @@ enum LedgerIntegrity {
         case .afterUncleanStop where isSuspect:
             let tables = [
                 "meta", "settings", "batches", "languages", "records", "counts", "nodes", "outbox", "origins",
-                "unsunk", "holdings", "inventories", "inventory_versions",
+                "unsunk", "holdings", "inventories", "inventory_versions", "parts",
             ]
             for table in tables { try quickCheck(connection, "PRAGMA quick_check('\(table)')") }
         case .afterUncleanStop: break
@@ -56,6 +56,7 @@ private struct LedgerCount {
     /// Batches whose counters were not what was counted.
     let differingBatches: Int
     private let cells: [ShardCell: OutcomeCounts]
+    private var parts = PartCounts()
 
     init(_ connection: SQLConnection, _ layout: ShardLayout, _ stored: LedgerBooks) throws(LedgerError) {
         books = stored
@@ -83,6 +84,7 @@ private struct LedgerCount {
                     record.outcome] += 1
             if row.isDivergent { books.divergentCount += 1 }
             shards.add(record)
+            parts.count(record, batch: batch, layout: layout, by: 1)
             holdings[batch].replace(nil, with: record, layout: layout)
         }
         let owed = try connection.prepare(
@@ -98,6 +100,7 @@ private struct LedgerCount {
         }
         self.cells = cells
         differingBatches = try Self.differences(connection, cells, books, stored)
+            .union(parts.batches(differingFrom: PartCounts(connection.prepare(PartCounts.query)))).count
     }
 
     private static func index(_ row: Int64, _ books: LedgerBooks) -> Int? {
@@ -106,7 +109,7 @@ private struct LedgerCount {
 
     private static func differences(
         _ connection: SQLConnection, _ cells: [ShardCell: OutcomeCounts], _ counted: LedgerBooks, _ stored: LedgerBooks
-    ) throws(LedgerError) -> Int {
+    ) throws(LedgerError) -> Set<Int> {
         var differing = Set<Int>()
         for (index, (left, right)) in zip(counted.batches, stored.batches).enumerated()
         where left.counts != right.counts || left.owed != right.owed || left.origins != right.origins {
@@ -121,13 +124,14 @@ private struct LedgerCount {
             if counts != missing.removeValue(forKey: cell) ?? OutcomeCounts() { differing.insert(cell.batch) }
         }
         for cell in missing.keys { differing.insert(cell.batch) }
-        return differing.count
+        return differing
     }
 
     /// Writes the counters in place of those that are there.
     func store(_ connection: SQLConnection) throws(LedgerError) {
         try connection.transaction { () throws(LedgerError) in
-            try connection.execute("DELETE FROM counts")
+            try connection.execute("DELETE FROM counts; DELETE FROM parts")
+            try parts.add(to: connection)
             let insert = try connection.prepare(
                 "INSERT INTO counts(batch, shard, pending, failed, cancelled, done) VALUES (?, ?, ?, ?, ?, ?)")
             for (cell, counts) in cells.sorted(by: { ($0.key.batch, $0.key.shard) < ($1.key.batch, $1.key.shard) }) {

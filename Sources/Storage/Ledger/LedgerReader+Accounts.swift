@@ -11,6 +11,8 @@ package struct LedgerAccounts: Sendable {
     package let accounts: [BatchID: BatchAccount]
     /// Shards, asked for or not, in which jobs of some batch are missing here.
     package let short: ShardSet
+    /// Of every batch that is not removed: the jobs in `totals` that stand for a file, not for a further part of one.
+    package let files: [BatchID: Int]
 }
 
 /// The latest account of each batch. Most batches do not change from one `status` to the next.
@@ -67,7 +69,13 @@ extension LedgerReader {
             }
             let isAll = shards.count == shards.layout.count
             let totals = isAll ? try Self.totals(snapshot, names) : try Self.totals(snapshot, names, shards: shards)
-            return LedgerAccounts(totals: totals, accounts: accounts, short: short)
+            let parts = try PartCounts.sums(snapshot.prepare(PartCounts.query), in: shards)
+            var files: [BatchID: Int] = [:]
+            for entry in totals.batches where !entry.batch.isRemoved {
+                let partCount = names.index[entry.batch.id].flatMap { parts[$0] } ?? 0
+                files[entry.batch.id] = max(0, entry.counts.total &- partCount)
+            }
+            return LedgerAccounts(totals: totals, accounts: accounts, short: short, files: files)
         }
     }
 

@@ -1,4 +1,4 @@
-// The listings and repairs that are open in any batch, read without the batches' marks.
+// The listings, repairs and webhooks that are open in any batch, read without the batches' marks.
 
 import ClusterModel
 import SQLite
@@ -8,6 +8,7 @@ package struct OpenTasks: Sendable {
     fileprivate struct Entry: Sendable {
         let version: Int64
         let records: [SubmissionRecord]
+        let webhooks: [SubmissionRecord]
     }
 
     fileprivate var entries: [BatchID: Entry] = [:]
@@ -18,6 +19,19 @@ package struct OpenTasks: Sendable {
     package var all: [(batch: BatchID, record: SubmissionRecord)] {
         entries.flatMap { batch, entry in entry.records.map { (batch: batch, record: $0) } }
     }
+
+    /// The webhooks that have yet to be delivered, in no particular order.
+    package var webhooks: [(batch: BatchID, record: SubmissionRecord)] {
+        entries.flatMap { batch, entry in entry.webhooks.map { (batch: batch, record: $0) } }
+    }
+}
+
+extension SubmissionRecord {
+    /// The `command` of a record that holds a webhook (docs/internals/completeness.md#webhooks).
+    package static let webhookCommand: String = "webhook"
+
+    /// Whether it holds a webhook that has yet to be delivered.
+    package var isDueWebhook: Bool { kind == .repair && state == .finished && command == Self.webhookCommand }
 }
 
 extension LedgerReader {
@@ -38,7 +52,8 @@ extension LedgerReader {
                     InventoryRows.inventoryQuery + " AND cell = \(InventoryRows.submissionsCell)")
                 let records = try InventoryRows.inventory(row, batch: index, layout: layout).orderedSubmissions
                 tasks.entries[book.batch.id] = OpenTasks.Entry(
-                    version: version, records: records.filter { $0.state == .open && $0.kind != .client })
+                    version: version, records: records.filter { $0.state == .open && $0.kind != .client },
+                    webhooks: records.filter(\.isDueWebhook))
             }
             return tasks
         }

@@ -300,6 +300,8 @@ extension SQLiteLedger {
             try statement.run()
         }
         books.shardChanges.removeAll(keepingCapacity: true)
+        try books.partChanges.add(to: connection)
+        books.partChanges = PartCounts()
         try flush("next_record", books.nextRecord, saved?.nextRecord)
         try flush("next_result", books.nextResult, saved?.nextResult)
         try flush("next_owed", books.nextOwed, saved?.nextOwed)

@@ -84,9 +84,10 @@ extension SQLiteLedger {
         books.batches[index].firstSequence = books.batches[index].lastSequence + 1
         books.batches[index].isChanged = true
         books.shardChanges = books.shardChanges.filter { $0.key.batch != index }
+        books.partChanges.remove(batch: index)
         inventories.holdings[index] = nil
         inventories.holdingChanges[index] = Holdings()
-        for table in ["counts", "holdings"] {
+        for table in ["counts", "parts", "holdings"] {
             try connection.execute("DELETE FROM \(table) WHERE batch = \(index + 1)")
         }
         try connection.execute("DELETE FROM unsunk WHERE batch = \(index + 1)")

@@ -178,6 +178,8 @@ extension SQLiteLedger {
     private func count(batch: Int, from old: Record?, to new: Record?) {
         guard let key = (new ?? old)?.key else { return }
         books.count(batch: batch, shard: layout.shard(of: key), from: old?.outcome, to: new?.outcome)
+        if let old { books.partChanges.count(old, batch: batch, layout: layout, by: -1) }
+        if let new { books.partChanges.count(new, batch: batch, layout: layout, by: 1) }
         shards.replace(old, by: new)
         inventories.replace(old, with: new, batch: batch, layout: layout)
     }

@@ -37,15 +37,17 @@ package struct Schema: Sendable {
 
     /// A new file is made by the same steps as an old one, so that there is one shape of each table.
     package static let current = Schema(
-        version: 10,
-        creation: [version1, version2, version3, version4, version5, version6, version7, version8, version9, version10]
-            .joined(separator: "\n"),
+        version: 11,
+        creation: [
+            version1, version2, version3, version4, version5, version6, version7, version8, version9, version10,
+            version11,
+        ].joined(separator: "\n"),
         migrations: [
             1: Migration(sql: version2, completion: addChecksums), 2: Migration(stringLiteral: version3),
             3: Migration(stringLiteral: version4), 4: Migration(stringLiteral: version5),
             5: Migration(stringLiteral: version6), 6: Migration(stringLiteral: version7),
             7: Migration(stringLiteral: version8), 8: Migration(sql: version9, completion: addHoldings),
-            9: Migration(stringLiteral: version10),
+            9: Migration(stringLiteral: version10), 10: Migration(sql: version11, completion: addParts),
         ])
 
     /// `PRAGMA application_id` of a ledger: "OCRl".
@@ -162,6 +164,18 @@ package struct Schema: Sendable {
         """
         + ["page_segmentation", "dpi", "outputs", "models", "rotates", "deskews", "quality", "shrinks", "reader"]
         .map { "ALTER TABLE batches DROP COLUMN \($0);" }.joined()
+
+    /// How many of the records in `counts` are further parts of split files (PartCounts).
+    private static let version11 = """
+        CREATE TABLE parts(
+            batch INTEGER NOT NULL, shard INTEGER NOT NULL, count INTEGER NOT NULL,
+            PRIMARY KEY(batch, shard)) STRICT, WITHOUT ROWID;
+        """
+
+    @Sendable private static func addParts(_ connection: SQLConnection) throws(LedgerError) {
+        guard let layout = try LedgerIdentity(connection)?.layout else { return }
+        try PartCounts(countedIn: connection, layout: layout).add(to: connection)
+    }
 
     /// The options that version 1 has columns for, as version 10 writes them.
     private static let firstOptions: String =

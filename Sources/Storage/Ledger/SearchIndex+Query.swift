@@ -7,10 +7,10 @@ import ClusterModel
 import SQLite
 import SearchWords
 
-/// One job whose text matches.
+/// One page whose text matches.
 package struct SearchHit: Hashable, Sendable {
     package let record: Record
-    /// The page of the file that matches best, from 1.
+    /// The page of the file, from 1.
     package let page: Int
     /// Pages of the whole file.
     package let pageCount: Int
@@ -45,7 +45,7 @@ extension SearchIndex {
     /// Hits that are read from the ledger at once.
     private static let readCount = 50
 
-    /// Jobs whose text matches, best first among the newest.
+    /// Pages whose text matches: the jobs best first among the newest, the pages of each job in order.
     ///
     /// - Parameters:
     ///   - query: FTS5's syntax (`fox AND "brown dog" NOT cat*`); what is none is taken as words that all must occur.
@@ -65,7 +65,13 @@ extension SearchIndex {
             let candidates: [Int64]
             do throws(LedgerError) {
                 candidates = try connection.until(deadline) { () throws(LedgerError) in
-                    try Self.candidates(connection, pattern, batches, shards, limit)
+                    let whole = try Self.candidates(connection, pattern, batches, shards, limit)
+                    // The index knows jobs, not pages: a word behind NOT may be on another page than the others.
+                    guard let wider = QueryText.withoutExclusions(pattern) else { return whole }
+                    let known = Set(whole)
+                    return try whole
+                        + Self.candidates(connection, wider, batches, shards, limit)
+                        .filter { !known.contains($0) }
                 }
             } catch {
                 guard error.kind == .other, .now >= deadline else { throw error }
@@ -75,6 +81,14 @@ extension SearchIndex {
                     hint: "use more letters before each *")
             }
             return try hits(connection, pattern, candidates, limit)
+        }
+    }
+
+    /// The pages of a text that match, from 0, as `search` finds them. For results that are not in this node's ledger.
+    package func matches(of query: String, in pages: [String]) throws(LedgerError) -> [(page: Int, snippet: String)] {
+        try ask { questions throws(LedgerError) in
+            guard let pattern = try Self.pattern(query, questions.connection) else { return [] }
+            return try Self.matches(questions.connection, pages, pattern)
         }
     }
 
@@ -149,24 +163,23 @@ extension SearchIndex {
             let rows = rest.prefix(min(Self.readCount, limit - hits.count))
             rest = rest.dropFirst(rows.count)
             for found in try reader.results(ids: Array(rows)) {
-                guard let text = text(found.result.body),
-                    let (index, snippet) = try Self.snippet(connection, text.pages, pattern)
-                else { continue }
-                var page = index + 1
-                if case .pages(let first, _) = found.record.specification.pages { page = first + index }
-                hits.append(
+                guard let text = text(found.result.body) else { continue }
+                let first = if case .pages(let first, _) = found.record.specification.pages { first } else { 1 }
+                hits += try Self.matches(connection, text.pages, pattern).map { index, snippet in
                     SearchHit(
-                        record: found.record, page: page, pageCount: text.filePageCount ?? text.pages.count,
-                        snippet: snippet))
+                        record: found.record, page: first + index, pageCount: text.filePageCount ?? text.pages.count,
+                        snippet: snippet)
+                }
             }
         }
-        return hits
+        return Array(hits.prefix(limit))
     }
 
-    /// The page that matches best, from 0, and its words around the match; nil where nothing matches.
-    private static func snippet(
+    /// Each page that matches, from 0, with its words around the match. If only the pages together match, the one with most
+    /// of the words.
+    private static func matches(
         _ connection: SQLConnection, _ pages: [String], _ pattern: String
-    ) throws(LedgerError) -> (page: Int, text: String)? {
+    ) throws(LedgerError) -> [(page: Int, snippet: String)] {
         // Undoing is cheaper than deleting.
         try connection.execute("BEGIN")
         defer { try? connection.execute("ROLLBACK") }
@@ -176,30 +189,25 @@ extension SearchIndex {
             insert.bind(2, page)
             try insert.run()
         }
-        let best = try connection.prepare(
-            """
-            SELECT rowid, snippet(hit, 0, char(2), char(3), '…', ?) FROM temp.hit WHERE hit MATCH ?
-            ORDER BY rank LIMIT 1
-            """)
-        best.bind(1, Script.isUnspaced(pages) ? snippetCharacterCount : snippetWordCount)
-        best.bind(2, pattern)
-        if try best.step() {
-            defer { best.reset() }
-            return (Int(best.integer(0)), best.text(1))
-        }
-        guard pages.count > 1 else { return nil }
+        let each = try connection.prepare(
+            "SELECT rowid, snippet(hit, 0, char(2), char(3), '…', ?) FROM temp.hit WHERE hit MATCH ? ORDER BY rowid")
+        each.bind(1, Script.isUnspaced(pages) ? snippetCharacterCount : snippetWordCount)
+        each.bind(2, pattern)
+        var matches: [(page: Int, snippet: String)] = []
+        while try each.step() { matches.append((Int(each.integer(0)), each.text(1))) }
+        guard matches.isEmpty, pages.count > 1 else { return matches }
         // The words are on several pages: that with most of them is named.
         insert.bind(1, pages.count)
         insert.bind(2, pages.joined(separator: "\u{0C}"))
         try insert.run()
         let all = try connection.prepare("SELECT highlight(hit, 0, char(2), char(3)) FROM temp.hit WHERE hit MATCH ?")
         all.bind(1, pattern)
-        guard try all.step() else { return nil }
+        guard try all.step() else { return [] }
         defer { all.reset() }
         let marked = all.text(0).split(separator: "\u{0C}", omittingEmptySubsequences: false)
         let counts = marked.map { page in page.utf8.count { $0 == 2 } }
-        guard let most = counts.max(), most > 0, let page = counts.firstIndex(of: most) else { return nil }
-        return (page, wordsAroundMark(marked[page]))
+        guard let most = counts.max(), most > 0, let page = counts.firstIndex(of: most) else { return [] }
+        return [(page, wordsAroundMark(marked[page]))]
     }
 
     /// A piece of a text around its first marked word.

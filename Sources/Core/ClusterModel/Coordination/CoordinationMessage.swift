@@ -261,11 +261,15 @@ package struct Submission: Hashable, Sendable {
     package var rejection: Failure?
     /// What the sink of the batch has of this job: an ended record, with a remainder where it is done.
     package let sunk: RecordCopy?
+    /// The job comes from a backup: it ended as `sunk`, whose result may be whole, or is pending in `fileEpoch`. It says
+    /// nothing about the source as it is now, so a known job changes only if the backup has a later state of it.
+    package let isRestored: Bool
 
     package init(
         key: JobKey, specification: JobSpecification, fileEpoch: UInt32 = 0, isBeyondEnd: Bool = false,
-        rejection: Failure? = nil, sunk: RecordCopy? = nil
+        rejection: Failure? = nil, sunk: RecordCopy? = nil, isRestored: Bool = false
     ) {
+        self.isRestored = isRestored
         self.rejection = rejection
         self.key = key
         self.specification = specification

@@ -18,6 +18,8 @@ package struct AccessRules: Sendable {
         var pageToken: String?
         /// A page of another site asks, as its browser says.
         var isFromElsewhere = false
+        /// A request to the API that no browser has sent.
+        var isFromProgram = false
     }
 
     enum Verdict: Hashable, Sendable {
@@ -58,10 +60,10 @@ package struct AccessRules: Sendable {
             guard let token = visit.token, let known = tokens.role(of: token) else { return .needsToken }
             role = known
         }
-        guard visit.isChange else { return .allowed(role) }
+        guard visit.isChange, !visit.isFromProgram else { return .allowed(role) }
         guard let origin = visit.origin, Self.authority(of: origin) == host.lowercased() else {
             return .refused(
-                "changes are accepted only from this node's dashboard", hint: "use the command line in scripts")
+                "changes are accepted only from this node's dashboard", hint: "programs use the routes under /v1")
         }
         guard let sent = visit.pageToken, AccessTokens.isEqual(sent, pageToken) else {
             return .refused("the node has restarted since this page was loaded", hint: "reload the page")

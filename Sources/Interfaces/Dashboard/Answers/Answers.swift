@@ -8,6 +8,7 @@ package protocol Answers: Sendable {
     /// What this node alone counts, for `/metrics`.
     func figures() async throws(OperationError) -> NodeFigures
     func batch(_ name: String) async throws(OperationError) -> BatchAnswer
+    func files(_ question: FilesQuestion) async throws(OperationError) -> FilesAnswer
     /// Refuses a download that would not account for every job, unless `isPartial` allows that.
     func download(_ batch: String, as format: Download.Format, isPartial: Bool) async throws(OperationError) -> Download
     /// Jobs of which a page was read with less confidence, the worst first.
@@ -38,10 +39,13 @@ package struct PageQuestion: Hashable, Sendable {
     package let job: String
     /// As in the whole file, from 1; nil: the first of the job.
     package let page: Int?
+    /// Whether the page may belong to another job of the same file.
+    package let isOfFile: Bool
 
-    package init(job: String, page: Int?) {
+    package init(job: String, page: Int?, isOfFile: Bool = false) {
         self.job = job
         self.page = page
+        self.isOfFile = isOfFile
     }
 }
 

@@ -17,8 +17,17 @@ package enum Change: Hashable, Sendable {
     /// The same of all jobs that were read with less confidence.
     /// - Parameter batch: all when nil.
     case redoPoor(batch: String?, below: Float, Reading)
+    /// Cancels the unfinished jobs of a batch.
+    case cancel(batch: String)
+    /// Cancels the unfinished jobs of the file that a job belongs to.
+    case cancelFile(job: String)
+    /// Runs the failed and cancelled jobs of that file again.
+    case retryFile(job: String)
+    /// Deletes a batch with its results.
+    case remove(batch: String)
     case pause(node: String)
     case resume(node: String)
+    case resumeCluster
     /// Hands everything over and leaves.
     /// - Parameter isTrial: says what would be left, and changes nothing.
     /// - Parameter allowsFewerReplicas: also if fewer nodes than replicas remain.
@@ -42,7 +51,10 @@ package enum Change: Hashable, Sendable {
         var batch: String?
         var reason: String?
         var job: String?
+        /// Any job of the file.
+        var file: String?
         var node: String?
+        var cluster: Bool?
         var isTrial: Bool?
         var allowFewerReplicas: Bool?
         var below: Float?
@@ -80,6 +92,8 @@ package enum Change: Hashable, Sendable {
         case "retry":
             if let job = form.job {
                 self = .retry(job: job)
+            } else if let file = form.file {
+                self = .retryFile(job: file)
             } else {
                 self = .retryFailed(batch: form.batch, reason: form.reason)
             }
@@ -92,6 +106,14 @@ package enum Change: Hashable, Sendable {
                 throw OperationError(
                     "the change 'redo' is missing `job`, or `below` with a confidence", kind: .badUsage)
             }
+        // Neither ever means all batches.
+        case "cancel":
+            self =
+                if let file = form.file { .cancelFile(job: file) } else {
+                    .cancel(batch: try named(form.batch, "batch"))
+                }
+        case "remove": self = .remove(batch: try named(form.batch, "batch"))
+        case "resume" where form.cluster == true: self = .resumeCluster
         case "pause": self = .pause(node: try named(form.node, "node"))
         case "resume": self = .resume(node: try named(form.node, "node"))
         case "drain":
@@ -101,7 +123,8 @@ package enum Change: Hashable, Sendable {
                 allowsFewerReplicas: form.allowFewerReplicas ?? false)
         default:
             throw OperationError(
-                "unknown change '\(form.kind)'", hint: "expected one of retry, redo, pause, resume, drain",
+                "unknown change '\(form.kind)'",
+                hint: "expected one of retry, redo, cancel, remove, pause, resume, drain",
                 kind: .badUsage)
         }
     }

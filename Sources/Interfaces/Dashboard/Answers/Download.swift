@@ -18,7 +18,7 @@ package struct Download: Sendable {
         /// Whether a job without text appears in the file, with its reason.
         package var listsFailures: Bool { self != .opensearch && self != .dolma }
 
-        var type: String {
+        package var type: String {
             switch self {
             case .jsonl, .opensearch, .dolma: "application/jsonl"
             case .csv: "text/csv; charset=utf-8"

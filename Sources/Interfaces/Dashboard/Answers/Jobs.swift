@@ -120,9 +120,15 @@ package struct ReviewAnswer: Encodable, Hashable, Sendable {
 }
 
 package struct SearchAnswer: Encodable, Hashable, Sendable {
+    /// One for each matching page.
     package var hits: [FoundPage]
+    /// More pages match than the limit allows.
+    package var hasMore: Bool
 
-    package init(hits: [FoundPage]) { self.hits = hits }
+    package init(hits: [FoundPage], hasMore: Bool = false) {
+        self.hits = hits
+        self.hasMore = hasMore
+    }
 }
 
 package struct FoundPage: Encodable, Hashable, Sendable {

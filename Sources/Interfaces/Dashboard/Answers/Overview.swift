@@ -15,6 +15,8 @@ package struct Overview: Encodable, Hashable, Sendable {
     package var batches: [BatchRow]
     package var batchCount: Int
     package var nodes: [NodeRow]
+    /// Names of the nodes that have left, for as long as the others remember them.
+    package var departed: [String] = []
     /// By name.
     package var readers: [ReaderRow]
 
@@ -85,6 +87,12 @@ package struct WorkRow: Encodable, Hashable, Sendable {
     package var isComplete: Bool
     package var incompleteReason: String = ""
     package var unknownShards: UInt64
+    /// The whole cluster is paused.
+    package var isPaused = false
+    /// Submitted files, and pages read so far.
+    @Known package var files: UInt64?
+    @Known package var pages: UInt64?
+    @Known package var pagesPerSecond: Double?
     @Known package var jobsPerSecond: Double?
     @Known package var etaSeconds: Double?
     /// Dollars; nil where no machine has a price.
@@ -96,6 +104,9 @@ package struct WorkRow: Encodable, Hashable, Sendable {
         self.jobs = jobs
         self.isComplete = isComplete
         self.unknownShards = unknownShards
+        _files = Known(wrappedValue: nil)
+        _pages = Known(wrappedValue: nil)
+        _pagesPerSecond = Known(wrappedValue: nil)
         _jobsPerSecond = Known(wrappedValue: nil)
         _etaSeconds = Known(wrappedValue: nil)
         _costSoFar = Known(wrappedValue: nil)
@@ -121,10 +132,16 @@ package struct BatchRow: Encodable, Hashable, Sendable {
     package var name: String
     package var jobs: JobCounts
     @Known package var poorPages: UInt64?
+    /// As in `WorkRow`.
+    @Known package var files: UInt64?
+    @Known package var pages: UInt64?
+    package var incompleteReason = ""
 
     package init(name: String, jobs: JobCounts, poorPages: UInt64? = nil) {
         self.name = name
         self.jobs = jobs
+        _files = Known(wrappedValue: nil)
+        _pages = Known(wrappedValue: nil)
         _poorPages = Known(wrappedValue: poorPages)
     }
 }
@@ -143,6 +160,7 @@ package struct NodeRow: Encodable, Hashable, Sendable {
     @Known package var busy: UInt64?
     @Known package var pending: UInt64?
     @Known package var jobsPerSecond: Double?
+    @Known package var pagesPerSecond: Double?
     @Known package var stolenIn: UInt64?
     @Known package var stolenOut: UInt64?
     /// Seconds until the deadline of a drain that is under way, and why it drains.
@@ -162,6 +180,7 @@ package struct NodeRow: Encodable, Hashable, Sendable {
         _busy = Known(wrappedValue: nil)
         _pending = Known(wrappedValue: nil)
         _jobsPerSecond = Known(wrappedValue: nil)
+        _pagesPerSecond = Known(wrappedValue: nil)
         _stolenIn = Known(wrappedValue: nil)
         _stolenOut = Known(wrappedValue: nil)
         _drainDeadline = Known(wrappedValue: nil)

@@ -58,7 +58,7 @@ package final class DashboardServer: Sendable {
 
     /// Returns when the port is open.
     package static func start(
-        _ settings: DashboardSettings, _ answers: any Answers, logger: Logger
+        _ settings: DashboardSettings, _ answers: any Answers, api: (any ProgramInterface)? = nil, logger: Logger
     ) async throws(OperationError) -> DashboardServer {
         // What the server says of itself is for its authors.
         var logger = logger
@@ -70,16 +70,14 @@ package final class DashboardServer: Sendable {
         let application = Application(
             router: Routes(
                 answers: answers, feed: feed, rules: settings.rules, isSecure: settings.certificate != nil,
-                program: settings.program
+                program: settings.program, api: api
             ).router(),
             server: try server(settings),
             configuration: ApplicationConfiguration(
                 address: .hostname(settings.host, port: settings.port),
                 availableConnectionsDelegate: .maximum(connectionCount, logger: logger)),
             services: [feed], onServerRunning: { opened.yield($0.localAddress?.port ?? settings.port) }, logger: logger)
-        var configuration = ServiceGroupConfiguration(services: [application], logger: logger)
-        configuration.maximumGracefulShutdownDuration = patience
-        let services = ServiceGroup(configuration: configuration)
+        let services = ServiceGroup(services: [application], logger: logger)
         let serving = Task {
             do {
                 try await services.run()
@@ -107,9 +105,17 @@ package final class DashboardServer: Sendable {
         self.serving = serving
     }
 
+    /// Closes the port. Requests that are open continue.
+    package func closePort() async { await services.triggerGracefulShutdown() }
+
     /// Closes the port and ends what is open. Returns when nothing asks any more.
     package func stop() async {
-        await services.triggerGracefulShutdown()
+        await closePort()
+        let deadline = Task { [serving] in
+            try await Task.sleep(for: Self.patience)
+            serving.cancel()
+        }
+        defer { deadline.cancel() }
         _ = await serving.result
     }
 

@@ -1,18 +1,43 @@
 // How a download goes to its reader.
 
+import ClusterModel
 import Hummingbird
 import NIOCore
 import Synchronization
 
 /// Sends a file while it is made, and ends with a reader who takes nothing any more: a download that somebody has paused
 /// would keep others from theirs (docs/reference/http.md#routes).
-struct Delivery: Sendable {
+package struct Delivery: Sendable {
+    package static let usualPatience: Duration = .seconds(300)
+
     let connection: any Channel
     /// So long a reader may take nothing.
     let patience: Duration
 
+    package init(connection: any Channel, patience: Duration = usualPatience) {
+        self.connection = connection
+        self.patience = patience
+    }
+
+    /// The export of a batch, which a browser saves under the batch's name.
+    package func response(of download: Download, batch: String, format: Download.Format, isPartial: Bool) -> Response {
+        response(of: download, type: format.type, fileName: batch + (isPartial ? ".partial" : "") + format.ending)
+    }
+
+    /// A file that a browser saves instead of showing it.
+    package func response(of download: Download, type: String, fileName: String) -> Response {
+        let name: String = fileName.utf8.map { byte in
+            let character = Character(Unicode.Scalar(byte))
+            return character.isASCII && (character.isLetter || character.isNumber || character == ".")
+                ? String(character) : "%" + HexText.text([byte]).uppercased()
+        }.joined()
+        return Response(
+            status: .ok, headers: [.contentType: type, .contentDisposition: "attachment; filename*=UTF-8''\(name)"],
+            body: body(of: download))
+    }
+
     /// The download ends with the body, or with the connection.
-    func body(of download: Download) -> ResponseBody {
+    package func body(of download: Download) -> ResponseBody {
         ResponseBody { writer in
             let wait = ReaderWait()
             try await withThrowingTaskGroup(of: Void.self) { group in

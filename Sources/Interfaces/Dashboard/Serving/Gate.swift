@@ -21,6 +21,7 @@ struct VisitContext: RequestContext {
 struct Gate: RouterMiddleware {
     let rules: AccessRules
     let isSecure: Bool
+    let api: (any ProgramInterface)?
 
     private static let cookieSeconds = 90 * 86_400
     private static let formByteCount = 1_024
@@ -62,12 +63,12 @@ struct Gate: RouterMiddleware {
         _ request: Request, _ context: VisitContext, _ next: (Request, VisitContext) async throws -> Response
     ) async throws -> Response {
         let isChange = request.method != .get && request.method != .head
+        if let api, ProgramPaths.contains(request.uri.path) {
+            return await answer(request, isChange: isChange, by: api, over: context.connection)
+        }
         // The form is sent to the page that somebody wanted to see.
         if isChange, request.uri.path != Routes.changePath { return await logIn(request) }
-        let visit = AccessRules.Visit(
-            isChange: isChange, host: request.head.authority, origin: request.headers[.origin],
-            token: Self.token(of: request), pageToken: Self.header("X-Page-Token", of: request),
-            isFromElsewhere: Self.isFromElsewhere(request))
+        let visit = Self.visit(request, isChange: isChange)
         let verdict = rules.judge(visit)
         if case .refused(let message, let hint) = verdict {
             return Routes.failure(OperationError(message, hint: hint, kind: .refused), status: .forbidden)
@@ -89,6 +90,34 @@ struct Gate: RouterMiddleware {
             return Routes.failure(failure, status: .unauthorized)
         }
         return form(for: request, isWrong: (linked ?? visit.token) != nil)
+    }
+
+    private func answer(_ request: Request, isChange: Bool, by api: any ProgramInterface, over connection: any Channel)
+        async -> Response
+    {
+        var visit = Self.visit(request, isChange: isChange)
+        // Browsers send one of these with every change, and pages cannot remove them.
+        visit.isFromProgram =
+            visit.origin == nil && Self.header("Sec-Fetch-Site", of: request) == nil
+            && request.cookies[Self.cookieName(for: request)] == nil
+        switch rules.judge(visit) {
+        case .allowed(let role): return await api.respond(to: request, as: role, over: connection)
+        case .refused(let message, let hint): return OperationError.refused("forbidden", message, hint: hint).problem
+        case .needsToken where ProgramPaths.open.contains(request.uri.path):
+            return await api.respond(to: request, as: .reading, over: connection)
+        case .needsToken:
+            return OperationError.refused(
+                "unauthorized", visit.token == nil ? "a token is required" : "the token is invalid",
+                hint: "send Authorization: Bearer TOKEN; `node http-token` prints the tokens"
+            ).problem
+        }
+    }
+
+    private static func visit(_ request: Request, isChange: Bool) -> AccessRules.Visit {
+        AccessRules.Visit(
+            isChange: isChange, host: request.head.authority, origin: request.headers[.origin],
+            token: token(of: request),
+            pageToken: header("X-Page-Token", of: request), isFromElsewhere: isFromElsewhere(request))
     }
 
     /// Whether a page of another site asks, and not somebody who has followed a link. To browsers the other ports of a machine

@@ -111,7 +111,8 @@ final class OverviewFeed: Service {
         let (document, known) = state.withLock { state in
             state.lookedAt = now
             if overview.work.unknownShards == 0 {
-                state.history.note(done: overview.work.jobs.done, at: Int64(Date().timeIntervalSince1970))
+                state.history.note(
+                    done: overview.work.jobs.done, pages: overview.work.pages, at: Int64(Date().timeIntervalSince1970))
             }
             return (Document(overview: overview, rate: state.history.points), state.newest)
         }

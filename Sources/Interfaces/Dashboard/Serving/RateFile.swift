@@ -7,7 +7,7 @@ struct RateFile: Sendable {
     let path: String
 
     /// Above the longest that is written.
-    private static let byteCount = 64 << 10
+    private static let byteCount = 128 << 10
     /// Disks may take their time.
     private static let queue = BlockingQueue("web-curve")
 

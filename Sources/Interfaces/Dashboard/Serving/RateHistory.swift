@@ -1,18 +1,20 @@
-// Files per second over the last hours: the curve of the overview.
+// Jobs and pages per second over the last hours: the curve of the overview.
 
-/// Counts of done jobs at rising times, thinned out to a bounded number.
+/// Counts of done jobs and pages at rising times, thinned out to a bounded number.
 struct RateHistory: Sendable {
     struct Point: Encodable, Hashable, Sendable {
         /// Seconds since 1970.
         var at: Int64
-        /// To the nearest hundredth.
+        /// Jobs and pages, to the nearest hundredth.
         var perSecond: Double
+        @Known var pagesPerSecond: Double?
     }
 
     private struct Sample {
         /// Seconds since 1970.
         var at: Int64
         var done: UInt64
+        var pages: UInt64?
     }
 
     /// Seconds.
@@ -34,23 +36,28 @@ struct RateHistory: Sendable {
     init(text: String) {
         for line in text.split(separator: "\n").suffix(Int(Self.span / Self.interval) + 1) {
             let fields = line.split(separator: " ")
-            guard fields.count == 2, let at = Int64(fields[0]), let done = UInt64(fields[1]), Self.times.contains(at),
+            guard (2...3).contains(fields.count), let at = Int64(fields[0]), let done = UInt64(fields[1]),
+                Self.times.contains(at),
                 Self.counts.contains(done), at >= (samples.last?.at ?? 0) + Self.interval
             else { continue }
-            samples.append(Sample(at: at, done: done))
+            let pages = fields.dropFirst(2).first.flatMap { UInt64($0) }.flatMap { Self.counts.contains($0) ? $0 : nil }
+            samples.append(Sample(at: at, done: done, pages: pages))
         }
         points = curve()
     }
 
-    /// A line for each minute: its time, and how many jobs were done then.
-    var text: String { samples.map { "\($0.at) \($0.done)\n" }.joined() }
+    /// A line for each minute: its time, how many jobs were done then and, if known, how many pages.
+    var text: String {
+        samples.map { sample in "\(sample.at) \(sample.done)\(sample.pages.map { " \($0)" } ?? "")\n" }.joined()
+    }
 
-    /// Takes how many jobs are done. More often than once a minute does no harm.
-    mutating func note(done: UInt64, at seconds: Int64) {
+    /// Takes how many jobs and pages are done. More often than once a minute does no harm.
+    mutating func note(done: UInt64, pages: UInt64? = nil, at seconds: Int64) {
         // The clock was put back.
         while let last = samples.last, last.at > seconds { samples.removeLast() }
         if let last = samples.last, seconds - last.at < Self.interval { return }
-        samples.append(Sample(at: seconds, done: min(done, Self.counts.upperBound - 1)))
+        let most = Self.counts.upperBound - 1
+        samples.append(Sample(at: seconds, done: min(done, most), pages: pages.map { min($0, most) }))
         let old = samples.prefix { seconds - $0.at > Self.span }.count
         samples.removeFirst(old)
         points = curve()
@@ -61,10 +68,15 @@ struct RateHistory: Sendable {
         let step = (samples.count - 2) / Self.pointCount + 1
         return stride(from: step, to: samples.count, by: step).map { index in
             let part = samples[(index - step)...index]
-            // Jobs that were removed, or are to be done again, take nothing away from what was done.
-            let done = zip(part, part.dropFirst()).reduce(UInt64(0)) { $0 + ($1.1.done - min($1.0.done, $1.1.done)) }
-            let rate = Double(done) / Double(samples[index].at - samples[index - step].at)
-            return Point(at: samples[index].at, perSecond: (rate * 100).rounded() / 100)
+            func rate(_ counts: [UInt64]) -> Double {
+                // Jobs that were removed, or are to be done again, take nothing away from what was done.
+                let done = zip(counts, counts.dropFirst()).reduce(UInt64(0)) { $0 + ($1.1 - min($1.0, $1.1)) }
+                return (100 * Double(done) / Double(samples[index].at - samples[index - step].at)).rounded() / 100
+            }
+            let pages = part.compactMap(\.pages)
+            return Point(
+                at: samples[index].at, perSecond: rate(part.map(\.done)),
+                pagesPerSecond: pages.count == part.count ? rate(pages) : nil)
         }
     }
 }

@@ -16,20 +16,22 @@ struct Routes: Sendable {
     /// See `DashboardSettings.program`.
     var program = "node"
     /// See `Delivery`.
-    var patience = Duration.seconds(300)
+    var patience = Delivery.usualPatience
+    var api: (any ProgramInterface)?
 
     /// Addresses of pages; the one document fills itself.
-    static let pages = ["/", "/batch", "/page", "/review", "/search", "/nodes", "/node"]
+    static let pages = ["/", "/batch", "/files", "/upload", "/page", "/review", "/search", "/nodes", "/node"]
     /// The one address that takes changes.
     static let changePath = "/api/change"
     private static let changeByteCount = 16 << 10
+    private static let filterByteCount = 1 << 10
     private static let listLimit = 1...500
     /// Whoever has seen more pages than that knows where to draw the line.
     private static let offsets = 0...9_500
 
     func router() -> Router<VisitContext> {
         let router = Router(context: VisitContext.self)
-        router.add(middleware: Gate(rules: rules, isSecure: isSecure))
+        router.add(middleware: Gate(rules: rules, isSecure: isSecure, api: api))
         let shell = StaticFile.shell(program: program)
         for path in Self.pages { router.get(RouterPath(path)) { _, _ in Self.file(shell) } }
         router.get("/assets/:name") { _, context in
@@ -78,6 +80,9 @@ struct Routes: Sendable {
         router.get("/api/events") { _, _ in await events() }
         router.get("/api/batch") { request, _ in
             await Self.json { () throws(OperationError) in try await answers.batch(Self.text("name", of: request)) }
+        }
+        router.get("/api/files") { request, _ in
+            await Self.json { () throws(OperationError) in try await answers.files(Self.files(of: request)) }
         }
         router.get("/api/export") { request, context in
             await Self.answer { () throws(OperationError) in try await export(request, over: context.connection) }
@@ -148,9 +153,31 @@ struct Routes: Sendable {
         guard job.utf8.count == 32, job.utf8.allSatisfy({ Character(UnicodeScalar($0)).isHexDigit }) else {
             throw OperationError("`job` is 32 hexadecimal digits", kind: .badUsage)
         }
-        guard let text = value("page", of: request) else { return PageQuestion(job: job, page: nil) }
-        guard let page = Int(text), page > 0 else { throw OperationError("`page` is a number from 1", kind: .badUsage) }
-        return PageQuestion(job: job, page: page)
+        let name = value("file_page", of: request) == nil ? "page" : "file_page"
+        guard let text = value(name, of: request) else { return PageQuestion(job: job, page: nil) }
+        guard let page = Int(text), page > 0 else {
+            throw OperationError("`\(name)` is a number from 1", kind: .badUsage)
+        }
+        return PageQuestion(job: job, page: page, isOfFile: name == "file_page")
+    }
+
+    private static func files(of request: Request) throws(OperationError) -> FilesQuestion {
+        let stateName = value("state", of: request)
+        let state = stateName.flatMap(FilesQuestion.State.init)
+        guard (state == nil) == (stateName == nil) else {
+            let states = FilesQuestion.State.allCases.map(\.rawValue).joined(separator: ", ")
+            throw OperationError("there is no such state", hint: "states: \(states)", kind: .badUsage)
+        }
+        let text = value("q", of: request) ?? ""
+        guard text.utf8.count <= filterByteCount else {
+            throw OperationError("`q` is longer than \(filterByteCount) bytes", kind: .badUsage)
+        }
+        guard let after = Data(base64Encoded: value("after", of: request) ?? "") else {
+            throw OperationError("`after` is the `next` of the previous answer", kind: .badUsage)
+        }
+        return FilesQuestion(
+            batch: value("batch", of: request), text: text, state: state, after: Array(after),
+            limit: try limit(of: request))
     }
 
     // MARK: Answers
@@ -168,16 +195,8 @@ struct Routes: Sendable {
             throw OperationError("`partial` is true or false", kind: .badUsage)
         }
         let download = try await answers.download(batch, as: format, isPartial: isPartial)
-        var response = Response(
-            status: .ok, headers: [.contentType: format.type],
-            body: Delivery(connection: connection, patience: patience).body(of: download))
-        let name: String = batch.utf8.map { byte in
-            let character = Character(Unicode.Scalar(byte))
-            return character.isASCII && (character.isLetter || character.isNumber)
-                ? String(character) : "%" + HexText.text([byte]).uppercased()
-        }.joined()
-        response.headers[.contentDisposition] = "attachment; filename*=UTF-8''\(name)\(format.ending)"
-        return response
+        return Delivery(connection: connection, patience: patience).response(
+            of: download, batch: batch, format: format, isPartial: isPartial)
     }
 
     /// Server-sent events: the overview now, and at every change.
@@ -227,15 +246,8 @@ struct Routes: Sendable {
     }
 
     static func failure(_ failure: OperationError, status: HTTPResponse.Status? = nil) -> Response {
-        let usual: HTTPResponse.Status =
-            switch failure.kind {
-            case .notFound: .notFound
-            case .badUsage: .badRequest
-            case .refused: .conflict
-            case .failed, .incomplete, .unavailable, .configuration, .harmless: .serviceUnavailable
-            }
         let body = (try? JSONText.data(Complaint(error: failure.message, hint: failure.hint))) ?? Data()
-        return response("application/json", ByteBuffer(bytes: body), status: status ?? usual)
+        return response("application/json", ByteBuffer(bytes: body), status: status ?? failure.usualStatus)
     }
 
     static func file(_ file: StaticFile, status: HTTPResponse.Status = .ok) -> Response {

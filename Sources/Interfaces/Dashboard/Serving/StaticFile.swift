@@ -39,6 +39,10 @@ struct StaticFile: Sendable {
         "lists.js": script(PackageResources.lists_js),
         "nodes.js": script(PackageResources.nodes_js),
         "review.js": script(PackageResources.review_js),
+        "chart.js": script(PackageResources.chart_js),
+        "files.js": script(PackageResources.files_js),
+        "upload.js": script(PackageResources.upload_js),
+        "viewer.js": script(PackageResources.viewer_js),
     ]
 
     private static func script(_ bytes: [UInt8]) -> StaticFile { StaticFile("text/javascript; charset=utf-8", bytes) }

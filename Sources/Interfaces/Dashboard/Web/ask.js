@@ -1,32 +1,39 @@
 // @ts-check
 // Questions to the node that served the page.
 
-import { address } from "./dom.js";
+import { address, h } from "./dom.js";
 
 /** What the node says instead of an answer. */
 export class Complaint extends Error {
-  /** @param {string} message @param {string} hint */
-  constructor(message, hint) {
+  /** @param {string} message @param {string} hint @param {number | null} retrySeconds when an overloaded node may be asked again */
+  constructor(message, hint, retrySeconds = null) {
     super(message);
     this.hint = hint;
+    this.retrySeconds = retrySeconds;
   }
 }
 
 /** @param {string} path @param {RequestInit} [options] */
-async function load(path, options) {
+async function request(path, options) {
   /** @type {Response} */
   let response;
   try {
     response = await fetch(path, options);
   } catch {
-    throw new Complaint("The node is not responding.", "This page will reconnect automatically.");
+    throw new Complaint("The node is not responding.", options ? "" : "This page will reconnect automatically.");
   }
   // The token was replaced: the page that asks for it comes up.
   if (response.status === 401) location.reload();
-  const answer = await response.json().catch(() => ({ error: `The node returned status ${response.status}.`, hint: "" }));
-  if (!response.ok) throw new Complaint(answer.error, answer.hint);
-  return answer;
+  if (response.ok) return response;
+  // Errors under /v1 are RFC 9457 problem documents.
+  const { error, detail, title, hint } = await response.json().catch(() => ({}));
+  const wait = Number(response.headers.get("Retry-After") ?? 1);
+  throw new Complaint(error ?? detail ?? title ?? `The node returned status ${response.status}.`, hint ?? "",
+    response.status !== 429 ? null : wait >= 0 ? wait : 1);
 }
+
+/** @param {string} path @param {RequestInit} [options] */
+const load = async (path, options) => (await request(path, options)).json();
 
 /** @param {string} question @param {Record<string, any>} [parts] */
 export const ask = (question, parts = {}) => load(address(`/api/${question}`, parts));
@@ -46,17 +53,36 @@ export function nameCluster(name = localStorage.getItem(CLUSTER)) {
 /** What this visitor may do; asked anew by each page, since it changes when the node starts again. */
 export const session = () => ask("session");
 
+/** Shows that a request comes from one of the node's own pages. */
+const proof = async () => ({ "X-Page-Token": (await session()).page_token });
+
 /**
  * Changes something, and returns the sentence that says what has become of it.
  * @param {Record<string, any>} change
  */
 export async function change(change) {
-  const { page_token: token } = await session();
   const answer = await load("/api/change", {
-    method: "POST", headers: { "Content-Type": "application/json", "X-Page-Token": token },
-    body: JSON.stringify(change),
+    method: "POST", headers: { "Content-Type": "application/json", ...await proof() }, body: JSON.stringify(change),
   });
   return answer.message;
+}
+
+/** @param {string} path @param {File} file */
+export async function upload(path, file) {
+  return load(path, { method: "POST", headers: { "Content-Type": file.type || "application/octet-stream", ...await proof() }, body: file });
+}
+
+/**
+ * Saves an answer as a file once all of it has arrived, so that neither an error nor a part is taken for the document.
+ * @param {string} path @param {string} file
+ */
+export async function save(path, file) {
+  const content = await (await request(path, { headers: await proof() })).blob().catch(() => {
+    throw new Complaint("The download was interrupted.", "Nothing was saved.");
+  });
+  const href = URL.createObjectURL(content);
+  h("a", { href, download: file }).click();
+  setTimeout(() => URL.revokeObjectURL(href), 60_000);
 }
 
 /** The node says something at least twice as often while a page listens. */

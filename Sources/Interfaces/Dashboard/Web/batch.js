@@ -1,7 +1,7 @@
 // @ts-check
 // A batch, and why jobs have failed.
 
-import { address, bar, code, count, h, name, percent, printable, section, show } from "./dom.js";
+import { address, bar, code, count, counted, h, name, percent, printable, section, shortProgress, show } from "./dom.js";
 import { ask, change, keepFresh, session } from "./ask.js";
 import { distribution } from "./review.js";
 
@@ -15,26 +15,35 @@ export async function batch(main, questions) {
   const mayChange = (await session()).may_change;
   const load = async () => {
     const answer = await ask("batch", { name: wanted });
-    const { jobs, poor_pages: poor } = answer.batch;
-    document.title = `${percent(jobs)} % · ${printable(wanted)}`;
-    const figure = (/** @type {number} */ value, /** @type {string} */ what) =>
-      h("span", {}, h("b", {}, count(value)), ` ${what}`);
-    const partial = jobs.done < jobs.total;
+    const { jobs, files, pages, poor_pages: poor, incomplete_reason: doubt } = answer.batch;
+    document.title = `${shortProgress(jobs, !doubt)} · ${printable(wanted)}`;
+    const left = jobs.pending + jobs.running;
+    const partial = jobs.done < jobs.total || jobs.damaged > 0 || doubt !== "";
+    const act = (/** @type {string} */ label, /** @type {string} */ kind, /** @type {string} */ question) => button(label, async () => {
+      if (!confirm(question)) return "Nothing was changed.";
+      const said = await change({ kind, batch: wanted });
+      if (kind === "remove") location.assign("/"); else await load();
+      return said;
+    });
     show(main,
       h("section.progress", { "aria-label": "Progress" },
         h("div", {}, h("h2.title", {}, name(answer.batch.name)),
           h("span.quiet", {}, `${answer.language} · ${answer.outputs.join(", ")} · since `,
             new Date(answer.created_seconds * 1000).toLocaleString("en-GB", { dateStyle: "medium", timeStyle: "short" }))),
-        h("div.ends", {}, `${percent(jobs)} %`), bar(jobs),
-        h("div.facts", {}, figure(jobs.done, "done"), damaged(jobs), figure(jobs.failed, "failed"),
-          figure(jobs.running, "running"), figure(jobs.pending, "pending"), figure(jobs.cancelled, "cancelled"),
-          poor > 0 && h("a", { href: address("/review", { batch: wanted }) }, figure(poor, "low-confidence pages")))),
+        h("div.ends", {}, doubt && left === 0 ? "Incomplete" : `${percent(jobs)} %`), bar(jobs),
+        h("div.facts", {}, h("a", { href: address("/files", { batch: wanted }) }, counted(files, "file")), counted(pages, "page", " done"),
+          poor > 0 && h("a", { href: address("/review", { batch: wanted }) }, counted(poor, "low-confidence page")),
+          doubt && h("span.damaged", {}, name(doubt), ": counts may be too low")),
+        jobFacts(jobs, wanted)),
+      mayChange && h("p.tools", {}, h("a", { href: address("/upload", { batch: wanted }) }, "Add files"),
+        left > 0 && act("Cancel remaining jobs…", "cancel", "Cancel the unfinished jobs of this batch? Finished results are kept."),
+        act("Delete batch…", "remove", `Delete the batch ${printable(wanted)} and all its results? This cannot be undone.`)),
       jobs.damaged > 0 && h("p.quiet", {}, code("`node jobs --damaged` lists the damaged files and what is missing from each.")),
-      h("p.tools", {}, partial ? `Download ${count(jobs.done)} of ${count(jobs.total)} results as` : "Download as",
+      h("p.tools.exports", {}, partial ? h("span.damaged", {}, `Partial download (${lacking(jobs, doubt)}) as`) : "Download as",
         FORMATS.filter((format) => !OUTPUTS.includes(format) || answer.outputs.includes(format))
         .map((format) => h("a", { href: address("/api/export", { batch: wanted, format, partial: `${partial}` }) }, format)),
         answer.sink !== null && h("span", {}, "Results are written to ", name(answer.sink), ".")),
-      failures(answer.failures, mayChange ? { batch: wanted, onChange: load } : null),
+      failures(answer.failures, wanted, mayChange ? load : null),
       section("Confidence", jobs.done > 0 && h("a", { href: address("/review", { batch: wanted, below: 100 }) }, "Review pages"),
         distribution(answer.confidences, 60) ?? h("p.quiet", {}, "No results yet.")));
   };
@@ -43,31 +52,45 @@ export async function batch(main, questions) {
 }
 
 /**
- * How many of the done jobs have lost something; nothing where none has.
- * @param {any} jobs
+ * What a download would lack.
+ * @param {any} jobs @param {string} doubt why jobs may be missing
  */
-export function damaged(jobs) {
-  return jobs.damaged > 0 && h("span.damaged", { title: "A page, or a part of one, could not be read." },
-    h("b", {}, count(jobs.damaged)), " of them damaged");
+const lacking = (jobs, doubt) => [jobs.done < jobs.total && `${count(jobs.done)} of ${count(jobs.total)} jobs done`,
+  jobs.damaged > 0 && `${count(jobs.damaged)} damaged`, printable(doubt)].filter(Boolean).join("; ");
+
+/**
+ * Jobs by state, each leading to its files. A file of many pages is several jobs.
+ * @param {any} jobs @param {string | null} batch
+ */
+export function jobFacts(jobs, batch) {
+  const fact = (/** @type {string} */ what, state = what) => {
+    const parts = [h("b", {}, count(jobs[what])), ` ${what}`];
+    return jobs[what] > 0 ? h(`a.${what}`, { href: address("/files", { batch, state }) }, parts) : h("span", {}, parts);
+  };
+  return h("div.facts.jobs", {}, h("span", { title: "A file of more than 8 pages is split into several jobs." }, "Jobs:"), fact("done"),
+    jobs.damaged > 0 && h("span.damaged", { title: "A page, or a part of one, could not be read." }, h("b", {}, count(jobs.damaged)), " of them damaged"),
+    fact("failed"), fact("running", "pending"), fact("pending"), jobs.cancelled > 0 && fact("cancelled"));
 }
 
 /**
  * Failed jobs by reason, with examples.
  * @param {any} summary
- * @param {{batch: string, onChange: () => Promise<void>} | null} operating where the page may try them again
+ * @param {string | null} batch null for all
+ * @param {(() => Promise<void>) | null} onChange where the page may try them again
  */
-export function failures(summary, operating) {
+export function failures(summary, batch, onChange) {
   if (summary.total === 0) return section("Failures", null, h("p.quiet", {}, "No failures."));
-  const note = summary.counted < summary.total ? `the first ${count(summary.counted)} of ${count(summary.total)}` : null;
+  const note = [summary.counted < summary.total && `the first ${count(summary.counted)} of ${count(summary.total)} · `,
+    h("a", { href: address("/files", { batch, state: "failed" }) }, "List all")];
   return section("Failures", note, summary.groups.map((/** @type {any} */ group) =>
     h("details.reason", {},
       h("summary", {}, h("span", {}, group.reason.replaceAll("-", " ")), h("span.number", {}, count(group.count))),
       h("ul", {}, group.examples.map((/** @type {any} */ job) => h("li", {},
         h("a", { href: address("/page", { job: job.job }) }, name(job.source)), " ",
         h("span.quiet", {}, name(job.detail ?? ""))))),
-      operating && button(`Retry ${count(group.count)}`, async () => {
-        const said = await change({ kind: "retry", batch: operating.batch, reason: group.reason });
-        await operating.onChange();
+      onChange && button(`Retry ${count(group.count)}`, async () => {
+        const said = await change({ kind: "retry", batch, reason: group.reason });
+        await onChange();
         return said;
       }))));
 }

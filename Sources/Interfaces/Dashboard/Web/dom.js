@@ -125,24 +125,41 @@ export function clock(seconds) {
 }
 
 /**
+ * A count with its noun, the count in bold.
+ * @param {number | null} value @param {string} noun singular @param {string} [rest]
+ */
+export const counted = (value, noun, rest = "") => h("span", {}, h("b", {}, count(value)), ` ${noun}${value === 1 ? "" : "s"}${rest}`);
+
+/**
  * A bar of what is done, failed and running.
  * @param {any} jobs
  * @returns {any}
  */
 export function bar(jobs) {
   const part = (/** @type {number} */ value) => ({ width: `${jobs.total ? (100 * value) / jobs.total : 0}%` });
-  return h("div.bar", { role: "img", "aria-label": `${percent(jobs)} % done` },
+  return h("div.bar", { role: "img", "aria-label": `${percent(jobs)} % finished` },
     h("i.done", { style: part(jobs.done) }), h("i.fail", { style: part(jobs.failed + jobs.cancelled) }),
     h("i.busy", { style: part(jobs.running) }));
 }
 
 /**
- * Done of all, in per cent; 100 only when it is so.
+ * Finished jobs of all, in per cent, as `node status` counts them: failed and cancelled ones too. 100 only when it is so.
  * @param {any} jobs
  */
 export function percent(jobs) {
   if (!jobs.total) return "0";
-  return jobs.done === jobs.total ? "100" : (Math.floor((1000 * jobs.done) / jobs.total) / 10).toFixed(1);
+  const finished = jobs.done + jobs.failed + jobs.cancelled;
+  return finished === jobs.total ? "100" : (Math.floor((1000 * finished) / jobs.total) / 10).toFixed(1);
+}
+
+/**
+ * The same for a tab's title, where nothing else tells that 100 % is not all well.
+ * @param {any} jobs @param {boolean} isComplete
+ */
+export function shortProgress(jobs, isComplete) {
+  if (!isComplete && jobs.pending + jobs.running === 0) return "Incomplete";
+  const problems = ["failed", "cancelled"].filter((state) => jobs[state] > 0).map((state) => `${count(jobs[state])} ${state}`);
+  return [`${percent(jobs)} %`, ...problems].join(", ");
 }
 
 /**

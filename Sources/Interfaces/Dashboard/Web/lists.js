@@ -1,18 +1,18 @@
 // @ts-check
 // Pages that hold a text, and the way through any list of pages.
 
-import { address, count, h, name, printable, section, show } from "./dom.js";
+import { address, code, count, h, name, printable, section, show } from "./dom.js";
 import { ask } from "./ask.js";
 
 /** Pages that a search shows when more of them are wanted. */
 const MOST = 500;
 /** The list through which a page leads on, in this tab. */
-const LIST = "list";
+const LIST = "places";
 
 /** @typedef {{job: string, page: number | null, word?: string}} Place */
 
-/** @param {Place[]} places */
-export const keep = (places) => sessionStorage.setItem(LIST, JSON.stringify(places));
+/** @param {string} noun what one of them is called @param {Place[]} places */
+export const keep = (noun, places) => sessionStorage.setItem(LIST, JSON.stringify({ noun, places }));
 
 /**
  * Where the pages before and behind one lead.
@@ -20,10 +20,10 @@ export const keep = (places) => sessionStorage.setItem(LIST, JSON.stringify(plac
  * @param {number} page
  */
 export function neighbours(job, page) {
-  /** @type {Place[]} */
-  const places = JSON.parse(sessionStorage.getItem(LIST) ?? "[]");
+  /** @type {{noun?: string, places?: Place[]}} */
+  const { noun, places = [] } = JSON.parse(sessionStorage.getItem(LIST) ?? "{}");
   const index = places.findIndex((place) => place.job === job && (place.page ?? page) === page);
-  return { index, total: places.length, before: places[index - 1], behind: index < 0 ? undefined : places[index + 1] };
+  return { noun, index, total: places.length, before: places[index - 1], behind: index < 0 ? undefined : places[index + 1] };
 }
 
 /** @param {HTMLElement} main @param {URLSearchParams} questions */
@@ -34,15 +34,16 @@ export async function search(main, questions) {
   show(main, h("p.quiet", {}, "Searching…"));
   const batch = questions.get("batch");
   const limit = Number(questions.get("limit") ?? 100);
-  const { hits } = await ask("search", { q, batch, limit });
+  const { hits, has_more: isCut } = await ask("search", { q, batch, limit });
   const wordOf = (/** @type {any} */ hit) => hit.snippet.find((/** @type {any} */ part) => part.is_match)?.text;
-  keep(hits.map((/** @type {any} */ hit) => ({ job: hit.job, page: hit.page, word: wordOf(hit) })));
-  const isCut = hits.length === limit;
+  keep("hit", hits.map((/** @type {any} */ hit) => ({ job: hit.job, page: hit.page, word: wordOf(hit) })));
   const sum = hits.length === 0 ? "no matches" : `${isCut ? "the first " : ""}${count(hits.length)} ${hits.length === 1 ? "page" : "pages"}`;
   show(main, section("Search results", sum,
     h("ol.hits", {}, hits.map((/** @type {any} */ hit) => h("li", {},
       h("a", { href: address("/page", { job: hit.job, page: hit.page, word: wordOf(hit) }) }, name(hit.source)),
       hit.pages > 1 && h("span.quiet", {}, ` page ${hit.page} of ${hit.pages}`),
       h("p", { dir: "auto" }, hit.snippet.map((/** @type {any} */ part) => (part.is_match ? h("mark", {}, part.text) : part.text)))))),
-    isCut && limit < MOST && h("p", {}, h("a", { href: address("/search", { q, batch, limit: MOST }) }, "Show more"))));
+    isCut && h("p", {}, limit < MOST ? h("a", { href: address("/search", { q, batch, limit: MOST }) }, "Show more")
+      : code("More pages match. Narrow the search, or use `node search --limit 10000`.")),
+    h("p.quiet", {}, "This searches the text. ", h("a", { href: address("/files", { q, batch }) }, "Search file names instead"))));
 }

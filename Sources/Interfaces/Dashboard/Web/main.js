@@ -5,13 +5,18 @@ import { address, code, h, name, show } from "./dom.js";
 import { nameCluster } from "./ask.js";
 import { overview } from "./overview.js";
 import { batch } from "./batch.js";
+import { files } from "./files.js";
+import { uploadPage } from "./upload.js";
 import { page } from "./page.js";
 import { search } from "./lists.js";
 import { node, nodes } from "./nodes.js";
 import { review } from "./review.js";
 
 /** @type {Record<string, (main: HTMLElement, questions: URLSearchParams) => Promise<void> | void>} */
-const pages = { "/": overview, "/batch": batch, "/page": page, "/review": review, "/search": search, "/nodes": nodes, "/node": node };
+const pages = {
+  "/": overview, "/batch": batch, "/files": files, "/upload": uploadPage, "/page": page, "/review": review, "/search": search,
+  "/nodes": nodes, "/node": node,
+};
 
 nameCluster();
 const main = /** @type {HTMLElement} */ (document.getElementById("main"));

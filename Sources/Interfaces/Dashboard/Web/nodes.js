@@ -1,21 +1,24 @@
 // @ts-check
 // The machines.
 
-import { address, count, duration, h, name, printable, rate, section, show } from "./dom.js";
+import { address, code, count, duration, h, name, printable, rate, section, show } from "./dom.js";
 import { ask, change, follow, keepFresh, session } from "./ask.js";
 import { button } from "./batch.js";
+
+/** Nodes that have left and are listed by name. */
+const NAMED = 20;
 
 /** @param {any[]} nodes */
 export function nodeTable(nodes) {
   const sorted = [...nodes].sort((one, other) => one.name.localeCompare(other.name, "en", { numeric: true }));
   const head = h("tr", {}, h("th", {}, "Node"), h("th.optional", {}, "Zone"), h("th", {}, "Workers"),
-    h("th.number", {}, "Files/s"), h("th.number.optional", {}, "Pending"), h("th.number.optional", {}, "Stolen in / out"),
+    h("th.number", {}, "Pages/s"), h("th.number.optional", {}, "Pending"), h("th.number.optional", {}, "Stolen in / out"),
     h("th.optional", {}, ""));
   return h("table", {}, h("thead", {}, head), h("tbody", {}, sorted.map((node) => h("tr", {},
     h("td", {}, h("a", { href: address("/node", { name: node.id }), class: `state ${state(node)}` }, name(node.name)),
       h("span.hidden", {}, ` ${state(node)}`), note(node) && h("div.quiet.small", {}, note(node))),
     h("td.optional.quiet", {}, name(node.zone ?? "")), h("td", {}, slots(node)),
-    h("td.number", {}, rate(node.jobs_per_second)), h("td.number.optional", {}, count(node.pending)),
+    h("td.number", {}, rate(node.pages_per_second)), h("td.number.optional", {}, count(node.pending)),
     h("td.number.optional", {}, `${count(node.stolen_in)} / ${count(node.stolen_out)}`),
     h("td.quiet.optional", {}, note(node))))));
 }
@@ -50,7 +53,19 @@ function note(node) {
 /** @param {HTMLElement} main */
 export function nodes(main) {
   document.title = "Nodes";
-  follow(({ overview }) => show(main, section("Nodes", null, nodeTable(overview.nodes))));
+  follow(({ overview }) => show(main, section("Nodes", null, nodeTable(overview.nodes), departures(overview))));
+}
+
+/**
+ * Whether the machines of the nodes that have left may be terminated.
+ * @param {any} overview
+ */
+export function departures({ departed, work }) {
+  if (departed.length === 0) return null;
+  const rest = departed.length > NAMED ? ` and ${count(departed.length - NAMED)} more` : "";
+  return h("p.departed", {}, h("b", {}, "Left the cluster: ", name(departed.slice(0, NAMED).join(", ")), rest, ". "), work.is_complete
+    ? "The other nodes account for every job. Safe to terminate, unless the node exited with status 2."
+    : code(`Keep the disks for now: ${work.incomplete_reason || "some shards did not respond"}.`));
 }
 
 /** @param {HTMLElement} main @param {URLSearchParams} questions */
@@ -75,7 +90,10 @@ export async function node(main, questions) {
         button("Drain…", async () => {
           const trial = await change({ ...drain, is_trial: true });
           if (!confirm(`${trial}\n\nDrain this node and shut it down?`)) return "Nothing was changed.";
-          return change({ ...drain, is_trial: false });
+          const said = await change({ ...drain, is_trial: false });
+          // That page follows the drain, and says at its end whether the machine may go.
+          location.assign("/nodes");
+          return said;
         }))),
       workerTable(answer.workers),
       h("dl", {}, answer.facts.map((/** @type {any} */ fact) => [h("dt", {}, fact.name), h("dd", {}, name(fact.value))])));

@@ -1,21 +1,26 @@
 // @ts-check
 // The run at a glance: how far, until when, what needs somebody, who does it.
 
-import { address, bar, clock, code, count, duration, h, money, name, percent, rate, section, show } from "./dom.js";
-import { follow, nameCluster } from "./ask.js";
-import { damaged, failures } from "./batch.js";
-import { nodeTable } from "./nodes.js";
+import { address, bar, clock, code, count, counted, duration, h, money, name, percent, rate, section, shortProgress, show } from "./dom.js";
+import { change, follow, nameCluster, session } from "./ask.js";
+import { button, failures, jobFacts } from "./batch.js";
+import { chart, roundValues, timeTicks } from "./chart.js";
+import { departures, nodeTable } from "./nodes.js";
 
 /** @param {HTMLElement} main */
-export function overview(main) {
+export async function overview(main) {
+  // Without an answer the overview must still come up, and reconnect.
+  const mayChange = (await session().catch(() => null))?.may_change;
   follow((news) => {
     const { overview, rate: curve } = news;
-    const { jobs } = overview.work;
-    document.title = `${percent(jobs)} % · ${overview.cluster}`;
+    const { work } = overview;
+    document.title = `${shortProgress(work.jobs, work.is_complete)} · ${overview.cluster}`;
     nameCluster(overview.cluster);
-    show(main, progress(overview.work, overview.readers), attention(overview.troubles), curveSection(curve),
-      section("Nodes", `${overview.nodes.filter(isHere).length}/${overview.nodes.length} online`, nodeTable(overview.nodes)),
-      h("div.columns", {}, batches(overview.batches, overview.batch_count), failures(overview.failures, null)));
+    show(main, progress(work, overview.readers), attention(overview.troubles),
+      work.is_paused && mayChange && h("p.tools", {}, button("Resume cluster", () => change({ kind: "resume", cluster: true }))),
+      curveSection(curve),
+      section("Nodes", `${overview.nodes.filter(isHere).length}/${overview.nodes.length} online`, nodeTable(overview.nodes), departures(overview)),
+      h("div.columns", {}, batches(overview.batches, overview.batch_count), failures(overview.failures, null, null)));
   });
 }
 
@@ -26,9 +31,11 @@ const isHere = (node) => node.state !== "dead" && node.state !== "left";
 function progress(work, readers) {
   const { jobs } = work;
   const left = jobs.pending + jobs.running;
+  const cancelled = jobs.cancelled > 0 ? `, ${count(jobs.cancelled)} cancelled` : "";
   const end = left === 0 && !work.is_complete ? ["Incomplete", work.incomplete_reason]
     : jobs.total === 0 ? ["No jobs yet.", "`node submit FOLDER`"]
-    : left === 0 ? ["Finished", `${count(jobs.done)} succeeded, ${count(jobs.failed)} failed`]
+    : left === 0 ? ["Finished", `${count(jobs.done)} ${jobs.done === 1 ? "job" : "jobs"} succeeded, ${count(jobs.failed)} failed${cancelled}`]
+    : work.is_paused ? ["Paused", `${count(left)} ${left === 1 ? "job" : "jobs"} remaining`]
     : work.eta_seconds === null ? ["Estimating time remaining…", ""]
     : [`ETA ${clock(work.eta_seconds)}`, `in about ${duration(work.eta_seconds)}`];
   const fact = (/** @type {any} */ value, /** @type {string} */ what) => h("span", {}, h("b", {}, value), ` ${what}`);
@@ -37,14 +44,15 @@ function progress(work, readers) {
     h("div.ends", {}, h("b", {}, end[0]), h("br"), h("span.quiet", {}, code(end[1]))),
     bar(jobs),
     h("div.facts", {},
-      fact(count(jobs.done), "done"), damaged(jobs), fact(count(jobs.failed), "failed"), fact(count(jobs.running), "running"),
-      fact(count(jobs.pending), "pending"), fact(rate(work.jobs_per_second), "files/s"),
+      h("a", { href: "/files" }, counted(work.files, "file")), counted(work.pages, "page", " done"),
+      left > 0 && (work.pages_per_second === null ? fact(rate(work.jobs_per_second), "jobs/s") : fact(rate(work.pages_per_second), "pages/s")),
       work.cost_so_far !== null && fact(money(work.cost_so_far), "spent so far"),
       work.cost_to_finish !== null && left > 0 && fact(money((work.cost_so_far ?? 0) + work.cost_to_finish), "estimated total"),
       readers.map((reader) => reader.spent > 0
         && h("span", {}, h("b", {}, reader.spent < 0.01 ? `< ${money(0.01)}` : money(reader.spent)), " for the reader ", name(reader.name))),
       work.poor_pages > 0 && h("a", { href: "/review" }, fact(count(work.poor_pages), "low-confidence pages")),
-      !work.is_complete && h("span", {}, `${work.incomplete_reason || "some shards did not respond"}: counts may be too low`)));
+      !work.is_complete && h("span", {}, `${work.incomplete_reason || "some shards did not respond"}: counts may be too low`)),
+    jobFacts(jobs, null));
 }
 
 /** @param {any[]} troubles */
@@ -54,30 +62,36 @@ function attention(troubles) {
     h("li", {}, h("strong", {}, name(trouble.text)), " ", h("span", {}, code(trouble.cure)))));
 }
 
-/** @param {{at: number, per_second: number}[]} curve */
+/** @param {{at: number, per_second: number, pages_per_second: number | null}[]} curve */
 function curveSection(curve) {
-  if (curve.length < 2) return null;
-  const [width, height] = [1000, 96];
-  const [first, last] = [curve[0].at, curve[curve.length - 1].at];
-  const top = Math.max(...curve.map((point) => point.per_second), 0.1) * 1.1;
-  const line = curve.map((point, index) => {
+  // Nodes before 0.2 count only jobs.
+  const paged = curve.filter((point) => point.pages_per_second !== null);
+  const hasPages = paged.length >= 2 && paged.at(-1) === curve.at(-1);
+  const points = (hasPages ? paged : curve).map((point) => ({ at: point.at, value: (hasPages ? point.pages_per_second : point.per_second) ?? 0 }));
+  if (points.length < 2) return null;
+  const [width, height, unit] = [1000, 100, hasPages ? "Pages" : "Jobs"];
+  const [first, last] = [points[0].at, points[points.length - 1].at];
+  const peak = Math.max(...points.map((point) => point.value));
+  const values = roundValues(Math.max(peak, 0.1));
+  const top = values[values.length - 1];
+  const line = points.map((point, index) => {
     const x = (width * (point.at - first)) / Math.max(1, last - first);
-    return `${index ? "L" : "M"}${x.toFixed(1)},${(height - (height * point.per_second) / top).toFixed(1)}`;
+    return `${index ? "L" : "M"}${x.toFixed(1)},${(height - (height * point.value) / top).toFixed(1)}`;
   }).join(" ");
-  const rates = curve.map((point) => point.per_second);
-  const label = `between ${rate(Math.min(...rates))} and ${rate(Math.max(...rates))}`;
-  return section("Throughput", `${label} files/s over ${duration(last - first)}`,
-    h("svg:svg.rate", { viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: "none", role: "img", "aria-label": `Files per second: ${label}` },
-      h("svg:path.area", { d: `${line} L${width},${height} L0,${height} Z` }), h("svg:path.curve", { d: line })));
+  const label = `up to ${rate(peak)} ${unit.toLowerCase()}/s in the last ${duration(last - first)}`;
+  const drawing = h("svg:svg.rate", { viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: "none", role: "img", "aria-label": `Throughput: ${label}` },
+    h("svg:path.area", { d: `${line} L${width},${height} L0,${height} Z` }), h("svg:path.curve", { d: line }));
+  return section("Throughput", label,
+    chart(drawing, timeTicks(first, last), values.map((value) => ({ at: value / top, label: value.toLocaleString("en") })), `${unit} per second`));
 }
 
 /** @param {any[]} batches @param {number} total */
 function batches(batches, total) {
   const note = total > batches.length ? [`${count(batches.length)} of ${count(total)}; all: `, code("`node batches`")] : null;
   return section("Batches", note, h("table", {},
-    h("thead", {}, h("tr", {}, h("th", {}, "Batch"), h("th", {}, "Done"), h("th.number", {}, "Files"))),
+    h("thead", {}, h("tr", {}, h("th", {}, "Batch"), h("th", {}, "Progress"), h("th.number", {}, "Files"), h("th.number", {}, "Pages"))),
     h("tbody", {}, batches.map((batch) => h("tr", {},
       h("td", {}, h("a", { href: address("/batch", { name: batch.name }) }, name(batch.name)),
         batch.jobs.damaged > 0 && h("span.damaged", {}, ` ${count(batch.jobs.damaged)}\u00a0damaged`)),
-      h("td", {}, bar(batch.jobs)), h("td.number", {}, count(batch.jobs.total)))))));
+      h("td", {}, bar(batch.jobs)), h("td.number", {}, count(batch.files)), h("td.number", {}, count(batch.pages)))))));
 }

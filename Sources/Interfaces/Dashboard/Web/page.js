@@ -4,8 +4,10 @@
 import { address, count, h, name, printable, show } from "./dom.js";
 import { ask, awaitOther, change, session } from "./ask.js";
 import { button } from "./batch.js";
+import { baseName, downloads } from "./files.js";
 import { neighbours } from "./lists.js";
 import { again, findGoodEnough, isGoodEnough } from "./review.js";
+import { listControls, listenToKeys, pageControls, zoomControls } from "./viewer.js";
 
 const LIMIT = "unsure-below";
 
@@ -14,7 +16,10 @@ const LIMIT = "unsure-below";
 
 /** @param {HTMLElement} main @param {URLSearchParams} questions */
 export async function page(main, questions) {
-  const answer = await ask("page", { job: questions.get("job"), page: questions.get("page") });
+  const answer = await ask("page", { job: questions.get("job"), page: questions.get("page"), file_page: questions.get("file_page") });
+  if (questions.has("file_page")) {
+    history.replaceState(null, "", address("/page", { job: answer.job.job, page: answer.page, word: questions.get("word") }));
+  }
   const wanted = (questions.get("word") ?? "").trim().toLowerCase().split(/\s+/).filter(Boolean);
   present(main, answer, wanted, (await session()).may_change);
 }
@@ -29,7 +34,7 @@ export function present(main, answer, wanted, mayChange) {
     present(main, other, wanted, mayChange);
   });
   if (isAwaited(answer)) watch();
-  document.title = printable(answer.job.source.split("/").at(-1));
+  document.title = printable(baseName(answer.job.source));
   main.className = "reader";
   /** @type {Word[]} */
   const words = answer.words ?? [];
@@ -75,14 +80,17 @@ export function present(main, answer, wanted, mayChange) {
     text.querySelector("span.here")?.scrollIntoView({ block: "nearest" });
   };
   if (words.length > 0) stand(keys, words, 0);
+  const pane = h("figure", {}, sheet);
+  const controls = h("div.controls", {}, zoomControls(pane, sheet), pageControls(answer, wanted.join(" ")), listControls(answer));
+  listenToKeys();
   show(main);
-  main.append(h("figure", {}, sheet), h("article", {}, h("h2", {}, name(answer.job.source)),
+  main.append(h("div.scan", {}, controls, pane), h("article", {}, h("h2", {}, name(answer.job.source)),
     tools(answer, words, marked, mayChange ? (what) => change(what).finally(watch) : null),
     notes(answer), words.length > 0 && keys, text));
   new ResizeObserver(() => fit(text)).observe(text.parentElement);
   if (found >= 0) {
     point(found);
-    mark.scrollIntoView({ block: "center" });
+    mark.scrollIntoView({ block: "center", inline: "center" });
   }
   text.querySelector(".here")?.scrollIntoView({ block: "center" });
 }
@@ -145,6 +153,7 @@ function picture(answer) {
   const isAside = answer.rotation % 180 !== 0;
   const image = h("img", {
     src: address("/api/picture", { job: answer.job.job, page: answer.page }), alt: `Scan of ${answer.job.source}`,
+    draggable: "false",
     style: {
       width: isAside ? height : width, height: isAside ? width : height,
       transform: `translate(-50%, -50%) rotate(${answer.rotation + answer.skew}deg)`,
@@ -230,7 +239,8 @@ function tools(answer, words, marked, send) {
   return h("div.tools", {}, h("span", {}, answer.language, answer.reader !== null && [" · read by ", name(answer.reader)], sure),
     hasDoubts && [unsure, slider],
     send && answer.outcome === "failed" && button("Retry", () => send({ kind: "retry", job: answer.job.job })),
-    answer.outcome === "done" && goodEnough(answer), steps(answer),
+    send && isAwaited(answer) && button("Cancel file", () => send({ kind: "cancel", file: answer.job.job })),
+    answer.outcome === "done" && goodEnough(answer), answer.outcome === "done" && downloads(answer.job),
     send && answer.outcome === "done" && again("Reprocess…", { job: answer.job.job }, send));
 }
 
@@ -248,29 +258,6 @@ function goodEnough(answer) {
   }, "Accept");
 }
 
-/**
- * The way to other pages: of the file, then of the list through which this one was found.
- * @param {any} answer
- */
-function steps(answer) {
-  const near = neighbours(answer.job.job, answer.page);
-  const to = (/** @type {any} */ place) => place && address("/page", place);
-  const before = to(near.index >= 0 ? near.before : answer.previous);
-  const behind = to(near.index >= 0 ? near.behind : answer.next);
-  document.onkeydown = (event) => {
-    const field = /** @type {Element} */ (event.target).closest("input, select");
-    const isSlider = field instanceof HTMLInputElement && field.type === "range";
-    if ((field && !isSlider) || event.ctrlKey || event.metaKey || event.altKey) return;
-    if (event.key === "ArrowLeft" && before && !isSlider) location.assign(before);
-    if (event.key === "ArrowRight" && behind && !isSlider) location.assign(behind);
-    /** @type {HTMLElement | null} */ (document.querySelector(`[data-key="${CSS.escape(event.key)}"]`))?.click();
-  };
-  const place = near.index >= 0 ? `${near.index + 1} of ${near.total}`
-    : answer.page_count > 1 ? `page ${answer.page} of ${answer.page_count}` : "";
-  return h("span.steps", {}, before && h("a", { href: before, "aria-label": "Previous page" }, "←"), ` ${place} `,
-    behind && h("a", { href: behind, "aria-label": "Next page" }, "→"));
-}
-
 /** @param {any} answer */
 function notes(answer) {
   const { reason, detail } = answer.job;
@@ -279,6 +266,7 @@ function notes(answer) {
     answer.damage && `Damaged: ${answer.damage}`,
     answer.is_elsewhere && "The text is in the batch's sink and no longer stored in the cluster.",
     isAwaited(answer) && "Not processed yet.",
+    answer.outcome === "cancelled" && "Cancelled.",
     answer.has_unread_ink && "The page has content, but no text was recognised.",
     answer.reader !== null && answer.words !== null && "Only words that Tesseract also found can be highlighted on the image.",
     answer.words === null && answer.outcome === "done" && !answer.is_elsewhere

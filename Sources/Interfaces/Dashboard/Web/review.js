@@ -4,6 +4,7 @@
 import { address, count, h, name, printable, section, show } from "./dom.js";
 import { ask, change, session } from "./ask.js";
 import { button } from "./batch.js";
+import { chart } from "./chart.js";
 import { keep } from "./lists.js";
 
 /** What somebody has found good enough, in this browser. */
@@ -57,13 +58,13 @@ export async function review(main, questions) {
     offset += PART;
     [answer, rows, left] = await part(batch, below, offset, found);
   }
-  keep(left.map((/** @type {any} */ row) => ({ job: row.job, page: row.page })));
+  keep("item", left.map((/** @type {any} */ row) => ({ job: row.job, page: row.page })));
 
   const sum = h("span", { role: "status" });
   const figure = h("div");
   const tell = (/** @type {number} */ limit) => {
     const poor = total(answer.confidences.slice(0, limit));
-    sum.textContent = `${count(poor)} files have a page below ${limit} %, ${count(total(answer.confidences) - poor)} have none`;
+    sum.textContent = `${count(poor)} jobs have a page below ${limit} %, ${count(total(answer.confidences) - poor)} have none`;
     show(figure, distribution(answer.confidences, limit));
   };
   const slider = h("input", {
@@ -78,9 +79,9 @@ export async function review(main, questions) {
     section(batch === null ? "Review" : `Review of ${printable(batch)}`, null, figure,
       h("form.limit", { action: "/review" }, batch !== null && h("input", { type: "hidden", name: "batch", value: batch }),
         slider, sum),
-      mayChange && again(`Reprocess files below ${below} %…`, { batch, below })),
+      mayChange && again(`Reprocess jobs below ${below} %…`, { batch, below })),
     section("Pages", note, table(left), h("p.quiet", {},
-      answer.more_count > 0 && [`${count(answer.more_count)} more files are below ${below} %. `,
+      answer.more_count > 0 && [`${count(answer.more_count)} more jobs are below ${below} %. `,
         h("a", { href: address("/review", { batch, below, offset: offset + PART }) }, "Show more"), " "],
       hidden > 0 && [`${count(hidden)} accepted in this browser. `, h("button", {
         type: "button", onclick: () => { localStorage.removeItem(ENOUGH); location.reload(); },
@@ -103,21 +104,23 @@ function table(rows) {
 }
 
 /**
- * How many files there are at each confidence of their worst page.
+ * How many jobs there are at each confidence of their worst page.
  * @param {number[]} counts from 0 to 1 %, from 1 to 2 %, …
  * @param {number} limit those below it stand out
  */
 export function distribution(counts, limit) {
   if (total(counts) === 0) return null;
   // Few poor ones among many good ones would not be seen.
-  const top = Math.sqrt(Math.max(...counts));
-  const label = `${count(total(counts.slice(0, limit)))} of ${count(total(counts))} files have a page below ${limit} %`;
-  return h("figure.spread", {},
-    h("svg:svg", { viewBox: "0 0 100 40", preserveAspectRatio: "none", role: "img", "aria-label": label },
-      counts.map((value, step) => value > 0 && h(step < limit ? "svg:rect.poor" : "svg:rect", {
-        x: step + 0.1, width: 0.8, y: 40 - (40 * Math.sqrt(value)) / top, height: (40 * Math.sqrt(value)) / top,
-      }))),
-    h("figcaption", {}, h("span", {}, "0 %"), h("span", {}, "Files by the confidence of their worst page"), h("span", {}, "100 %")));
+  const most = Math.max(...counts);
+  const height = (/** @type {number} */ value) => Math.sqrt(value / most);
+  const label = `${count(total(counts.slice(0, limit)))} of ${count(total(counts))} jobs have a page below ${limit} %`;
+  const drawing = h("svg:svg.spread", { viewBox: "0 0 100 1", preserveAspectRatio: "none", role: "img", "aria-label": label },
+    counts.map((value, step) => value > 0 && h(step < limit ? "svg:rect.poor" : "svg:rect", {
+      x: step + 0.1, width: 0.8, y: 1 - height(value), height: height(value),
+    })));
+  return chart(drawing, [0, 20, 40, 60, 80, 100].map((value) => ({ at: value / 100, label: `${value} %` })),
+    [...new Set([0, Math.round(most / 4), most])].map((value) => ({ at: height(value), label: count(value) })),
+    "Jobs by the confidence of their worst page (square-root scale)");
 }
 
 /**

@@ -4,6 +4,7 @@ import ClusterModel
 import ClusterConfiguration
 import FoundationEssentials
 import Glibc
+import NodeCluster
 import Reports
 import Results
 import SystemPackage
@@ -55,7 +56,9 @@ enum ClusterChecks {
                     "key", .fail, "\(path): \(Errno.latest)", cure: "run as the node's user")
             }
             if !named.isEmpty { return Finding("key", .fail, "\(path) does not exist", cure: keygen) }
-            if hasKeyring(directory) { return Finding("key", .ok, "the keyring of the data directory") }
+            if ClusterFiles.hasKeyring(directory: directory) {
+                return Finding("key", .ok, "the keyring of the data directory")
+            }
             let address = configuration.listen.address
             let needsKey =
                 address.isEmpty ? !configuration.cluster.seeds.isEmpty : !AddressText.isLoopback(address)
@@ -83,8 +86,6 @@ enum ClusterChecks {
         }
     }
 
-    private static func hasKeyring(_ directory: String) -> Bool { access(directory + "/cluster.keys", F_OK) == 0 }
-
     // MARK: Port
 
     /// The address that a node would listen at, free or held by the node that runs here.
@@ -104,7 +105,7 @@ enum ClusterChecks {
         }
         let hasKey =
             !configuration.cluster.keyFile.isEmpty || access(directory + "/cluster.key", F_OK) == 0
-            || hasKeyring(directory)
+            || ClusterFiles.hasKeyring(directory: directory)
         let configured = configuration.listen.address
         let everywhere = HostAddress.everyInterface(port: defaultPort, seeds: [])
         let address = configured.isEmpty ? (hasKey ? everywhere.description : "127.0.0.1:\(defaultPort)") : configured

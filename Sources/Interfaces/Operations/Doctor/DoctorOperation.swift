@@ -84,14 +84,16 @@ struct Doctor {
         } catch {
             findings.append(Finding("configuration", .fail, error.message, cure: error.hint))
         }
-        let named = configuration.dataDirectory(flag: request.dataDirectory, environment: environment)
-        let directory = DataDirectories.absolute(
-            String(decoding: DataDirectories.orService(Array(named.utf8)), as: UTF8.self))
-        findings.append(disk(directory))
-        findings.append(await node(directory))
+        let directory = DataDirectories.locate(flag: request.dataDirectory, environment: environment, configuration)
         let running = await Self.status(directory)
-        findings += await cluster(configuration, directory, running)
-        findings.append(Self.webPage(configuration, directory, running?.own))
+        if let service = SystemService(directory: directory), service.caller == .other {
+            findings.append(OwnerChecks.foreign(service, isReachable: running != nil, hasSeeds: !request.seeds.isEmpty))
+            findings += running.map { ClusterChecks.datagrams($0) + ClusterChecks.health($0) } ?? []
+        } else {
+            findings += [disk(directory)] + OwnerChecks.files(in: directory) + [await node(directory)]
+            findings += await cluster(configuration, directory, running)
+            findings.append(Self.webPage(configuration, directory, running?.own))
+        }
         findings.append(
             await CloudCheck.finding(configuration.cloud, environment: environment, machine: MachineIdentity()))
         findings += await StoreChecks.findings(configuration, environment: environment, sources: request.sources)
@@ -119,7 +121,10 @@ struct Doctor {
         }
         do {
             guard let settings = try WebAccess.settings(flag: nil, configuration, directory: directory) else {
-                return Finding("web page", .ok, "not enabled; use `node start --http`")
+                let way =
+                    SystemService(directory: directory) == nil
+                    ? "use `node start --http`" : "set [http] listen and restart the service"
+                return Finding("web page", .ok, "not enabled; \(way)")
             }
             return Finding("web page", .ok, settings.address)
         } catch {
@@ -207,7 +212,10 @@ struct Doctor {
         if let process = await AdminProbe.processID(dataDirectory: directory) {
             return Finding("node", .ok, "a node is running at \(directory) (pid \(process))")
         }
-        return Finding("node", .ok, "no node is running at \(directory)")
+        guard SystemService(directory: directory)?.isManaged == true else {
+            return Finding("node", .ok, "no node is running at \(directory)")
+        }
+        return Finding("node", .warn, "the service is not running", cure: "see `systemctl status ocr-node`")
     }
 
     /// Certificates and reports need a clock that is not absurd; nothing else does.

@@ -49,7 +49,7 @@ extension OperationContext {
         }
         guard let sunk else { return }
         try await readRecords(
-            fromSink: sunk.sink, batch: request.batch, expected: Int(clamping: sunk.counts.total),
+            fromSink: sunk.sink, batch: sunk.counts.name, expected: Int(clamping: sunk.counts.total),
             isNatural: request.natural, into: consumer)
     }
 

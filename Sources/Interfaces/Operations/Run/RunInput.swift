@@ -3,7 +3,6 @@
 import ClusterModel
 import Glibc
 import Submission
-import SystemPackage
 import SystemSupport
 
 /// The sources of one `node run`.
@@ -17,16 +16,21 @@ struct RunInput: Sendable {
     let named: [[UInt8]]
     /// Whether names come that the command line does not have.
     let isList: Bool
-    /// Whether one of the sources is an image that came by standard input.
-    let hasImage: Bool
+    /// Nil unless "-" is among the sources.
+    let standardInput: StandardInput?
 
-    /// - Parameter directory: gets an image that comes by standard input; used only where "-" is among the sources.
-    init(_ given: [[UInt8]], manifest: [UInt8]?, directory: () throws -> [UInt8]) throws {
-        let input = [UInt8(ascii: "-")]
+    /// Whether one of the sources is an image that came by standard input.
+    var hasImage: Bool { standardInput?.image != nil }
+
+    /// The S3 prefixes that are named.
+    var prefixes: [[UInt8]] { named.filter { SourceReference(bytes: $0).remoteScheme == .s3 } }
+
+    /// - Parameter readInput: is called only if "-" is among the sources.
+    init(_ given: [[UInt8]], manifest: [UInt8]?, readInput: () throws -> StandardInput) throws {
+        let input = SourceList.standardInput
         var sources = given
-        let image = sources.contains(input) ? try Self.takeStandardInput(directory) : nil
-        if let image { sources = sources.map { $0 == input ? image : $0 } }
-        hasImage = image != nil
+        standardInput = sources.contains(input) ? try readInput() : nil
+        if let image = standardInput?.image { sources = sources.map { $0 == input ? image : $0 } }
         self.sources = sources
         self.manifest = manifest
         isList = manifest != nil || sources.contains(input)
@@ -34,38 +38,6 @@ struct RunInput: Sendable {
         var folders = named.map(Self.folder)
         if isList { folders.append(try SourceFeed.absolute([UInt8(ascii: ".")])) }
         base = Self.common(folders)
-    }
-
-    // MARK: Standard input
-
-    /// How often it is looked whether the command was asked to end while nothing comes.
-    private static let pollMilliseconds: CInt = 200
-
-    /// An image is put into a file, whose name is returned; a list stays on standard input, and nil is returned.
-    private static func takeStandardInput(_ directory: () throws -> [UInt8]) throws -> [UInt8]? {
-        // A person who types writes a list.
-        guard isatty(STDIN_FILENO) != 1 else { return nil }
-        let path = RawPath.join(try directory(), Array("standard-input".utf8))
-        do {
-            let file = try FileDescriptor.open(
-                bytes: path, .readWrite, options: [.create, .truncate, .noFollow], permissions: 0o600)
-            defer { file.release() }
-            var first: [UInt8] = []
-            while true {
-                var waiting = pollfd(fd: STDIN_FILENO, events: Int16(POLLIN), revents: 0)
-                while poll(&waiting, 1, pollMilliseconds) == 0 { try Task.checkCancellation() }
-                let piece = try FileDescriptor.standardInput.readSome(upTo: 256 << 10)
-                if piece.isEmpty { break }
-                if first.count < ImageFormat.sniffByteCount { first += piece.prefix(ImageFormat.sniffByteCount) }
-                try file.write(all: piece)
-            }
-            if first.withUnsafeBytes(ImageFormat.sniff) != nil { return path }
-            try file.seek(offset: 0, from: .start)
-            _ = try file.duplicate(as: .standardInput)
-            return nil
-        } catch let error as Errno {
-            throw OperationError("standard input cannot be saved to a temporary file: \(error.reason)")
-        }
     }
 
     // MARK: Places
@@ -93,6 +65,18 @@ struct RunInput: Sendable {
             !SourceFeed.isRemote(source) && Self.folder(of: source) == source
                 && (folder == source || folder.starts(with: source + [Self.slash]))
         }
+    }
+
+    /// Whether a file is one of the named sources, by any path.
+    func names(_ file: [UInt8]) -> Bool {
+        guard let wanted = Self.resolved(file) else { return false }
+        return (named + [manifest].compactMap(\.self)).contains { Self.resolved($0) == wanted }
+    }
+
+    private static func resolved(_ path: [UInt8]) -> [UInt8]? {
+        guard let buffer = CPath.with(path, { realpath($0, nil) }) else { return nil }
+        defer { free(buffer) }
+        return UnsafeBufferPointer(start: buffer, count: strlen(buffer)).map { UInt8(bitPattern: $0) }
     }
 
     /// What is named and is not there, in order.

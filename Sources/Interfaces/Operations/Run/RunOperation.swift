@@ -1,5 +1,6 @@
 // Recognising sources and writing their results in one call, with the local node or a temporary one.
 
+import ClusterConfiguration
 import ClusterModel
 import FoundationEssentials
 import GRPCCore
@@ -7,55 +8,14 @@ import Glibc
 import Reports
 import Results
 import Submission
+import Synchronization
 import SystemSupport
 import Wire
-
-/// Sources to recognise, and where their results go.
-package struct RunRequest: Sendable {
-    package let list: SourceList
-    package let recognition: RecognitionRequest
-    /// What each source gets.
-    let kinds: [TreeKind]
-    /// Nil writes to the stream.
-    let folder: [UInt8]?
-    /// The data directory of a temporary node, if the user named one.
-    package var privateDirectory: String?
-    /// Worker processes of a temporary node; nil for one per core.
-    package var workers: Int?
-    /// How long to wait for unavailable sources and readers.
-    package var patience: Duration = .seconds(300)
-
-    package init(_ list: SourceList, _ recognition: RecognitionRequest, kinds: [TreeKind], folder: [UInt8]?) throws {
-        self.list = list
-        self.recognition = recognition
-        self.kinds = kinds
-        self.folder = try folder.map { try SourceFeed.absolute($0) }
-    }
-}
-
-/// What a run came to.
-package struct RunResult: Sendable {
-    package let submission: SubmissionTally
-    package let summary: RunSummary
-    /// Documents that are new or changed; nil for a stream.
-    package let written: UInt64?
-    /// Backups of files that were in the way.
-    package let setAside: [String]
-    /// Why work remains.
-    package let obstacle: OperationError?
-
-    /// Nil if every page has its text.
-    package var shortfall: OperationError.Kind? {
-        let isWhole: Bool =
-            summary.damage.unreadCount == 0 && summary.failed + summary.cancelled + submission.failed == 0
-        return obstacle?.kind ?? (isWhole ? nil : .failed)
-    }
-}
 
 extension OperationContext {
     /// Submits the sources, waits for them and writes their results meanwhile. Ends early when the task is cancelled.
     ///
-    /// - Parameter stream: takes the results of a request without a folder.
+    /// - Parameter stream: takes the results of a request without a folder or a file.
     package func run(_ request: RunRequest, stream: any ByteOutput) async throws -> RunResult {
         do {
             return try await RunOperation(request: request, context: self).run(stream)
@@ -65,51 +25,103 @@ extension OperationContext {
     }
 }
 
-private struct RunOperation: Sendable {
-    let request: RunRequest
-    let context: OperationContext
+private final class RunOperation: Sendable {
+    /// The node that does the work.
+    private struct Worker: Sendable {
+        /// Nil for the context's remote node.
+        let directory: [UInt8]?
+        let node: RunNode
+        /// Set if the node was started for this run.
+        var own: PrivateNode?
+        /// Whether all of its batches are those of runs that have ended.
+        var isExclusive: Bool = false
+    }
+
+    private let request: RunRequest
+    private let context: OperationContext
+    private let selection = RunSelection()
+    /// Set before anything is submitted.
+    private let batch = Mutex<RunBatch?>(nil)
+
+    init(request: RunRequest, context: OperationContext) {
+        self.request = request
+        self.context = context
+    }
 
     static let stopped = OperationError(
         "the node stopped before everything was finished", hint: "rerun the command to resume", kind: .incomplete)
     /// A node that does not answer within this time is left alone.
     private static let answerPatience: Duration = .seconds(5)
-    /// Failed jobs that one run begins again; more are left to the next.
-    private static let retryLimit: Int = 10_000
 
     func run(_ stream: any ByteOutput) async throws -> RunResult {
         let place = try RunPlace(
             folder: request.folder, named: request.privateDirectory, environment: context.environment)
         // A temporary data directory is there for as long as this value.
         defer { withExtendedLifetime(place) {} }
-        let input = try RunInput(request.list.sources, manifest: request.list.manifest, directory: place.imageFolder)
+        let input = try RunInput(request.list.sources, manifest: request.list.manifest) {
+            try StandardInput(
+                byteLimit: { try context.configuration().limits.maxByteCount }, directory: place.imageFolder)
+        }
         try checkNames(input)
         let writer: RunWriter
         do {
-            writer = try RunWriter(
-                folder: request.folder, stream: stream, kinds: request.kinds, base: input.base, context: context)
+            writer = try RunWriter(request, stream: stream, base: input.base, selection: selection, context: context)
         } catch let error as ExportError {
             throw OperationError(error.message, hint: error.hint, kind: .refused)
         }
-        let (directory, own) = try await node(for: input, place)
-        // An image that came by standard input to the stream is gone with this run, and so is its batch.
-        let passing: String? =
-            request.folder == nil && input.hasImage
-            ? "standard-input-" + String(UInt64.random(in: 0 ..< .max), radix: 36) : nil
+        defer { writer.abandon() }
+        let worker: Worker = try await worker(for: input, place)
+        // Without a folder a run leaves nothing in a running node, nor a batch that no later run could find.
+        let isPassing: Bool = request.folder == nil && (worker.own == nil || input.hasImage || input.isList)
+        let passing: String? = isPassing ? "run-" + String(UInt64.random(in: 0 ..< .max), radix: 36) : nil
         let result: Result<RunResult, any Error>
         do {
-            result = .success(try await perform(input, writer, directory, passing))
+            result = .success(try await perform(input, writer, worker, passing))
         } catch {
             result = .failure(error)
         }
         let isCancelled: Bool = Task.isCancelled
         // In a task that nobody has cancelled.
-        await Task {
-            if let passing { try? await Self.remove(passing, directory) }
-            guard let own else { return }
-            if isCancelled { context.report(.detail("stopping: rerun the command to resume")) }
-            await own.stop(isHurried: isCancelled)
-        }.value
+        await Task { await leave(worker, passing: passing, isCancelled: isCancelled) }.value
         return try result.get()
+    }
+
+    /// Ends what the run has started in its node.
+    private func leave(_ worker: Worker, passing: String?, isCancelled: Bool) async {
+        if let own = worker.own {
+            if isCancelled {
+                let isKept: Bool = if case .temporary(.some) = worker.node { true } else { false }
+                context.report(.detail("stopping" + (isKept ? ": rerun the command to resume" : "")))
+            }
+            if let passing, case .temporary(.some) = worker.node { await remove(passing, worker) }
+            return await own.stop(isHurried: isCancelled)
+        }
+        if let passing { return await remove(passing, worker) }
+        guard isCancelled, case .running(let name) = worker.node, let batch = batch.withLock({ $0 }) else { return }
+        let node: String = HumanText.printable(name)
+        if !batch.wasBusy {
+            do {
+                let count: UInt64 = try await withNode(worker) {
+                    try await batch.cancel($0, options: Self.promptly)
+                }
+                return context.report(
+                    .detail(
+                        "stopping: cancelled \(HumanText.count(count)) jobs on \(node); rerun the command to resume"))
+            } catch {
+                if OperationError(from: error).kind == .notFound { return }
+            }
+        }
+        let reason: String = batch.wasBusy ? "had work before this run" : "could not be cancelled"
+        context.report(
+            .warning(
+                "the batch \(reason), and continues on \(node); to stop it: node cancel --batch \(ShellWord.quoted(batch.name))"
+            ))
+    }
+
+    private static var promptly: CallOptions {
+        var options = CallOptions.defaults
+        options.timeout = answerPatience
+        return options
     }
 
     /// Throws when nothing that is named is there. Of several names the last may be meant for the results, as other programs
@@ -121,75 +133,181 @@ private struct RunOperation: Sendable {
             if !input.isList, missing.count == input.named.count {
                 throw OperationError("there is no \(name)", hint: "specify files, a folder or a URL")
             }
-            if request.folder == nil, last == input.named.last {
-                context.report(.note("there is no \(name); results go to standard output, or to a folder: --to DIR"))
+            if request.folder == nil, request.file == nil, last == input.named.last {
+                context.report(.note("there is no \(name); results go to standard output, -o FILE or --to DIR"))
             }
         }
-        if let folder = request.folder, request.kinds.contains(.pdf), input.contains(folder) {
+        if let file = request.file, input.names(file) {
+            throw OperationError(
+                "\(HumanText.printable(SourceReference(bytes: file).text)) is both a source and the output",
+                hint: "specify another file with -o", kind: .refused)
+        }
+        if let output = request.folder ?? request.file, request.kinds.contains(.pdf), input.contains(output) {
             throw OperationError(
                 "the output PDFs would be inside the input folder, and the next run would read them",
                 hint: "specify a separate folder with --to", kind: .refused)
         }
     }
 
-    /// The data directory of the node that does the work, and the node itself where it was started for that.
-    private func node(for input: RunInput, _ place: RunPlace) async throws -> (directory: [UInt8], own: PrivateNode?) {
+    private func withNode<Value: Sendable>(_ worker: Worker, _ body: @Sendable (AdminClient) async throws -> Value)
+        async throws -> Value
+    {
+        guard let directory = worker.directory else { return try await context.withNode(body) }
+        return try await NodeClient.with(dataDirectory: directory, body)
+    }
+
+    /// The remote node, or the running node if it can do the work as asked, or else a new one.
+    private func worker(for input: RunInput, _ place: RunPlace) async throws -> Worker {
+        if context.server != nil {
+            if request.workers != nil {
+                context.report(.warning("--workers is ignored, because a remote node does the work"))
+            }
+            return Worker(
+                directory: nil, node: .running(name: try await context.withNode { try await $0.ping(.init()).nodeName })
+            )
+        }
         let usual = try context.dataDirectory.get()
-        var options = CallOptions.defaults
-        options.timeout = Self.answerPatience
-        let callOptions = options
-        if let process = try? await NodeClient.with(
-            dataDirectory: usual, { try await $0.ping(.init(), options: callOptions).pid })
+        // Only a node of its own can keep to a number of workers.
+        if request.workers == nil || request.privateDirectory != nil,
+            let answer = try? await NodeClient.with(
+                dataDirectory: usual, { try await $0.ping(.init(), options: Self.promptly) })
         {
-            let isOurs = FileStatus("/proc/\(process)").map { $0.owner == geteuid() || $0.owner == 0 } ?? false
-            if isOurs || input.isReadableByOthers { return (usual, nil) }
+            let isOurs = FileStatus("/proc/\(answer.pid)").map { $0.owner == geteuid() || $0.owner == 0 } ?? false
+            if isOurs || input.isReadableByOthers {
+                if request.workers != nil {
+                    context.report(.warning("--workers is ignored, because --data-dir names a running node"))
+                }
+                return Worker(directory: usual, node: .running(name: answer.nodeName))
+            }
         }
         var flags = context.configurationFile.map { ["--config", DataDirectories.absolute($0)] } ?? []
         if let workers = request.workers { flags += ["--workers", "\(workers)"] }
         try Task.checkCancellation()
         let directory = try place.makeDirectory()
         if place.isScratch { flags.append("--scratch") }
-        let own = try await PrivateNode.start(
-            at: String(decoding: directory, as: UTF8.self), flags: flags, context: context)
+        let path = String(decoding: directory, as: UTF8.self)
+        let own = try await PrivateNode.start(at: path, flags: flags, context: context)
         place.noteNode()
-        return (directory, own)
+        return Worker(
+            directory: directory, node: .temporary(state: place.isScratch ? nil : path), own: own,
+            isExclusive: place.isForRunsOnly)
     }
 
-    private static func remove(_ batch: String, _ directory: [UInt8]) async throws {
+    private func remove(_ batch: String, _ worker: Worker) async {
         var request = Ocr_V1_RemoveBatchRequest()
         request.name = batch
-        let wanted = request
-        try await NodeClient.with(dataDirectory: directory) { _ = try await $0.removeBatch(wanted) }
+        do {
+            try await withNode(worker) { [request] in
+                _ = try await $0.removeBatch(request, options: Self.promptly)
+            }
+        } catch {
+            guard OperationError(from: error).kind != .notFound else { return }
+            context.report(.warning("the batch of this run could not be removed; to remove it: node batch rm \(batch)"))
+        }
     }
 
-    /// - Parameter batch: the name of the batch; nil where its sources name it.
-    private func perform(_ input: RunInput, _ writer: RunWriter, _ directory: [UInt8], _ batch: String?) async throws
+    /// - Parameter name: that of the batch; nil where its sources name it.
+    private func perform(_ input: RunInput, _ writer: RunWriter, _ worker: Worker, _ name: String?) async throws
         -> RunResult
     {
         var list: SourceList = request.list
         list.sources = input.sources
         let feed = try context.feed(list)
-        let header = try header(input, batch)
-        return try await NodeClient.with(dataDirectory: directory) { admin in
-            let tally = try await SubmissionSession(header: header, feed: feed, report: context.report).run(admin)
-            try tally.requireFinished(advice: "rerun the command with all of its inputs")
-            guard tally.accepted > 0 else { throw OperationError("no scans were found") }
-            // Texts follow each other in a stream; of the others two in one stream are none.
-            if request.folder == nil, let kind = request.kinds.first, kind != .text, tally.accepted > 1 {
+        let header = try header(input, name)
+        return try await withNode(worker) { [self] admin in
+            var batch: RunBatch = try await findBatch(header, feed, admin)
+            if worker.isExclusive { try await batch.cancelOthers(admin) }
+            if request.comparesChecksums, !batch.isNew { try await readChecksums(of: batch, admin) }
+            let unlisted: SubmissionError? = try await select(input.prefixes, in: batch, feed)
+            self.batch.withLock { [batch] in $0 = batch }
+            let tally = try await context.session(header, feed, inspect: { [selection] in selection.inspect($0) }).run(
+                admin)
+            // The name of a new batch has the date, which may have changed.
+            batch.name = tally.batch
+            self.batch.withLock { [batch] in $0 = batch }
+            try check(tally, input)
+            writer.history = try await batch.align(with: selection, input, admin)
+            if let unlisted,
+                writer.history.listedCount > tally.listing.newCount + tally.listing.knownCount
+                    + tally.listing.changedCount
+            {
                 throw OperationError(
-                    "standard output takes one \(kind.rawValue) document, and there are \(HumanText.count(tally.accepted))",
-                    hint: "specify a folder: --to DIR")
+                    "objects were deleted since the previous run, and this command cannot find out which: \(unlisted.message)",
+                    hint:
+                        "give it the credentials to list the bucket, or remove the batch: node batch rm \(tally.batch)")
             }
-            var gone = try await Self.retry("failed", after: tally, admin)
-            if try await DamagedJobs.exist(in: tally.batch, admin) {
-                gone.formUnion(try await Self.retry(DamagedJobs.outcome, after: tally, admin))
-            }
-            writer.leaveOut(gone)
             let obstacle = try await follow(tally.batch, writer, admin)
             let summary = try await writer.pass(admin, batch: tally.batch, isLast: obstacle == nil)
+            if obstacle == nil { try writer.findStale(prunes: request.prunes, prefixes: input.prefixes) }
             return RunResult(
-                submission: tally, summary: summary, written: writer.written, setAside: writer.setAside,
+                submission: tally, summary: summary, node: worker.node, written: writer.written, folder: writer.report,
                 obstacle: obstacle.map { failure($0, pending: summary.pending) })
+        }
+    }
+
+    /// The batch that the submission will go to, by a dry run without sources.
+    private func findBatch(_ header: Ocr_V1_SubmitHeader, _ feed: SourceFeed, _ admin: AdminClient) async throws
+        -> RunBatch
+    {
+        var (header, feed) = (header, feed)
+        (header.dryRun, feed.sources, feed.manifest) = (true, [], nil)
+        var quiet: OperationContext = context
+        quiet.report = { _ in }
+        let tally = try await quiet.session(header, feed).run(admin)
+        return try await RunBatch(named: tally.batch, admin)
+    }
+
+    private func readChecksums(of batch: RunBatch, _ admin: AdminClient) async throws {
+        var question = Ocr_V1_ExportRequest()
+        (question.batch, question.partial) = (batch.name, true)
+        try await context.readRecords(question, from: admin, into: RecordedChecksums(for: selection))
+    }
+
+    /// Selects the objects under S3 prefixes. The cluster lists those itself, and does not say which objects of earlier runs
+    /// are gone.
+    ///
+    /// - Returns: why they cannot be listed here. All jobs under the prefixes are selected then.
+    private func select(_ prefixes: [[UInt8]], in batch: RunBatch, _ feed: SourceFeed) async throws -> SubmissionError?
+    {
+        guard !batch.isNew, !prefixes.isEmpty else {
+            selection.includeAll(under: prefixes)
+            return nil
+        }
+        var listing: SourceFeed = feed
+        (listing.sources, listing.manifest) = (prefixes, nil)
+        let isStopped = Flag()
+        do {
+            try await withTaskCancellationHandler {
+                try await BlockingQueue("run-listing").run { [listing, selection] in
+                    try listing.read { item in
+                        _ = selection.inspect(item)
+                        return !isStopped.value.load(ordering: .relaxed)
+                    }
+                }
+            } onCancel: {
+                isStopped.value.store(true, ordering: .relaxed)
+            }
+        } catch let error as SubmissionError {
+            selection.includeAll(under: prefixes)
+            return error
+        }
+        try Task.checkCancellation()
+        return nil
+    }
+
+    private final class Flag: Sendable { let value = Atomic(false) }
+
+    /// Throws if a submission is not one to wait for.
+    private func check(_ tally: SubmissionTally, _ input: RunInput) throws {
+        try input.standardInput?.requireWhole()
+        try tally.requireFinished(advice: "rerun the command with all of its inputs")
+        guard tally.accepted > 0, !selection.isEmpty else { throw OperationError("no scans were found") }
+        // Texts follow each other in a stream; of the others two in one stream are none.
+        let count: UInt64 = input.prefixes.isEmpty ? UInt64(selection.count) : tally.accepted
+        if request.folder == nil, let kind = request.kinds.first, kind != .text, count > 1 {
+            throw OperationError(
+                "\(request.file == nil ? "standard output" : "a file") takes one \(kind.rawValue) document, and there are "
+                    + HumanText.count(count), hint: "specify a folder: --to DIR")
         }
     }
 
@@ -212,6 +330,7 @@ private struct RunOperation: Sendable {
         let outputs: [String] = request.kinds.map(\.output.rawValue)
         if outputs != ["text"] { recognition.options["outputs"] = outputs.joined(separator: ",") }
         var header = recognition.header(request.list.rules)
+        header.exactOptions = true
         // The same sources and options are the same batch. What a list names is told by where its results go.
         if let batch {
             header.batch = batch
@@ -223,53 +342,13 @@ private struct RunOperation: Sendable {
         return header
     }
 
-    /// Begins again what failed earlier, unless the file itself was the reason: that is new when it has changed.
-    ///
-    /// - Parameters:
-    ///   - outcome: "failed", or that of `DamagedJobs` for jobs of which single pages failed.
-    ///   - tally: of this command's submission. Nothing is begun again unless some of its sources were known.
-    /// - Returns: failed jobs whose files are gone: whoever took them away wants no result.
-    private static func retry(_ outcome: String, after tally: SubmissionTally, _ admin: AdminClient) async throws
-        -> Set<String>
-    {
-        let (batch, isAgain, hasRejections) = (tally.batch, tally.known > 0, tally.failed > 0)
-        var request = Ocr_V1_JobsRequest()
-        request.batch = batch
-        request.outcome = outcome
-        let (jobs, gone) = try await admin.jobs(request) { response in
-            var jobs: [String] = []
-            var gone: Set<String> = []
-            for try await line in response.messages {
-                if line.isRejected, hasRejections { continue }
-                // A rejected input of another list with the same --to is no failure of this command.
-                if line.isRejected || RunInput.isMissing(Array(line.source)) {
-                    if gone.count < retryLimit { gone.insert(line.job) }
-                    continue
-                }
-                let code = Failure.Code.allCases.first { $0.name == line.failure.code }
-                let isOfTheFile =
-                    line.hasDamage
-                    ? line.unreadCodes.allSatisfy(\.isOfTheFile) : code?.isOfTheFile == true
-                if !isOfTheFile, jobs.count < retryLimit { jobs.append(line.job) }
-            }
-            return (jobs, gone)
-        }
-        guard isAgain, !jobs.isEmpty else { return gone }
-        var retry = Ocr_V1_RetryRequest()
-        retry.batch = batch
-        retry.onlyFailed = true
-        retry.jobs = jobs
-        _ = try await admin.retry(retry)
-        return gone
-    }
-
     /// Waits for the end of the batch and writes results meanwhile. Returns why it does not come, where nobody should wait for it
     /// any longer.
     private func follow(_ batch: String, _ writer: RunWriter, _ admin: AdminClient) async throws -> String? {
         let obstacles = RunObstacles(batch: batch, patience: request.patience, report: context.report)
         defer { context.report(.phaseEnded) }
         return try await withThrowingTaskGroup(of: String?.self) { group in
-            group.addTask {
+            group.addTask { [self] in
                 try await awaitEnd(batch, writer, admin)
                 return nil
             }
@@ -282,7 +361,7 @@ private struct RunOperation: Sendable {
     private func awaitEnd(_ batch: String, _ writer: RunWriter, _ admin: AdminClient) async throws {
         var request = Ocr_V1_WaitRequest()
         request.batch = batch
-        let isFinished: Bool = try await admin.wait(request) { response in
+        let isFinished: Bool = try await admin.wait(request) { [context] response in
             var due = ContinuousClock.now
             for try await progress in response.messages {
                 if progress.finished { return true }

@@ -3,15 +3,24 @@
 import ClusterModel
 import Glibc
 import Results
+import SystemPackage
 import SystemSupport
 
-/// The data directory for one destination: the same command finds the same one again.
+/// The data directory for one destination: the same command finds the same one again, also after the destination
+/// was moved.
 struct RunPlace {
     private let directory: String
     /// What goes to standard output leaves nothing behind.
     private let scratch: ScratchFolder?
     /// Whether the data directory is the scratch folder, which a node removes when it ends.
     let isScratch: Bool
+    /// The file in the output folder that names the directory; nil unless that is in the user's state folder.
+    private let pointer: [UInt8]?
+
+    private static let nameLength: Int = 12
+
+    /// Whether only runs have ever used the directory.
+    var isForRunsOnly: Bool { pointer != nil }
 
     /// - Parameters:
     ///   - folder: where the results go, absolute; nil for standard output.
@@ -19,20 +28,37 @@ struct RunPlace {
     init(folder: [UInt8]?, named: String?, environment: [String: String]) throws {
         scratch = folder == nil ? try ScratchFolder() : nil
         isScratch = folder == nil && named == nil
+        pointer = named == nil ? folder.map { $0 + Array("/.ocr-state".utf8) } : nil
         if let named {
             directory = DataDirectories.absolute(named)
         } else if let folder {
             var digest = StreamDigest()
             digest.update(folder)
             let state = Self.stateFolder(environment)
-            directory = state + "/" + digest.sha256.prefix(12)
+            directory = state + "/" + (pointer.flatMap(Self.name(in:)) ?? String(digest.sha256.prefix(Self.nameLength)))
         } else {
             directory = String(decoding: scratch?.path ?? [], as: UTF8.self)
         }
     }
 
-    /// Tells that a node runs there.
-    func noteNode() { if isScratch { scratch?.handOver() } }
+    private static func name(in pointer: [UInt8]) -> String? {
+        guard let file = try? FileDescriptor.open(bytes: pointer) else { return nil }
+        defer { file.release() }
+        let name = String(decoding: (try? file.read(upTo: nameLength)) ?? [], as: UTF8.self)
+        return name.count == nameLength && name.allSatisfy(\.isHexDigit) ? name : nil
+    }
+
+    /// Tells that a node runs there. The output folder must exist.
+    func noteNode() {
+        if isScratch { scratch?.handOver() }
+        // Without the file, a run into the moved folder only recognises everything again.
+        guard let pointer, Self.name(in: pointer) == nil,
+            let file = try? FileDescriptor.open(
+                bytes: pointer, .writeOnly, options: [.create, .truncate, .noFollow], permissions: 0o666)
+        else { return }
+        defer { file.release() }
+        try? file.write(all: "\(directory.suffix(Self.nameLength))\n".utf8)
+    }
 
     /// Where an image of standard input is put, for as long as its result is wanted.
     func imageFolder() throws -> [UInt8] { try scratch?.path ?? makeDirectory() }

@@ -20,57 +20,88 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     private var summary = RunSummary()
     /// Why the sink's records are not known to be the whole batch.
     private var sinkProblem: String?
-    private var leftOut: Set<String> = []
+    private let selection: RunSelection
+    /// The file that `-o` names.
+    private let file: OutputFile?
+    var history = RunBatch.History()
+    /// The source of the previous row, and whether its further rows are left out.
+    private var previous: (source: SourceReference, isClosed: Bool)?
+    /// Sources of the selection that had a row in this pass.
+    private var namedCount: Int = 0
     /// Time between two passes is so many times what one takes: reading results again must not slow down the work.
     private static let restFactor = 20
     private static let shortestRest = Duration.seconds(2)
 
     /// - Parameters:
-    ///   - folder: nil is `stream`, which gets everything in one pass at the end.
+    ///   - stream: gets everything in one pass at the end, if the request has neither a folder nor a file.
     ///   - base: as of `DocumentFolder`.
-    init(folder: [UInt8]?, stream: any ByteOutput, kinds: [TreeKind], base: [UInt8], context: OperationContext) throws {
+    init(
+        _ request: RunRequest, stream: any ByteOutput, base: [UInt8], selection: RunSelection, context: OperationContext
+    ) throws {
         self.context = context
-        if let folder {
-            target = .folder(try DocumentFolder(folder, kinds: kinds, base: base))
+        self.selection = selection
+        file = try request.file.map { try OutputFile(path: $0) }
+        if let folder = request.folder {
+            target = .folder(
+                try DocumentFolder(folder, kinds: request.kinds, base: base, overwrites: request.overwrites))
         } else {
-            target = .stream(try DocumentStream(kinds.first ?? .text, to: stream))
+            target = .stream(try DocumentStream(request.kinds.first ?? .text, to: file ?? stream))
         }
     }
 
-    /// Documents that are new or changed; nil on standard output.
-    var written: UInt64? {
-        if case .folder(let folder) = target { folder.writtenCount } else { nil }
+    /// Removes the temporary file of an output file that was not finished.
+    func abandon() { file?.abandon() }
+
+    /// Documents that are new or changed.
+    var written: UInt64 {
+        switch target {
+        case .folder(let folder): folder.report.written
+        case .stream(let stream): stream.count
+        }
     }
 
-    /// Files of others that were set aside.
-    var setAside: [String] {
-        if case .folder(let folder) = target { folder.setAside } else { [] }
+    var report: FolderReport? {
+        if case .folder(let folder) = target { folder.report } else { nil }
     }
 
-    /// Jobs that failed or lack pages, and are no failures of this run.
-    func leaveOut(_ jobs: Set<String>) { leftOut = jobs }
+    /// Finds the outdated documents of a folder, after the last pass.
+    ///
+    /// - Parameter prefixes: the S3 prefixes that the run has listed.
+    func findStale(prunes: Bool, prefixes: [[UInt8]]) throws {
+        guard case .folder(let folder) = target else { return }
+        try folder.findStale(prunes: prunes) { source in
+            if source.isPath { return RunInput.isMissing(source.bytes) }
+            return selection.role(of: source) == .foreign && prefixes.contains { source.bytes.starts(with: $0) }
+        }
+    }
 
     /// Reads the whole batch once and writes every document that is new. Returns what the batch is now.
     ///
     /// - Parameter isLast: whether every job must be there; before, what no node answers for comes with a later pass.
     func pass(_ admin: AdminClient, batch: String, isLast: Bool) async throws -> RunSummary {
         summary = RunSummary()
-        sinkProblem = nil
+        (sinkProblem, previous, namedCount) = (nil, nil, 0)
         if case .folder(let folder) = target { folder.beginPass() }
         var request = Ocr_V1_ExportRequest()
         request.batch = batch
         request.partial = !isLast
         try await context.readRecords(request, from: admin, into: self)
-        switch target {
-        case .folder(let folder): try folder.endPass()
-        case .stream(let stream): try stream.finish()
-        }
-        if isLast, let sinkProblem {
+        if case .folder(let folder) = target { try folder.endPass() }
+        if isLast { try requireAllSources() }
+        if case .stream(let stream) = target { try stream.finish() }
+        return summary
+    }
+
+    private func requireAllSources() throws {
+        if let sinkProblem {
             throw OperationError(
                 sinkProblem, hint: "restore the sink, or remove the batch (node batch rm) and rerun the command",
                 kind: .incomplete)
         }
-        return summary
+        guard namedCount < selection.count else { return }
+        throw OperationError(
+            "the node has no job for \(HumanText.count(UInt64(selection.count - namedCount))) of the sources",
+            hint: "rerun the command", kind: .incomplete)
     }
 
     /// A pass while jobs run, if one is due. Returns when the next one is.
@@ -93,13 +124,35 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
 
     func begin(_ results: SinkResults) { sinkProblem = results.problem?.text }
 
-    func take(_ record: ExportRecord) throws {
-        let hasFailed = record.outcome == "failed" || (record.result?.unreadPageCount ?? 0) > 0
-        if !record.isWithdrawn, !hasFailed || !leftOut.contains(record.job) { summary.add(record) }
+    func take(_ row: ExportRecord) throws {
+        guard let record = selected(row) else { return }
+        summary.add(record, isUnchanged: history.isUnchanged(job: record.job))
         switch target {
         case .folder(let folder): try folder.write(record)
         case .stream(let stream): try stream.write(record)
         }
     }
 
+    /// A row of the batch as it counts for this run; nil for one that only earlier runs wanted.
+    private func selected(_ row: ExportRecord) -> ExportRecord? {
+        let isFirst: Bool = previous?.source != row.source
+        if isFirst { previous = (row.source, false) }
+        guard previous?.isClosed == false else { return nil }
+        switch selection.role(of: row.source) {
+        case .foreign: return nil
+        case .rejected(let failure):
+            // The batch keeps the result of a file that was readable in an earlier run.
+            previous?.isClosed = true
+            if row.isRejected, !row.isWithdrawn { return row }
+            return ExportRecord(
+                job: row.job, source: row.source, batch: row.batch, outcome: "failed", language: row.language,
+                attempts: 0, reason: "\(failure.code.name): \(failure.detail)")
+        case .named: if isFirst { namedCount += 1 }
+        case .listed: if row.isWithdrawn { return nil }
+        }
+        // If a changed file cannot be opened, its further parts still have the text of the previous version.
+        if isFirst, row.outcome == "failed", history.hasChanged(row.source) { previous?.isClosed = true }
+        // Pages that a changed file no longer has.
+        return !isFirst && row.outcome == "cancelled" && row.failureCode == .sourceChanged ? nil : row
+    }
 }

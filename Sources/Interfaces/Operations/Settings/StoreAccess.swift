@@ -25,6 +25,7 @@ package enum StoreAccess {
         var options = clientOptions(configuration)
         options.authorities = try authorities(environment)
         options.proxies = ProxySettings(environment: environment)
+        options.callerRedirects = try CallerRules(configuration.api).sources
         if isPatient { options.retry.attemptCount = max(options.retry.attemptCount, patientAttemptCount) }
         let client = StoreClient(options)
         let context = try context(configuration, environment: environment)

@@ -88,7 +88,7 @@ package struct SubmissionTally: Sendable {
 
     /// Throws when the submission is not finished.
     /// - Parameter advice: what to do about it.
-    func requireFinished(advice: String) throws {
+    package func requireFinished(advice: String) throws {
         if let brokenOff {
             throw OperationError(
                 brokenOff.message, hint: brokenOff.hint.isEmpty ? advice : "\(brokenOff.hint); \(advice)")
@@ -122,8 +122,17 @@ final class SubmissionSession: Sendable {
     /// A chunk is full at this many bytes of names: far below the message limit of the node.
     private static let chunkByteLimit = 1 << 20
 
+    /// With a filter, a chunk is also full at this many bytes of files: an upload must become a job before the spool takes it
+    /// for abandoned.
+    private static let filteredByteLimit = 32 << 20
+    /// What each entry counts for besides, so that small files start early, too.
+    private static let filteredEntryByteCount = 256 << 10
+
+    private let filter: (any SubmissionFilter)?
+    private let filterError = Mutex<(any Error)?>(nil)
     private let header: Ocr_V1_SubmitHeader
     private let feed: SourceFeed
+    private let inspect: @Sendable (FeedItem) -> [FeedItem]
     private let report: @Sendable (OperationEvent) -> Void
     private let tally = Mutex(SubmissionTally())
     private let isStopped = Mutex(false)
@@ -131,15 +140,22 @@ final class SubmissionSession: Sendable {
     private let isRead = Mutex(false)
     private let free = DispatchSemaphore(value: Limits.submissionFlightCount)
 
-    /// - Parameter isLive: standard input has no planned end, so nobody waits for it.
+    /// - Parameters:
+    ///   - isLive: standard input has no planned end, so nobody waits for it.
+    ///   - inspect: sees each item of the feed, on the feed's thread, and returns what is submitted for it.
     init(
         header: Ocr_V1_SubmitHeader, feed: SourceFeed, isLive: Bool = false,
+        filter: (any SubmissionFilter)?,
+        inspect: @escaping @Sendable (FeedItem) -> [FeedItem],
         report: @escaping @Sendable (OperationEvent) -> Void
     ) throws {
         var header = header
         header.recipe = try Self.recipe(of: feed, isLive: isLive)
+        filter?.adjust(&header)
+        self.filter = filter
         self.header = header
         self.feed = feed
+        self.inspect = inspect
         self.report = report
     }
 
@@ -163,6 +179,27 @@ final class SubmissionSession: Sendable {
 
     /// Submits everything. Throws what the node refused; nothing was changed if that was the header.
     func run(_ admin: AdminClient) async throws -> SubmissionTally {
+        // gRPC reports the error of a request's producer as one of its own.
+        do { return try await exchange(admin) } catch { throw filterError.withLock { $0 } ?? error }
+    }
+
+    private func filtered(_ chunk: Ocr_V1_SubmitChunk, batch: String) async throws -> Ocr_V1_SubmitChunk {
+        guard let filter else { return chunk }
+        var filtered = Ocr_V1_SubmitChunk()
+        do {
+            filtered.entries = try await filter.prepare(chunk.entries, batch: batch)
+        } catch {
+            if !Task.isCancelled { filterError.withLock { $0 = error } }
+            throw error
+        }
+        for (before, after) in zip(chunk.entries, filtered.entries) where after.hasFailure && !before.hasFailure {
+            tally.withLock { $0.failed += 1 }
+            skip(SourceReference(bytes: Array(after.source)), after.failure.detail)
+        }
+        return filtered
+    }
+
+    private func exchange(_ admin: AdminClient) async throws -> SubmissionTally {
         let (accepted, acceptance) = AsyncStream.makeStream(of: Ocr_V1_SubmitProgress.self)
         let (chunks, chunkInput) = AsyncStream.makeStream(of: Ocr_V1_SubmitChunk.self)
         defer {
@@ -179,7 +216,7 @@ final class SubmissionSession: Sendable {
             guard let terms = await accepted.first(where: { _ in true }), !Task.isCancelled else { return }
             startFeed(into: chunkInput, terms)
             for await chunk in chunks {
-                message.chunk = chunk
+                message.chunk = try await filtered(chunk, batch: terms.batch)
                 try await writer.write(message)
             }
             guard terms.recordsSubmissions, !Task.isCancelled, isRead.withLock({ $0 }) else { return }
@@ -231,7 +268,7 @@ final class SubmissionSession: Sendable {
             // The first entry identifies a list. It is sent at once, so that even an early interruption is recorded.
             var isFirst = header.recipe.readsInput
             do throws(SubmissionError) {
-                try feed.read { item in
+                func submit(_ item: FeedItem) -> Bool {
                     switch item {
                     case .skipped(let source, let reason):
                         skip(source, reason)
@@ -246,12 +283,14 @@ final class SubmissionSession: Sendable {
                         guard terms.recordsSubmissions else { return true }
                         filling.add(Ocr_V1_SubmitEntry(source, failure), byteLimit: Self.chunkByteLimit)
                     case .entry(let entry):
-                        filling.add(Ocr_V1_SubmitEntry(entry), byteLimit: Self.chunkByteLimit)
+                        filling.add(
+                            Ocr_V1_SubmitEntry(entry), weight: weight(of: entry), byteLimit: Self.chunkByteLimit)
                     }
                     if isFirst { filling.send() }
                     isFirst = false
                     return !isStopped.withLock { $0 }
                 }
+                try feed.read { inspect($0).allSatisfy(submit) }
                 let isComplete = !isStopped.withLock { $0 }
                 isRead.withLock { $0 = isComplete }
             } catch {
@@ -260,6 +299,13 @@ final class SubmissionSession: Sendable {
             filling.send()
             input.finish()
         }
+    }
+
+    /// The part of `chunkByteLimit` that the upload of an entry takes.
+    private func weight(of entry: SourceEntry) -> Int {
+        guard filter != nil, entry.source.isPath else { return 0 }
+        let byteCount = Int(clamping: entry.fingerprint?.byteCount ?? 0)
+        return max(byteCount, Self.filteredEntryByteCount) / (Self.filteredByteLimit / Self.chunkByteLimit)
     }
 
     /// Sends what has gathered, twice a second.
@@ -343,10 +389,10 @@ private final class FillingChunk: Sendable {
     /// - Parameter deliver: takes a chunk; may wait.
     init(deliver: @escaping @Sendable (Ocr_V1_SubmitChunk) -> Void) { self.deliver = deliver }
 
-    func add(_ entry: Ocr_V1_SubmitEntry, byteLimit: Int) {
+    func add(_ entry: Ocr_V1_SubmitEntry, weight: Int = 0, byteLimit: Int) {
         let isFull = state.withLock { state in
             state.chunk.entries.append(entry)
-            state.byteCount += entry.source.count + entry.failure.detail.utf8.count
+            state.byteCount += entry.source.count + entry.failure.detail.utf8.count + weight
             return state.chunk.entries.count >= Limits.submissionChunkCount || state.byteCount >= byteLimit
         }
         if isFull { send() }

@@ -5,6 +5,7 @@ import FoundationEssentials
 import Reports
 import Results
 import Submission
+import SystemSupport
 import Wire
 
 /// Sources to submit, and the batch that takes them.
@@ -43,10 +44,34 @@ package struct SubmitRequest: Sendable {
 
 extension OperationContext {
     /// Submits sources. A submission that broke off is returned too: see `SubmissionTally.shortfall`.
-    package func submit(_ request: SubmitRequest) async throws -> SubmissionTally {
-        let feed = try feed(request.list)
-        let header = try request.header()
-        return try await withNode { try await SubmissionSession(header: header, feed: feed, report: report).run($0) }
+    package func submit(_ request: SubmitRequest, filter: (any SubmissionFilter)? = nil) async throws -> SubmissionTally
+    {
+        var feed: SourceFeed = try feed(request.list)
+        if request.list.readsInput {
+            feed = try await BlockingQueue("standard-input").run { [feed] in
+                var checked: SourceFeed = feed
+                do throws(SubmissionError) {
+                    try checked.checkStandardInput()
+                } catch {
+                    // The same exit status as when it is found later.
+                    throw OperationError(error.message, hint: error.hint)
+                }
+                return checked
+            }
+        }
+        let session = try session(try request.header(), feed, filter: filter)
+
+        return try await withNode { try await session.run($0) }
+    }
+
+    /// A submission to this context's node; to a remote one it uploads local files.
+    func session(
+        _ header: Ocr_V1_SubmitHeader, _ feed: SourceFeed, isLive: Bool = false, filter: (any SubmissionFilter)? = nil,
+        inspect: @escaping @Sendable (FeedItem) -> [FeedItem] = { [$0] }
+    ) throws -> SubmissionSession {
+        let uploader: FileUploader? = try server.map { FileUploader(server: try $0.get(), isDryRun: header.dryRun) }
+        return try SubmissionSession(
+            header: header, feed: feed, isLive: isLive, filter: filter ?? uploader, inspect: inspect, report: report)
     }
 }
 

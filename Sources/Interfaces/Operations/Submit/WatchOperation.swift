@@ -37,8 +37,7 @@ extension OperationContext {
             guard request.list.readsInput else { return nil }
             var input: SourceList = request.list
             input.sources = [SourceList.standardInput]
-            return try await SubmissionSession(header: header, feed: try feed(input), isLive: true, report: report).run(
-                admin)
+            return try await session(header, try feed(input), isLive: true).run(admin)
         }
     }
 

@@ -74,9 +74,22 @@ package struct BatchesCommand: AsyncParsableCommand {
 package struct BatchCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "batch", abstract: "Manage batches.",
-        subcommands: [BatchRemoveCommand.self, BatchAcceptCommand.self])
+        subcommands: [BatchListCommand.self, BatchRemoveCommand.self, BatchAcceptCommand.self])
 
     package init() {}
+}
+
+/// `node batch ls`.
+package struct BatchListCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "ls", abstract: "List batches; the same as `node batches`.", discussion: "Example: node batch ls",
+        aliases: ["list"])
+
+    @OptionGroup package var batches: BatchesCommand
+
+    package init() {}
+
+    package func run() async throws { try await batches.run() }
 }
 
 /// `node batch rm`.

@@ -17,11 +17,31 @@ package struct ClientOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The configuration file.", valueName: "file"))
     package var config: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "Use the node at this URL, from outside the cluster (default: NODE_SERVER). NODE_TOKEN is the token.",
+            valueName: "url"))
+    package var server: String?
+
     package init() {}
+
+    package func validate() throws {
+        if server != nil, dataDir != nil { throw ValidationError("Use --server or --data-dir, not both.") }
+    }
+
+    /// The URL of a remote node. A flag that selects a local node beats the environment.
+    private var remote: String? {
+        server ?? ProcessInfo.processInfo.environment["NODE_SERVER"].flatMap { $0.isEmpty || dataDir != nil ? nil : $0 }
+    }
 
     /// The data directory as bytes. Throws `OperationError` when the configuration cannot be read.
     func dataDirectory() throws -> [UInt8] {
-        try ClientSettings.dataDirectory(
+        guard remote == nil else {
+            throw OperationError.badUsage(
+                "this command cannot use --server or NODE_SERVER", hint: "run it on the node's machine, with --data-dir"
+            )
+        }
+        return try ClientSettings.dataDirectory(
             flag: dataDir.map { RawArguments.process.bytes(of: $0) },
             config: config.map { RawArguments.process.bytes(of: $0) })
     }
@@ -31,11 +51,12 @@ package struct ClientOptions: ParsableArguments {
 package enum ClientSettings {
     /// The data directory that a command means.
     package static func dataDirectory(flag: [UInt8]?, config: [UInt8]?) throws -> [UInt8] {
-        if let flag { return flag }
-        if let set = RawEnvironment.value("NODE_DATA_DIR"), !set.isEmpty { return set }
-        let file = config ?? RawEnvironment.value("NODE_CONFIG").flatMap { $0.isEmpty ? nil : $0 }
-        let path = NodeConfiguration.locate(flag: file.map { String(decoding: $0, as: UTF8.self) }, environment: [:])
-        return DataDirectories.orService(Array(try NodeConfiguration.load(path: path).dataDirectory.utf8))
+        try DataDirectories.locate(flag: flag, variable: RawEnvironment.value("NODE_DATA_DIR")) {
+            let file = (config ?? RawEnvironment.value("NODE_CONFIG").flatMap { $0.isEmpty ? nil : $0 })
+                .map { String(decoding: $0, as: UTF8.self) }
+            return try NodeConfiguration.load(path: NodeConfiguration.locate(flag: file, environment: [:]))
+                .dataDirectory
+        }
     }
 }
 
@@ -49,10 +70,14 @@ extension ClientOptions {
     ///
     /// - Parameter report: by default prints events to standard error.
     func context(report: @escaping @Sendable (OperationEvent) -> Void = { Output.show($0) }) -> OperationContext {
-        OperationContext(
+        var context = OperationContext(
             dataDirectory: Result { try dataDirectory() }.mapError { OperationError(from: $0) },
             configurationFile: config,
             environment: ProcessInfo.processInfo.environment, program: CommandLine.arguments[0], report: report)
+        context.server = remote.map { url in
+            Result { () throws(OperationError) in try RemoteServer(url, environment: context.environment) }
+        }
+        return context
     }
 }
 

@@ -122,7 +122,7 @@ struct DrainCall: Sendable {
         Output.endProgress()
         guard let last else { throw OperationError("the node did not report on its drain") }
         if !isJSON, !last.message.isEmpty, last.finished || order.detach {
-            Output.resultLine(HumanText.printable(last.message))
+            Output.resultLine(ProgramName.spelled(HumanText.printable(last.message)))
         }
         if last.finished { return Int32(clamping: last.exitCode) }
         if order.detach { return 0 }
@@ -153,7 +153,7 @@ struct DrainCall: Sendable {
             return
         }
         guard progress.node.isEmpty else {
-            return Output.resultLine(HumanText.printable("\(progress.node): \(progress.message)"))
+            return Output.resultLine(ProgramName.spelled(HumanText.printable("\(progress.node): \(progress.message)")))
         }
         guard !progress.finished else { return }
         guard !isGroup else { return Output.message(HumanText.printable(progress.message)) }

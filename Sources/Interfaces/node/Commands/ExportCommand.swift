@@ -21,9 +21,11 @@ package struct ExportCommand: AsyncParsableCommand {
             failures.jsonl inside a folder.
 
             If jobs are still pending, nothing is written and the exit status is 2. If jobs failed, were cancelled or \
-            are missing a page, they are marked in the output and the exit status is 2. Use --partial to accept both.
+            are missing a page, they are marked in the output and the exit status is 2. --allow-failed accepts \
+            failures, and --partial also pending jobs.
 
-            Rerun the same command to resume an interrupted export. Repeating a finished export writes the same bytes.
+            Rerun the same command to resume an interrupted export. Repeating a finished export writes the same bytes. \
+            A folder that holds a different export is replaced only with --overwrite.
 
             A batch with a sink is read from the sink. Use --from to read a sink without a cluster, with --batch if it \
             holds several batches.
@@ -84,6 +86,12 @@ package struct ExportCommand: AsyncParsableCommand {
     @Flag(help: "Allow an export with missing jobs or pages.")
     package var partial = false
 
+    @Flag(help: "Exit with status 0 even if jobs failed, were cancelled or are missing a page.")
+    package var allowFailed = false
+
+    @Flag(help: "Replace a folder that holds an earlier export, with everything in it.")
+    package var overwrite = false
+
     package init() {}
 
     package func validate() throws {
@@ -123,7 +131,7 @@ package struct ExportCommand: AsyncParsableCommand {
             }
             let tally = try await client.context().export(request, stream: try OutputFile(path: nil))
             report(tally, batch: from == nil ? batch : nil)
-            return tally.lackingCount > 0 && !partial ? OperationError.Kind.incomplete.exitStatus : 0
+            return tally.lackingCount > 0 && !partial && !allowFailed ? OperationError.Kind.incomplete.exitStatus : 0
         }
     }
 
@@ -167,6 +175,7 @@ package struct ExportCommand: AsyncParsableCommand {
                 hint: "write an archive instead: -o \(name.isEmpty ? "NAME" : name).tar.zst", kind: .badUsage)
         }
         plan.index = index
+        plan.overwrites = overwrite
         plan.isNatural = order == SourceOrder.natural.rawValue
         plan.isForExcel = excel
         plan.hasParagraphs = paragraphs

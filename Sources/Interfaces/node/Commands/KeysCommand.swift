@@ -50,7 +50,7 @@ package struct KeysOptions: ParsableArguments {
 package struct KeysListCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "list", abstract: "Show which keys the members accept and which they send with.",
-        discussion: "Example: node keys list")
+        discussion: "Example: node keys list", aliases: ["ls"])
 
     @OptionGroup package var options: KeysOptions
 

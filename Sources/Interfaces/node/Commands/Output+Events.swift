@@ -36,6 +36,19 @@ extension Output {
     }
 }
 
+extension OperationError {
+    /// The member `error` of a command's JSON output.
+    var member: (String, JSONValue) {
+        (
+            "error",
+            .object([
+                ("code", .text(code)), ("message", .text(ProgramName.spelled(message))),
+                ("hint", .text(ProgramName.spelled(hint))),
+            ])
+        )
+    }
+}
+
 /// Shows how far the jobs are: a bar in a terminal, and few plain lines elsewhere, since those go to logs.
 final class WaitDisplay: Sendable {
     private let interval: Duration

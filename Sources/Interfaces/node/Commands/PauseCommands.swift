@@ -14,7 +14,7 @@ package struct PauseCommand: AsyncParsableCommand {
     package init() {}
 
     package func run() async throws {
-        try await options.run { try await $0.pause($1) }
+        try await options.run(isResume: false) { try await $0.pause($1) }
     }
 }
 
@@ -28,7 +28,7 @@ package struct ResumeCommand: AsyncParsableCommand {
     package init() {}
 
     package func run() async throws {
-        try await options.run { try await $0.resume($1) }
+        try await options.run(isResume: true) { try await $0.resume($1) }
     }
 }
 
@@ -53,7 +53,7 @@ package struct PauseOptions: ParsableArguments {
     }
 
     func run(
-        _ call: @Sendable (AdminClient, Ocr_V1_PauseRequest) async throws -> Ocr_V1_PauseResponse
+        isResume: Bool, _ call: @Sendable (AdminClient, Ocr_V1_PauseRequest) async throws -> Ocr_V1_PauseResponse
     ) async throws {
         try await runCommand {
             let response = try await client.withNode { admin in
@@ -68,10 +68,18 @@ package struct PauseOptions: ParsableArguments {
                         ("paused", .bool(response.paused)), ("changed", .bool(response.changed)),
                         ("running", .unsigned(response.running)),
                     ]).line)
+            } else if isResume, response.paused {
+                Output.resultLine("still paused")
             } else {
                 let state = response.paused ? "paused" : "taking work"
                 let running = response.paused && response.running > 0 ? "; \(response.running) jobs still running" : ""
                 Output.resultLine((response.changed ? state : "already \(state)") + running)
+            }
+            if isResume, response.paused {
+                Output.message(
+                    cluster
+                        ? "note: this node was also paused on its own; run `node resume`"
+                        : "note: the whole cluster is paused; run `node resume --cluster`")
             }
             return 0
         }

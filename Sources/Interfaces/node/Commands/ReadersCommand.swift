@@ -33,7 +33,8 @@ extension ClientOptions {
 
 struct ReadersListCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "list", abstract: "List the readers on this machine.", discussion: "Example: node readers list")
+        commandName: "list", abstract: "List the readers on this machine.", discussion: "Example: node readers list",
+        aliases: ["ls"])
 
     @OptionGroup var client: ClientOptions
     @Flag(help: "Print the result as JSON.") var json = false
@@ -88,7 +89,9 @@ struct ReadersInstallCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await runCommand {
-            let installation = PaddleInstallation(dataDirectory: try client.context().absoluteDataDirectory())
+            let directory = try client.context().absoluteDataDirectory()
+            try ProcessImage.dropRoot(for: SystemService(directory: directory))
+            let installation = PaddleInstallation(dataDirectory: directory)
             do {
                 try await BlockingQueue("install").run {
                     try installation.install { Output.message("\($0)…") }

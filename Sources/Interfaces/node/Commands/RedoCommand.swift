@@ -20,6 +20,7 @@ package struct RedoCommand: AsyncParsableCommand {
     @OptionGroup package var client: ClientOptions
 
     @Option(
+        name: [.long, .customLong("below")],
         help: ArgumentHelp(
             "Select jobs whose mean word confidence is below this value (above 0, at most 100).", valueName: "n"))
     package var belowConfidence: Float
@@ -60,11 +61,25 @@ package struct RedoCommand: AsyncParsableCommand {
             if let language { request.language = language }
             request.asked = profile.asked
             request.dryRun = dryRun
-            let passes = try await client.withNode { [request] in try await follow($0, request) }
+            let passes: [Ocr_V1_RedoProgress]
+            do {
+                passes = try await client.withNode { [request] in try await follow($0, request) }
+            } catch {
+                throw advised(OperationError(from: error))
+            }
             Output.endProgress()
             report(passes)
             return try end(passes)
         }
+    }
+
+    /// Adds an alternative where the best models, which the user did not ask for, are missing.
+    private func advised(_ failure: OperationError) -> OperationError {
+        guard language == nil, profile.asked.isEmpty, failure.code.hasSuffix("-not-installed") else { return failure }
+        return OperationError(
+            failure.message,
+            hint: "add --quality better or --rotate-pages, which use the installed models; or \(failure.hint)",
+            kind: failure.kind, code: failure.code)
     }
 
     /// The last word on each batch.

@@ -7,21 +7,22 @@ import Operations
 import Reports
 import Results
 import Submission
+import SystemSupport
 
 /// `node run`.
 package struct RunCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "run", abstract: "Run OCR on files or folders and write the results.",
         discussion: """
-            Results are written to the --to folder as they finish, mirroring the source tree. Ctrl-C is safe: rerun \
-            the command to resume. A rerun processes new and changed files, and retries failures that were not caused \
-            by the file itself.
+            Results are written to the --to folder as they finish, mirroring the source tree. Ctrl-C stops the work: \
+            rerun the command to resume. A rerun recognises new and changed files, but not moved ones, and retries \
+            failures that were not caused by the file itself.
 
             Uses the local node if one is running and can read the sources; otherwise starts a temporary node. See \
             docs/guides/run.md.
 
-            Exit status: 0 all done; 1 some files or pages could not be read; 2 work remains, because the node stopped \
-            or the sources or the reader were unavailable.
+            Exit status: 0 all done; 1 some files or pages could not be read, or another source has a document's name; \
+            2 work remains, because the node stopped or the sources or the reader were unavailable.
 
             Example: node run scans/ --to text/ -l deu
             """)
@@ -34,11 +35,16 @@ package struct RunCommand: AsyncParsableCommand {
             valueName: "source"))
     package var sources: [String] = []
 
-    @Option(help: ArgumentHelp("Output folder, or - for standard output.", valueName: "dir"))
-    package var to: String = "-"
+    @OptionGroup package var output: RunOutput
 
-    @Option(help: ArgumentHelp("Output formats: text, hocr, alto, tsv, words, pdf (searchable).", valueName: "text,…"))
-    package var format: String = "text"
+    @Flag(help: "Remove stale documents from the output folder, unless they were edited.")
+    package var prune = false
+
+    @Flag(help: "Replace documents that an earlier run wrote for other sources.")
+    package var overwrite = false
+
+    @Flag(help: "Detect changed files by their content, not only by size and modification time.")
+    package var checksum = false
 
     @OptionGroup package var recognition: RecognitionOptions<PageFlags>
 
@@ -49,7 +55,9 @@ package struct RunCommand: AsyncParsableCommand {
     package var isNullSeparated = false
 
     @Option(
-        help: ArgumentHelp("Number of worker processes for a temporary node (default: one per core).", valueName: "n"))
+        name: [.customShort("j", allowingJoined: true), .long, .customLong("jobs")],
+        help: ArgumentHelp(
+            "Use a temporary node with this many worker processes (default: one per core).", valueName: "n"))
     package var workers: Int?
 
     @Option(
@@ -62,32 +70,17 @@ package struct RunCommand: AsyncParsableCommand {
     @Flag(help: "Print the final summary as JSON.")
     package var json = false
 
+    @Flag(name: .shortAndLong, help: "Print only failures and warnings.")
+    package var quiet = false
+
     package init() {}
 
     package func validate() throws {
         if sources.isEmpty, manifest == nil { throw ValidationError("Specify a SOURCE or --manifest.") }
-        if to.isEmpty { throw ValidationError("--to must be a folder, or - for standard output.") }
-        let kinds = try kinds()
-        if to == "-", kinds.count > 1 {
-            throw ValidationError("Standard output takes one --format; specify a folder: --to DIR.")
-        }
-        if to == "-", json { throw ValidationError("--json needs a folder for the results: --to DIR.") }
+        if output.isStream, json { throw ValidationError("--json needs a path for the results: --to DIR or -o FILE.") }
         if let workers, !(1...Limits.workerCount).contains(workers) {
             throw ValidationError("--workers \(workers) is outside the range 1...\(Limits.workerCount).")
         }
-    }
-
-    /// What each source gets, each kind once.
-    func kinds() throws -> [TreeKind] {
-        var kinds: [TreeKind] = []
-        for name in format.split(separator: ",") {
-            guard let kind = TreeKind(rawValue: String(name)) else {
-                throw ValidationError("unknown format '\(name)'; expected one of text, hocr, alto, tsv, words, pdf.")
-            }
-            if !kinds.contains(kind) { kinds.append(kind) }
-        }
-        if kinds.isEmpty { throw ValidationError("--format must be text, hocr, alto, tsv, words or pdf.") }
-        return kinds
     }
 
     package func run() async throws {
@@ -115,28 +108,50 @@ package struct RunCommand: AsyncParsableCommand {
 
     /// Returns the exit status.
     private func work() async throws -> Int32 {
-        let kinds = try kinds()
-        if to == "-", kinds.contains(.pdf), isatty(STDOUT_FILENO) == 1 {
-            throw OperationError.badUsage(
-                "cannot write a PDF to a terminal", hint: "specify a folder with --to, or redirect to a file: > out.pdf"
-            )
+        let result: RunResult
+        do {
+            let display = WaitDisplay(interval: Self.lineInterval, delay: Self.lineInterval)
+            let context = client.context { event in
+                if case .warning = event { return display.show(event) }
+                if !quiet { display.show(event) }
+            }
+            result = try await context.run(try request(), stream: try OutputFile(path: nil))
+        } catch {
+            if json, !Task.isCancelled {
+                Output.resultLine(JSONValue.object([OperationError(from: error).member]).line)
+            }
+            throw error
         }
-        var request = try RunRequest(
-            try recognition.byPath.list(places, manifest: manifest, isNullSeparated: isNullSeparated),
-            recognition.request,
-            kinds: kinds, folder: to == "-" ? nil : RawArguments.process.bytes(of: to))
-        (request.privateDirectory, request.workers) = (client.dataDir, workers)
-        if let sourcePatience { request.patience = sourcePatience.duration }
-        let display = WaitDisplay(interval: Self.lineInterval, delay: Self.lineInterval)
-        let result = try await client.context { display.show($0) }.run(request, stream: try OutputFile(path: nil))
         report(result)
         if let obstacle = result.obstacle { throw obstacle }
         return result.shortfall?.exitStatus ?? 0
     }
 
+    private func request() throws -> RunRequest {
+        let list: SourceList = try recognition.byPath.list(places, manifest: manifest, isNullSeparated: isNullSeparated)
+        let isOneFile: Bool =
+            list.sources.count == 1 && manifest == nil && list.sources[0].last != UInt8(ascii: "/")
+            && FileStatus(list.sources[0])?.isFolder != true
+        let (destination, kinds) = try output.resolved(isOneFile: isOneFile)
+        if destination == .stream, kinds.contains(.pdf), isatty(STDOUT_FILENO) == 1 {
+            throw OperationError.badUsage(
+                "cannot write a PDF to a terminal", hint: "specify a file with -o, or a folder with --to")
+        }
+        var request = try RunRequest(list, recognition.request, kinds: kinds, to: destination)
+        if case .folder = destination {
+            request.prunes = prune
+        } else if prune {
+            throw OperationError.badUsage("--prune needs an output folder", hint: "add --to DIR")
+        }
+        (request.privateDirectory, request.workers) = (client.dataDir, workers)
+        (request.overwrites, request.comparesChecksums) = (overwrite, checksum)
+        if let sourcePatience { request.patience = sourcePatience.duration }
+        return request
+    }
+
     /// The sources. A "-" behind others is standard output, as `ocrmypdf` and `tesseract` have it.
     private var places: [String] {
-        to == "-" && sources.count > 1 && sources.last == "-" ? sources.dropLast() : sources
+        output.isStream && sources.count > 1 && sources.last == "-" ? sources.dropLast() : sources
     }
 
     /// That of a shell for a program that Ctrl-C ended.
@@ -146,25 +161,12 @@ package struct RunCommand: AsyncParsableCommand {
     private static let lineInterval = Duration.seconds(60)
 
     private func report(_ result: RunResult) {
-        let (summary, tally, written) = (result.summary, result.submission, result.written)
-        for name in result.setAside {
-            Output.message(
-                "note: \(HumanText.printable(name)) is a backup of a file that already existed or was edited")
-        }
-        for line in summary.notes { Output.message(line) }
-        if json {
-            let members: [(String, JSONValue)] = [
-                ("batch", .text(tally.batch)), ("written", .unsigned(written ?? 0)),
-                ("skipped_total", .unsigned(tally.skippedTotal)),
-            ]
-            Output.resultLine(JSONValue.object(members + summary.members).line)
-        }
-        guard let written else { return }
-        // Rejected inputs are among the failed jobs.
-        let others = tally.skippedTotal - min(tally.failed, tally.skippedTotal)
-        let skipped = others > 0 ? ", \(HumanText.count(others)) skipped" : ""
-        Output.message(
-            "\(summary.counts)\(skipped); \(HumanText.count(written)) new or changed documents in \(HumanText.printable(to))"
-        )
+        let notes: [String] = quiet ? result.summary.problems : result.summary.notes + result.staleNotes(prunes: prune)
+        for line in notes + result.warnings { Output.message(line) }
+        if json { Output.resultLine(result.json.line) }
+        // In a pipe, only a node that the user may not expect is worth a line.
+        if case .temporary = result.node, output.isStream { return }
+        if !quiet { Output.message(result.work) }
+        if !output.isStream, !quiet || result.shortfall != nil { Output.message(result.counts(in: output.name)) }
     }
 }

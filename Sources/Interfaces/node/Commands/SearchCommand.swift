@@ -10,7 +10,9 @@ import Wire
 package struct SearchCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "search", abstract: "Search the recognised text.",
-        discussion: "Exits with status 1 if nothing is found.\n\nExample: node search 'invoice AND 2019'")
+        discussion:
+            "Prints one line for each matching page. Exits with status 1 if nothing is found.\n\nExample: node search 'invoice AND 2019'"
+    )
 
     @OptionGroup package var client: ClientOptions
 
@@ -20,7 +22,7 @@ package struct SearchCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Search only this batch.", valueName: "name"))
     package var batch: String?
 
-    @Option(help: ArgumentHelp("Maximum number of results.", valueName: "n"))
+    @Option(help: ArgumentHelp("Maximum number of pages, up to 10000.", valueName: "n"))
     package var limit: UInt32 = 50
 
     @Flag(help: "Write JSON Lines.")
@@ -52,6 +54,11 @@ package struct SearchCommand: AsyncParsableCommand {
                         progress.end()
                         count += 1
                         Output.resultLine(json ? document(hit).line : line(hit, isColored: isColored))
+                        if hit.more {
+                            let advice = count < limit ? "narrow the query" : "raise --limit to see them"
+                            Output.message(
+                                "more than \(count) \(count == 1 ? "page matches" : "pages match"): \(advice)")
+                        }
                     }
                     return count
                 }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterModel
+import Glibc
 import Reports
 import Results
 import Submission
@@ -28,7 +29,23 @@ package struct ShowCommand: AsyncParsableCommand {
     @Flag(help: "Print JSON, one line per job.")
     package var json = false
 
+    @Option(
+        help: ArgumentHelp(
+            "Print the document instead: text, or hocr, alto, tsv, words or pdf if the batch has that output.",
+            valueName: "format"))
+    package var format: String?
+
     package init() {}
+
+    package func validate() throws {
+        guard let format else { return }
+        if TreeKind(rawValue: format) == nil {
+            throw ValidationError("unknown format '\(format)'; expected one of text, hocr, alto, tsv, words, pdf.")
+        }
+        if text || otherText || json {
+            throw ValidationError("--format cannot be combined with --text, --other-text or --json.")
+        }
+    }
 
     package func run() async throws {
         try await runCommand {
@@ -41,6 +58,7 @@ package struct ShowCommand: AsyncParsableCommand {
                 request.withResult = true
                 return try await admin.show(request)
             }
+            if let kind = format.flatMap(TreeKind.init) { return try write(kind, of: response.jobs) }
             var code: Int32 = 0
             for (index, detail) in response.jobs.enumerated() {
                 let result = detail.hasResult ? try ResultCodec.decode(Array(detail.result)) : nil
@@ -73,6 +91,46 @@ package struct ShowCommand: AsyncParsableCommand {
             }
             return code
         }
+    }
+
+    /// Prints the parts of a file as one document. Returns the exit status.
+    private func write(_ kind: TreeKind, of jobs: [Ocr_V1_JobDetail]) throws -> Int32 {
+        let batches: [String] = Set(jobs.map(\.line.batch)).sorted()
+        guard batches.count == 1 else {
+            throw OperationError.badUsage(
+                "the source is in several batches: \(HumanText.printable(batches.joined(separator: ", ")))",
+                hint: "select one with --batch")
+        }
+        if kind == .pdf, isatty(STDOUT_FILENO) == 1 {
+            throw OperationError.badUsage("cannot write a PDF to a terminal", hint: "redirect it to a file: > out.pdf")
+        }
+        let stream = try DocumentStream(kind, to: try OutputFile(path: nil))
+        var code: Int32 = 0
+        for detail in jobs {
+            let result = detail.hasResult ? try ResultCodec.decode(Array(detail.result)) : nil
+            if result?.isWhole == false {
+                complainOfSink(detail)
+                return 1
+            }
+            // Pages that a changed file no longer has.
+            if detail.line.hasFirstPage, detail.line.outcome == "cancelled",
+                detail.line.failure.code == Failure.Code.sourceChanged.name
+            {
+                continue
+            }
+            if result == nil { complain(detail) }
+            if detail.line.hasDamage { Output.message("damaged: \(HumanText.printable(detail.line.damage))") }
+            if result?.unreadPageCount != 0 { code = 1 }
+            var row: ExportRecord = record(detail, result)
+            row.lastPage = detail.line.hasLastPage ? Int(detail.line.lastPage) : nil
+            try stream.write(row)
+        }
+        try stream.finish()
+        guard stream.count > 0 || code != 0 else {
+            throw OperationError(
+                "the job covers only some pages of its file", hint: "specify the source instead of the job ID")
+        }
+        return code
     }
 
     private func complain(_ detail: Ocr_V1_JobDetail) {

@@ -27,6 +27,9 @@ package struct StatusCommand: AsyncParsableCommand {
             "Show one node in detail: its name, ID or a unique ID prefix (default: all nodes).", valueName: "node"))
     package var node: String?
 
+    @Option(help: ArgumentHelp("Count only this batch; the exit status is about it too.", valueName: "name"))
+    package var batch: String?
+
     @Flag(help: "Refresh continuously until Ctrl-C.")
     package var watch = false
 
@@ -38,6 +41,10 @@ package struct StatusCommand: AsyncParsableCommand {
 
     package init() {}
 
+    package func validate() throws {
+        if node != nil, batch != nil { throw ValidationError("Specify a node or --batch, not both.") }
+    }
+
     package func run() async throws {
         try await runCommand {
             try await client.withNode { admin -> Int32 in
@@ -47,9 +54,10 @@ package struct StatusCommand: AsyncParsableCommand {
                 var request = Ocr_V1_StatusRequest()
                 if let node { request.node = node }
                 while true {
-                    let response = try await admin.status(request, options: options)
-                    show(StatusReport(response), isRedrawn: isRedrawn)
-                    guard watch else { return node == nil && response.work.completeness.isIncomplete ? 2 : 0 }
+                    var report = StatusReport(try await admin.status(request, options: options))
+                    if let batch { report = try report.restricted(toBatch: batch) }
+                    show(report, isRedrawn: isRedrawn)
+                    guard watch else { return node == nil && report.response.work.completeness.isIncomplete ? 2 : 0 }
                     try await Task.sleep(for: .seconds(1))
                 }
             }

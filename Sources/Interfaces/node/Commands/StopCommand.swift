@@ -7,7 +7,7 @@ package struct StopCommand: AsyncParsableCommand {
         commandName: "stop", abstract: "Stop nodes that will be started again; their data stays on their disks.",
         discussion: """
             Running jobs may finish until the deadline. The other nodes show the node as stopped and raise no alarm. To remove \
-            a machine for good, use `drain`.
+            a machine permanently, use `drain`.
 
             Exit status 0: stopped; 2: some node did not confirm the stop.
 

@@ -5,6 +5,7 @@ import Glibc
 import Operations
 import Reports
 import Results
+import Synchronization
 import Wire
 
 /// `node wait`.
@@ -15,7 +16,7 @@ package struct WaitCommand: AsyncParsableCommand {
             Does not wait for files that a running watch submits later.
 
             Exit status: 0 all done; 1 some jobs failed, were cancelled or are missing a page; 2 timed out, jobs are \
-            lost, or a submission was interrupted.
+            lost, or a submission was interrupted. An unknown batch also gives 1; with --allow-failed, failed jobs do not.
 
             Example: node wait --batch letters --timeout 1h
             """)
@@ -28,6 +29,9 @@ package struct WaitCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Maximum time to wait, such as 90s, 5m or 2h.", valueName: "time"))
     package var timeout: TimeSpan?
 
+    @Flag(help: "Exit with status 0 even if jobs failed, were cancelled or are missing a page.")
+    package var allowFailed = false
+
     @Flag(help: "Print one JSON line per update.")
     package var json = false
 
@@ -36,31 +40,43 @@ package struct WaitCommand: AsyncParsableCommand {
     package func run() async throws {
         try await runCommand {
             let display = WaitDisplay(interval: .seconds(10))
+            let latest = Latest()
             let context = client.context { event in
                 guard json else { return display.show(event) }
                 if case .progress(let progress) = event, !progress.finished {
-                    Output.resultLine(Self.json(progress, nil).line)
+                    latest.progress.withLock { $0 = progress }
+                    Output.resultLine(JSONValue.object(Self.members(progress, nil)).line)
                 }
             }
-            let result = try await context.wait(batch: batch, timeout: timeout?.duration)
+            let result: WaitResult
+            do {
+                result = try await context.wait(batch: batch, timeout: timeout?.duration)
+            } catch  where json {
+                // With the counts, which scripts read from the last line.
+                let counts = latest.progress.withLock { $0 }.map { Self.members($0, nil) } ?? []
+                Output.resultLine(JSONValue.object(counts + [OperationError(from: error).member]).line)
+                throw error
+            }
             let last = result.progress
             if last.watches > 0 {
                 Output.message(
                     "note: \(HumanText.count(last.watches)) watches are running: more jobs may arrive (node watch ls)")
             }
-            Output.resultLine(json ? Self.json(last, result.damaged).line : last.summary)
+            Output.resultLine(json ? JSONValue.object(Self.members(last, result.damaged)).line : last.summary)
             let notes = [
                 result.damaged.note(batch: batch),
                 PoorPages.note(last.poorPages, isComplete: last.poorPagesComplete, batch: batch),
             ]
             for case let note? in notes where !json { Output.message(note) }
-            return result.shortfall?.exitStatus ?? 0
+            return allowFailed ? 0 : result.shortfall?.exitStatus ?? 0
         }
     }
 
+    private final class Latest: Sendable { let progress = Mutex<Ocr_V1_WaitProgress?>(nil) }
+
     /// - Parameter damaged: nil before the end.
-    private static func json(_ progress: Ocr_V1_WaitProgress, _ damaged: DamagedJobs?) -> JSONValue {
-        .object([
+    private static func members(_ progress: Ocr_V1_WaitProgress, _ damaged: DamagedJobs?) -> [(String, JSONValue)] {
+        [
             ("pending", .unsigned(progress.pending)), ("running", .unsigned(progress.running)),
             ("done", .unsigned(progress.done)), ("failed", .unsigned(progress.failed)),
             ("cancelled", .unsigned(progress.cancelled)), ("outbox", .unsigned(progress.outbox)),
@@ -76,6 +92,6 @@ package struct WaitCommand: AsyncParsableCommand {
             ("poor_pages_complete", .bool(progress.poorPagesComplete)),
             ("damaged", damaged.map { JSONValue.unsigned($0.count) } ?? .null),
             ("incomplete", damaged.map { JSONValue.unsigned($0.incomplete) } ?? .null),
-        ])
+        ]
     }
 }

@@ -20,7 +20,7 @@ package struct WatchCommand: AsyncParsableCommand {
 package struct WatchListCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "ls", abstract: "List watches with their node, progress and errors.",
-        discussion: "Example: node watch ls --batch letters")
+        discussion: "Example: node watch ls --batch letters", aliases: ["list"])
 
     @OptionGroup package var client: ClientOptions
 

@@ -22,6 +22,8 @@ package struct StoreClientOptions: Sendable {
     /// Silence after which a transfer is broken off, and resumed.
     package var stallTimeout = Duration.seconds(30)
     package var maximumRedirects = 5
+    /// Where the URLs of API callers may redirect to, besides their own host.
+    package var callerRedirects = AllowedPlaces()
     package var retry = RetryPolicy()
     package var userAgent = "ocr-cluster"
     /// A file with certificates of authorities (PEM) that are trusted besides those of the system: a store of one's own.
@@ -133,6 +135,9 @@ package final class StoreClient: Sendable {
             throw StoreError(.unavailable, "\(endpoint.origin) does not answer: \(StoreFault(error).reason)")
         }
     }
+
+    /// Why a request failed, in words.
+    package static func reason(for error: any Error) -> String { StoreFault(error).reason }
 
     // MARK: Asking
 

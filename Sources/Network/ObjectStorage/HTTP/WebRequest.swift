@@ -2,20 +2,42 @@
 
 import AsyncHTTPClient
 package import ClusterModel
+internal import NIOCore
 internal import NIOHTTP1
 import Synchronization
 
 extension StoreClient {
     /// The file at an http(s) URL, to be opened and read. Throws when the URL is none.
+    ///
+    /// - Parameter isConfined: redirects to other hosts must be among `callerRedirects`.
     package func file(
-        _ source: SourceReference, expected: SourceFingerprint?
+        _ source: SourceReference, expected: SourceFingerprint?, isConfined: Bool = false
     ) throws(StoreError) -> ObjectTransfer {
         guard let url = WebURL(source) else {
             throw StoreError(.unusable, "\(source.text) is not the URL of a web server (http://host/path)")
         }
-        return ObjectTransfer(
-            self, WebRequest(url, name: source.text, maximumRedirects: options.maximumRedirects), gates: webGates,
-            expected: expected)
+        let request = WebRequest(
+            url, name: source.text, maximumRedirects: options.maximumRedirects,
+            allowed: isConfined ? options.callerRedirects : nil)
+        return ObjectTransfer(self, request, gates: webGates, expected: expected)
+    }
+
+    /// Sends one POST, without retries or redirects. Throws unless the status is 2xx.
+    package func post(
+        _ body: [UInt8], to target: SourceReference, headers: [(name: String, value: String)], timeout: Duration
+    ) async throws(StoreError) {
+        guard let url = WebURL(target) else { throw StoreError(.unusable, "the URL is not that of a web server") }
+        let status: UInt
+        do {
+            let request = PreparedRequest(
+                base: url.base, target: url.target, headers: headers, method: "POST", body: body)
+            status = try await send(request, limit: .nanoseconds(timeout.nanoseconds)).status.code
+        } catch {
+            throw StoreError(.unavailable, "\(url.base.origin) does not answer: \(StoreFault(error).reason)")
+        }
+        guard (200..<300).contains(status) else {
+            throw StoreError(.unavailable, "\(url.base.origin) responded with status \(status)")
+        }
     }
 }
 
@@ -28,8 +50,11 @@ final class WebRequest: RequestOrigin {
     let name: String
     private let state: Mutex<State>
     private let maximumRedirects: Int
+    /// Nil follows redirects to any host.
+    private let allowed: AllowedPlaces?
 
-    init(_ url: WebURL, name: String, maximumRedirects: Int) {
+    init(_ url: WebURL, name: String, maximumRedirects: Int, allowed: AllowedPlaces? = nil) {
+        self.allowed = allowed
         self.name = name
         self.maximumRedirects = maximumRedirects
         state = Mutex(State(url: url))
@@ -82,6 +107,9 @@ final class WebRequest: RequestOrigin {
             }
             if state.url.base.scheme == .https, next.base.scheme == .http {
                 return "a redirect from https to \(shown), which is not encrypted, is not followed"
+            }
+            if let allowed, next.base.origin != state.url.base.origin, !allowed.allows(next) {
+                return "a redirect to \(next.base.origin), which is not in [api] sources, is not followed"
             }
             state.redirectCount += 1
             state.url = next

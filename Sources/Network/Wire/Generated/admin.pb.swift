@@ -603,6 +603,41 @@ package nonisolated struct Ocr_V1_WorkStatus: @unchecked Sendable {
   /// Clears the value of `completeness`. Subsequent reads from it will return its default value.
   package mutating func clearCompleteness() {_uniqueStorage()._completeness = nil}
 
+  /// Sums over the batches that are not second passes; left out if one of them is not known.
+  package var files: UInt64 {
+    get {_storage._files ?? 0}
+    set {_uniqueStorage()._files = newValue}
+  }
+  /// Returns true if `files` has been explicitly set.
+  package var hasFiles: Bool {_storage._files != nil}
+  /// Clears the value of `files`. Subsequent reads from it will return its default value.
+  package mutating func clearFiles() {_uniqueStorage()._files = nil}
+
+  package var pages: UInt64 {
+    get {_storage._pages ?? 0}
+    set {_uniqueStorage()._pages = newValue}
+  }
+  /// Returns true if `pages` has been explicitly set.
+  package var hasPages: Bool {_storage._pages != nil}
+  /// Clears the value of `pages`. Subsequent reads from it will return its default value.
+  package mutating func clearPages() {_uniqueStorage()._pages = nil}
+
+  /// Left out unless every node that answered reports it.
+  package var pagesPerSecond: Double {
+    get {_storage._pagesPerSecond ?? 0}
+    set {_uniqueStorage()._pagesPerSecond = newValue}
+  }
+  /// Returns true if `pagesPerSecond` has been explicitly set.
+  package var hasPagesPerSecond: Bool {_storage._pagesPerSecond != nil}
+  /// Clears the value of `pagesPerSecond`. Subsequent reads from it will return its default value.
+  package mutating func clearPagesPerSecond() {_uniqueStorage()._pagesPerSecond = nil}
+
+  /// The whole cluster is paused (`pause --cluster`).
+  package var clusterPaused: Bool {
+    get {_storage._clusterPaused}
+    set {_uniqueStorage()._clusterPaused = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -784,6 +819,26 @@ package nonisolated struct Ocr_V1_BatchStatus: @unchecked Sendable {
     get {_storage._selector}
     set {_uniqueStorage()._selector = newValue}
   }
+
+  /// Submitted files, however many jobs they were split into. Left out by nodes before 0.2, and for a second pass.
+  package var files: UInt64 {
+    get {_storage._files ?? 0}
+    set {_uniqueStorage()._files = newValue}
+  }
+  /// Returns true if `files` has been explicitly set.
+  package var hasFiles: Bool {_storage._files != nil}
+  /// Clears the value of `files`. Subsequent reads from it will return its default value.
+  package mutating func clearFiles() {_uniqueStorage()._files = nil}
+
+  /// Pages that the done jobs have read. Left out by nodes before 0.2, and while a node is counting them.
+  package var pages: UInt64 {
+    get {_storage._pages ?? 0}
+    set {_uniqueStorage()._pages = newValue}
+  }
+  /// Returns true if `pages` has been explicitly set.
+  package var hasPages: Bool {_storage._pages != nil}
+  /// Clears the value of `pages`. Subsequent reads from it will return its default value.
+  package mutating func clearPages() {_uniqueStorage()._pages = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1378,6 +1433,16 @@ package nonisolated struct Ocr_V1_NodeStatus: @unchecked Sendable {
     set {_uniqueStorage()._modelDigests = newValue}
   }
 
+  /// Pages that its workers have recognised per second, over the last minute. Nodes before 0.2 leave it out.
+  package var pagesPerSecond: Double {
+    get {_storage._pagesPerSecond ?? 0}
+    set {_uniqueStorage()._pagesPerSecond = newValue}
+  }
+  /// Returns true if `pagesPerSecond` has been explicitly set.
+  package var hasPagesPerSecond: Bool {_storage._pagesPerSecond != nil}
+  /// Clears the value of `pagesPerSecond`. Subsequent reads from it will return its default value.
+  package mutating func clearPagesPerSecond() {_uniqueStorage()._pagesPerSecond = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1588,6 +1653,16 @@ package nonisolated struct Ocr_V1_SubmitMessage: Sendable {
     set {kind = .end(newValue)}
   }
 
+  /// Instead of `kind`, in every message of the call: one batch of a backup. Each block is answered after its commit.
+  package var restore: Ocr_V1_BackupBlock {
+    get {_restore ?? Ocr_V1_BackupBlock()}
+    set {_restore = newValue}
+  }
+  /// Returns true if `restore` has been explicitly set.
+  package var hasRestore: Bool {self._restore != nil}
+  /// Clears the value of `restore`. Subsequent reads from it will return its default value.
+  package mutating func clearRestore() {self._restore = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Kind: Equatable, Sendable {
@@ -1598,6 +1673,8 @@ package nonisolated struct Ocr_V1_SubmitMessage: Sendable {
   }
 
   package init() {}
+
+  fileprivate var _restore: Ocr_V1_BackupBlock? = nil
 }
 
 /// The client has sent every input.
@@ -1865,6 +1942,13 @@ package nonisolated struct Ocr_V1_SubmitHeader: @unchecked Sendable {
   package var hasRecipe: Bool {_storage._recipe != nil}
   /// Clears the value of `recipe`. Subsequent reads from it will return its default value.
   package mutating func clearRecipe() {_uniqueStorage()._recipe = nil}
+
+  /// When `batch` is empty: an omitted language, rule or option (except `outputs`) means the node's default, and does not
+  /// agree with any other value.
+  package var exactOptions: Bool {
+    get {_storage._exactOptions}
+    set {_uniqueStorage()._exactOptions = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2624,6 +2708,16 @@ package nonisolated struct Ocr_V1_JobsRequest: Sendable {
   /// Only how many there are by their confidence.
   package var distribution: Bool = false
 
+  /// Files instead of jobs: one line with `file` for each. `outcome` selects by the state of the file.
+  package var files: Ocr_V1_FileQuery {
+    get {_files ?? Ocr_V1_FileQuery()}
+    set {_files = newValue}
+  }
+  /// Returns true if `files` has been explicitly set.
+  package var hasFiles: Bool {self._files != nil}
+  /// Clears the value of `files`. Subsequent reads from it will return its default value.
+  package mutating func clearFiles() {self._files = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2631,6 +2725,52 @@ package nonisolated struct Ocr_V1_JobsRequest: Sendable {
   fileprivate var _batch: String? = nil
   fileprivate var _outcome: String? = nil
   fileprivate var _belowConfidence: Float? = nil
+  fileprivate var _files: Ocr_V1_FileQuery? = nil
+}
+
+/// One page of a list of files, ordered by their positions: source, a zero byte, batch name.
+package nonisolated struct Ocr_V1_FileQuery: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Only sources that contain this text, ignoring case.
+  package var contains: String = String()
+
+  /// Only files behind this position.
+  package var after: Data = Data()
+
+  package var limit: UInt32 = 0
+
+  /// Between nodes: every job of the files at these positions, instead of one job for each of the first files.
+  package var positions: [Data] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// The jobs of one file.
+package nonisolated struct Ocr_V1_FileSummary: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// `pending` excludes `running`.
+  package var jobs: Ocr_V1_BatchStatus {
+    get {_jobs ?? Ocr_V1_BatchStatus()}
+    set {_jobs = newValue}
+  }
+  /// Returns true if `jobs` has been explicitly set.
+  package var hasJobs: Bool {self._jobs != nil}
+  /// Clears the value of `jobs`. Subsequent reads from it will return its default value.
+  package mutating func clearJobs() {self._jobs = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _jobs: Ocr_V1_BatchStatus? = nil
 }
 
 /// Lines of many jobs, as `node jobs` writes them.
@@ -2769,6 +2909,36 @@ package nonisolated struct Ocr_V1_JobLine: @unchecked Sendable {
     get {_storage._distribution}
     set {_uniqueStorage()._distribution = newValue}
   }
+
+  /// In a list of files. The other fields are those of the file's first failed or damaged job, else of its first job.
+  package var file: Ocr_V1_FileSummary {
+    get {_storage._file ?? Ocr_V1_FileSummary()}
+    set {_uniqueStorage()._file = newValue}
+  }
+  /// Returns true if `file` has been explicitly set.
+  package var hasFile: Bool {_storage._file != nil}
+  /// Clears the value of `file`. Subsequent reads from it will return its default value.
+  package mutating func clearFile() {_uniqueStorage()._file = nil}
+
+  /// Pages of the whole file, in a list of files; left out until its first job is done.
+  package var filePages: UInt32 {
+    get {_storage._filePages ?? 0}
+    set {_uniqueStorage()._filePages = newValue}
+  }
+  /// Returns true if `filePages` has been explicitly set.
+  package var hasFilePages: Bool {_storage._filePages != nil}
+  /// Clears the value of `filePages`. Subsequent reads from it will return its default value.
+  package mutating func clearFilePages() {_uniqueStorage()._filePages = nil}
+
+  /// Instead of all others, last in a list of files that may continue: the `after` of the next request.
+  package var nextFiles: Data {
+    get {_storage._nextFiles ?? Data()}
+    set {_uniqueStorage()._nextFiles = newValue}
+  }
+  /// Returns true if `nextFiles` has been explicitly set.
+  package var hasNextFiles: Bool {_storage._nextFiles != nil}
+  /// Clears the value of `nextFiles`. Subsequent reads from it will return its default value.
+  package mutating func clearNextFiles() {_uniqueStorage()._nextFiles = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -3497,6 +3667,9 @@ package nonisolated struct Ocr_V1_ExportRequest: Sendable {
   /// Sources in the order of the numbers in their names (SourceOrder.natural), not of their bytes.
   package var natural: Bool = false
 
+  /// For a backup: the header has `backup`, each row has `record`, and a batch with a sink has rows too.
+  package var records: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -3610,12 +3783,23 @@ package nonisolated struct Ocr_V1_ExportHeader: Sendable {
   /// Jobs that have ended and are not in the sink yet.
   package var unsunk: UInt64 = 0
 
+  /// See ExportRequest.records.
+  package var backup: Ocr_V1_BackupBatch {
+    get {_backup ?? Ocr_V1_BackupBatch()}
+    set {_backup = newValue}
+  }
+  /// Returns true if `backup` has been explicitly set.
+  package var hasBackup: Bool {self._backup != nil}
+  /// Clears the value of `backup`. Subsequent reads from it will return its default value.
+  package mutating func clearBackup() {self._backup = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _counts: Ocr_V1_BatchStatus? = nil
   fileprivate var _sink: String? = nil
+  fileprivate var _backup: Ocr_V1_BackupBatch? = nil
 }
 
 package nonisolated struct Ocr_V1_ExportRow: @unchecked Sendable {
@@ -3726,6 +3910,16 @@ package nonisolated struct Ocr_V1_ExportRow: @unchecked Sendable {
     set {_uniqueStorage()._epoch = newValue}
   }
 
+  /// See ExportRequest.records.
+  package var record: Ocr_V1_RecordMessage {
+    get {_storage._record ?? Ocr_V1_RecordMessage()}
+    set {_uniqueStorage()._record = newValue}
+  }
+  /// Returns true if `record` has been explicitly set.
+  package var hasRecord: Bool {_storage._record != nil}
+  /// Clears the value of `record`. Subsequent reads from it will return its default value.
+  package mutating func clearRecord() {_uniqueStorage()._record = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -3784,7 +3978,7 @@ package nonisolated struct Ocr_V1_SearchHit: Sendable {
 
   package var batch: String = String()
 
-  /// The page that matches best, from 1, and how many the file has.
+  /// The page that matches, from 1, and how many the file has.
   package var page: UInt32 {
     get {_page ?? 0}
     set {_page = newValue}
@@ -3815,6 +4009,12 @@ package nonisolated struct Ocr_V1_SearchHit: Sendable {
   package var hasIndexing: Bool {self._indexing != nil}
   /// Clears the value of `indexing`. Subsequent reads from it will return its default value.
   package mutating func clearIndexing() {self._indexing = nil}
+
+  /// Between nodes: the job's other matching pages are hits too. Nodes before 0.2 send only its best page.
+  package var everyPage: Bool = false
+
+  /// On the last hit: more pages match than the limit allows.
+  package var more: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -4909,7 +5109,7 @@ nonisolated extension Ocr_V1_ClusterStatus: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Ocr_V1_WorkStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".WorkStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0\u{1}total\0\u{3}jobs_per_second\0\u{3}eta_seconds\0\u{1}duplicates\0\u{1}divergent\0\u{3}images_per_dollar\0\u{1}complete\0\u{3}unknown_shards\0\u{1}deferred\0\u{1}unreachable\0\u{1}watches\0\u{2}\u{4}reused\0\u{4}\u{a}cost_per_hour\0\u{3}cost_so_far\0\u{3}cost_to_finish\0\u{1}damaged\0\u{4}\u{7}poor_pages\0\u{3}poor_pages_complete\0\u{2}\u{9}completeness\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0\u{1}total\0\u{3}jobs_per_second\0\u{3}eta_seconds\0\u{1}duplicates\0\u{1}divergent\0\u{3}images_per_dollar\0\u{1}complete\0\u{3}unknown_shards\0\u{1}deferred\0\u{1}unreachable\0\u{1}watches\0\u{2}\u{4}reused\0\u{4}\u{a}cost_per_hour\0\u{3}cost_so_far\0\u{3}cost_to_finish\0\u{1}damaged\0\u{4}\u{7}poor_pages\0\u{3}poor_pages_complete\0\u{2}\u{9}completeness\0\u{2}\u{a}files\0\u{1}pages\0\u{3}pages_per_second\0\u{3}cluster_paused\0")
 
   fileprivate class _StorageClass {
     var _pending: UInt64? = nil
@@ -4936,6 +5136,10 @@ nonisolated extension Ocr_V1_WorkStatus: SwiftProtobuf.Message, SwiftProtobuf._M
     var _poorPages: UInt64? = nil
     var _poorPagesComplete: Bool = false
     var _completeness: Ocr_V1_CompletenessStatus? = nil
+    var _files: UInt64? = nil
+    var _pages: UInt64? = nil
+    var _pagesPerSecond: Double? = nil
+    var _clusterPaused: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -4970,6 +5174,10 @@ nonisolated extension Ocr_V1_WorkStatus: SwiftProtobuf.Message, SwiftProtobuf._M
       _poorPages = source._poorPages
       _poorPagesComplete = source._poorPagesComplete
       _completeness = source._completeness
+      _files = source._files
+      _pages = source._pages
+      _pagesPerSecond = source._pagesPerSecond
+      _clusterPaused = source._clusterPaused
     }
   }
 
@@ -5012,6 +5220,10 @@ nonisolated extension Ocr_V1_WorkStatus: SwiftProtobuf.Message, SwiftProtobuf._M
         case 40: try { try decoder.decodeSingularUInt64Field(value: &_storage._poorPages) }()
         case 41: try { try decoder.decodeSingularBoolField(value: &_storage._poorPagesComplete) }()
         case 50: try { try decoder.decodeSingularMessageField(value: &_storage._completeness) }()
+        case 60: try { try decoder.decodeSingularUInt64Field(value: &_storage._files) }()
+        case 61: try { try decoder.decodeSingularUInt64Field(value: &_storage._pages) }()
+        case 62: try { try decoder.decodeSingularDoubleField(value: &_storage._pagesPerSecond) }()
+        case 63: try { try decoder.decodeSingularBoolField(value: &_storage._clusterPaused) }()
         default: break
         }
       }
@@ -5096,6 +5308,18 @@ nonisolated extension Ocr_V1_WorkStatus: SwiftProtobuf.Message, SwiftProtobuf._M
       try { if let v = _storage._completeness {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
       } }()
+      try { if let v = _storage._files {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 60)
+      } }()
+      try { if let v = _storage._pages {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 61)
+      } }()
+      try { if let v = _storage._pagesPerSecond {
+        try visitor.visitSingularDoubleField(value: v, fieldNumber: 62)
+      } }()
+      if _storage._clusterPaused != false {
+        try visitor.visitSingularBoolField(value: _storage._clusterPaused, fieldNumber: 63)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -5129,6 +5353,10 @@ nonisolated extension Ocr_V1_WorkStatus: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._poorPages != rhs_storage._poorPages {return false}
         if _storage._poorPagesComplete != rhs_storage._poorPagesComplete {return false}
         if _storage._completeness != rhs_storage._completeness {return false}
+        if _storage._files != rhs_storage._files {return false}
+        if _storage._pages != rhs_storage._pages {return false}
+        if _storage._pagesPerSecond != rhs_storage._pagesPerSecond {return false}
+        if _storage._clusterPaused != rhs_storage._clusterPaused {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -5250,7 +5478,7 @@ nonisolated extension Ocr_V1_UnfinishedSubmission: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BatchStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0\u{1}total\0\u{2}\u{d}sink\0\u{1}unsunk\0\u{3}sink_trouble\0\u{1}damaged\0\u{4}\u{11}poor_pages\0\u{2}\u{a}completeness\0\u{1}selector\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0\u{1}total\0\u{2}\u{d}sink\0\u{1}unsunk\0\u{3}sink_trouble\0\u{1}damaged\0\u{4}\u{11}poor_pages\0\u{2}\u{a}completeness\0\u{1}selector\0\u{2}\u{9}files\0\u{1}pages\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -5267,6 +5495,8 @@ nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._
     var _poorPages: UInt64? = nil
     var _completeness: Ocr_V1_CompletenessStatus? = nil
     var _selector: String = String()
+    var _files: UInt64? = nil
+    var _pages: UInt64? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -5291,6 +5521,8 @@ nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._
       _poorPages = source._poorPages
       _completeness = source._completeness
       _selector = source._selector
+      _files = source._files
+      _pages = source._pages
     }
   }
 
@@ -5323,6 +5555,8 @@ nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._
         case 40: try { try decoder.decodeSingularUInt64Field(value: &_storage._poorPages) }()
         case 50: try { try decoder.decodeSingularMessageField(value: &_storage._completeness) }()
         case 51: try { try decoder.decodeSingularStringField(value: &_storage._selector) }()
+        case 60: try { try decoder.decodeSingularUInt64Field(value: &_storage._files) }()
+        case 61: try { try decoder.decodeSingularUInt64Field(value: &_storage._pages) }()
         default: break
         }
       }
@@ -5377,6 +5611,12 @@ nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._
       if !_storage._selector.isEmpty {
         try visitor.visitSingularStringField(value: _storage._selector, fieldNumber: 51)
       }
+      try { if let v = _storage._files {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 60)
+      } }()
+      try { if let v = _storage._pages {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 61)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -5400,6 +5640,8 @@ nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._poorPages != rhs_storage._poorPages {return false}
         if _storage._completeness != rhs_storage._completeness {return false}
         if _storage._selector != rhs_storage._selector {return false}
+        if _storage._files != rhs_storage._files {return false}
+        if _storage._pages != rhs_storage._pages {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -5411,7 +5653,7 @@ nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}address\0\u{1}version\0\u{1}state\0\u{1}boot\0\u{1}incarnation\0\u{3}age_seconds\0\u{1}zone\0\u{1}workers\0\u{1}busy\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{3}stolen_in\0\u{3}stolen_out\0\u{1}outbox\0\u{3}shards_primary\0\u{3}shards_held\0\u{3}jobs_per_second\0\u{3}rss_bytes\0\u{3}suspicions_refuted\0\u{3}drain_deadline\0\u{1}pid\0\u{3}uptime_seconds\0\u{1}paused\0\u{1}sandbox\0\u{1}languages\0\u{1}engine\0\u{1}slots\0\u{3}data_dir\0\u{3}dropped_datagrams\0\u{3}datagrams_blocked\0\u{3}seconds_to_drain\0\u{1}leased\0\u{1}ledger\0\u{3}refused_connections\0\u{3}malformed_requests\0\u{1}held\0\u{3}drain_reason\0\u{3}steal_answers\0\u{3}steal_ms_median\0\u{3}steal_ms_p99\0\u{4}\u{6}cloud_notice\0\u{1}stealing\0\u{2}\u{9}reused\0\u{3}waiting_seconds\0\u{3}waiting_share\0\u{3}fetched_images\0\u{3}fetched_bytes\0\u{3}instruction_set\0\u{3}engine_mode\0\u{4}\u{4}cost_per_hour\0\u{3}cost_so_far\0\u{2}\u{9}waits\0\u{1}replicas\0\u{3}join_trouble\0\u{3}keyless_members\0\u{3}address_trouble\0\u{2}$readers\0\u{4}F\u{1}web_address\0\u{3}disk_free_bytes\0\u{3}disk_bytes\0\u{2}&stopped\0\u{2}\u{a}health\0\u{4}\u{14}model_digests\0\u{4}\u{9}address_lacks_only_datagrams\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}address\0\u{1}version\0\u{1}state\0\u{1}boot\0\u{1}incarnation\0\u{3}age_seconds\0\u{1}zone\0\u{1}workers\0\u{1}busy\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{3}stolen_in\0\u{3}stolen_out\0\u{1}outbox\0\u{3}shards_primary\0\u{3}shards_held\0\u{3}jobs_per_second\0\u{3}rss_bytes\0\u{3}suspicions_refuted\0\u{3}drain_deadline\0\u{1}pid\0\u{3}uptime_seconds\0\u{1}paused\0\u{1}sandbox\0\u{1}languages\0\u{1}engine\0\u{1}slots\0\u{3}data_dir\0\u{3}dropped_datagrams\0\u{3}datagrams_blocked\0\u{3}seconds_to_drain\0\u{1}leased\0\u{1}ledger\0\u{3}refused_connections\0\u{3}malformed_requests\0\u{1}held\0\u{3}drain_reason\0\u{3}steal_answers\0\u{3}steal_ms_median\0\u{3}steal_ms_p99\0\u{4}\u{6}cloud_notice\0\u{1}stealing\0\u{2}\u{9}reused\0\u{3}waiting_seconds\0\u{3}waiting_share\0\u{3}fetched_images\0\u{3}fetched_bytes\0\u{3}instruction_set\0\u{3}engine_mode\0\u{4}\u{4}cost_per_hour\0\u{3}cost_so_far\0\u{2}\u{9}waits\0\u{1}replicas\0\u{3}join_trouble\0\u{3}keyless_members\0\u{3}address_trouble\0\u{2}$readers\0\u{4}F\u{1}web_address\0\u{3}disk_free_bytes\0\u{3}disk_bytes\0\u{2}&stopped\0\u{2}\u{a}health\0\u{4}\u{14}model_digests\0\u{4}\u{9}address_lacks_only_datagrams\0\u{3}pages_per_second\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -5482,6 +5724,7 @@ nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._M
     var _stopped: Bool = false
     var _health: Ocr_V1_HealthStatus? = nil
     var _modelDigests: Dictionary<String,String> = [:]
+    var _pagesPerSecond: Double? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -5560,6 +5803,7 @@ nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._M
       _stopped = source._stopped
       _health = source._health
       _modelDigests = source._modelDigests
+      _pagesPerSecond = source._pagesPerSecond
     }
   }
 
@@ -5646,6 +5890,7 @@ nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._M
         case 240: try { try decoder.decodeSingularMessageField(value: &_storage._health) }()
         case 260: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._modelDigests) }()
         case 269: try { try decoder.decodeSingularBoolField(value: &_storage._addressLacksOnlyDatagrams) }()
+        case 270: try { try decoder.decodeSingularDoubleField(value: &_storage._pagesPerSecond) }()
         default: break
         }
       }
@@ -5862,6 +6107,9 @@ nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._M
       if _storage._addressLacksOnlyDatagrams != false {
         try visitor.visitSingularBoolField(value: _storage._addressLacksOnlyDatagrams, fieldNumber: 269)
       }
+      try { if let v = _storage._pagesPerSecond {
+        try visitor.visitSingularDoubleField(value: v, fieldNumber: 270)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -5939,6 +6187,7 @@ nonisolated extension Ocr_V1_NodeStatus: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._stopped != rhs_storage._stopped {return false}
         if _storage._health != rhs_storage._health {return false}
         if _storage._modelDigests != rhs_storage._modelDigests {return false}
+        if _storage._pagesPerSecond != rhs_storage._pagesPerSecond {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -6194,7 +6443,7 @@ nonisolated extension Ocr_V1_SlotStatus: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Ocr_V1_SubmitMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmitMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}chunk\0\u{1}end\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}chunk\0\u{1}end\0\u{2}i\u{4}restore\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6241,6 +6490,7 @@ nonisolated extension Ocr_V1_SubmitMessage: SwiftProtobuf.Message, SwiftProtobuf
           self.kind = .end(v)
         }
       }()
+      case 300: try { try decoder.decodeSingularMessageField(value: &self._restore) }()
       default: break
       }
     }
@@ -6266,11 +6516,15 @@ nonisolated extension Ocr_V1_SubmitMessage: SwiftProtobuf.Message, SwiftProtobuf
     }()
     case nil: break
     }
+    try { if let v = self._restore {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 300)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_SubmitMessage, rhs: Ocr_V1_SubmitMessage) -> Bool {
     if lhs.kind != rhs.kind {return false}
+    if lhs._restore != rhs._restore {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -6634,7 +6888,7 @@ nonisolated extension Ocr_V1_RepairCursor: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Ocr_V1_SubmitHeader: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmitHeader"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}language\0\u{3}rule_languages\0\u{1}profile\0\u{1}priority\0\u{3}dry_run\0\u{1}sink\0\u{1}sources\0\u{2}\u{16}recipe\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}language\0\u{3}rule_languages\0\u{1}profile\0\u{1}priority\0\u{3}dry_run\0\u{1}sink\0\u{1}sources\0\u{2}\u{16}recipe\0\u{4}\u{f}exact_options\0")
 
   fileprivate class _StorageClass {
     var _batch: String = String()
@@ -6646,6 +6900,7 @@ nonisolated extension Ocr_V1_SubmitHeader: SwiftProtobuf.Message, SwiftProtobuf.
     var _sink: String = String()
     var _sources: [Data] = []
     var _recipe: Ocr_V1_SubmitRecipe? = nil
+    var _exactOptions: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -6665,6 +6920,7 @@ nonisolated extension Ocr_V1_SubmitHeader: SwiftProtobuf.Message, SwiftProtobuf.
       _sink = source._sink
       _sources = source._sources
       _recipe = source._recipe
+      _exactOptions = source._exactOptions
     }
   }
 
@@ -6692,6 +6948,7 @@ nonisolated extension Ocr_V1_SubmitHeader: SwiftProtobuf.Message, SwiftProtobuf.
         case 7: try { try decoder.decodeSingularStringField(value: &_storage._sink) }()
         case 8: try { try decoder.decodeRepeatedBytesField(value: &_storage._sources) }()
         case 30: try { try decoder.decodeSingularMessageField(value: &_storage._recipe) }()
+        case 45: try { try decoder.decodeSingularBoolField(value: &_storage._exactOptions) }()
         default: break
         }
       }
@@ -6731,6 +6988,9 @@ nonisolated extension Ocr_V1_SubmitHeader: SwiftProtobuf.Message, SwiftProtobuf.
       try { if let v = _storage._recipe {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 30)
       } }()
+      if _storage._exactOptions != false {
+        try visitor.visitSingularBoolField(value: _storage._exactOptions, fieldNumber: 45)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -6749,6 +7009,7 @@ nonisolated extension Ocr_V1_SubmitHeader: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._sink != rhs_storage._sink {return false}
         if _storage._sources != rhs_storage._sources {return false}
         if _storage._recipe != rhs_storage._recipe {return false}
+        if _storage._exactOptions != rhs_storage._exactOptions {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -7780,7 +8041,7 @@ nonisolated extension Ocr_V1_WaitProgress: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Ocr_V1_JobsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobsRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}outcome\0\u{1}limit\0\u{1}form\0\u{4}$below_confidence\0\u{2}V\u{2}distribution\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}outcome\0\u{1}limit\0\u{1}form\0\u{4}$below_confidence\0\u{2}V\u{2}distribution\0\u{2}\u{a}files\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -7794,6 +8055,7 @@ nonisolated extension Ocr_V1_JobsRequest: SwiftProtobuf.Message, SwiftProtobuf._
       case 4: try { try decoder.decodeSingularEnumField(value: &self.form) }()
       case 40: try { try decoder.decodeSingularFloatField(value: &self._belowConfidence) }()
       case 190: try { try decoder.decodeSingularBoolField(value: &self.distribution) }()
+      case 200: try { try decoder.decodeSingularMessageField(value: &self._files) }()
       default: break
       }
     }
@@ -7822,6 +8084,9 @@ nonisolated extension Ocr_V1_JobsRequest: SwiftProtobuf.Message, SwiftProtobuf._
     if self.distribution != false {
       try visitor.visitSingularBoolField(value: self.distribution, fieldNumber: 190)
     }
+    try { if let v = self._files {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 200)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -7832,6 +8097,86 @@ nonisolated extension Ocr_V1_JobsRequest: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs._belowConfidence != rhs._belowConfidence {return false}
     if lhs.form != rhs.form {return false}
     if lhs.distribution != rhs.distribution {return false}
+    if lhs._files != rhs._files {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_FileQuery: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FileQuery"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}contains\0\u{1}after\0\u{1}limit\0\u{1}positions\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.contains) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.after) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.limit) }()
+      case 4: try { try decoder.decodeRepeatedBytesField(value: &self.positions) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.contains.isEmpty {
+      try visitor.visitSingularStringField(value: self.contains, fieldNumber: 1)
+    }
+    if !self.after.isEmpty {
+      try visitor.visitSingularBytesField(value: self.after, fieldNumber: 2)
+    }
+    if self.limit != 0 {
+      try visitor.visitSingularUInt32Field(value: self.limit, fieldNumber: 3)
+    }
+    if !self.positions.isEmpty {
+      try visitor.visitRepeatedBytesField(value: self.positions, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_FileQuery, rhs: Ocr_V1_FileQuery) -> Bool {
+    if lhs.contains != rhs.contains {return false}
+    if lhs.after != rhs.after {return false}
+    if lhs.limit != rhs.limit {return false}
+    if lhs.positions != rhs.positions {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_FileSummary: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FileSummary"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._jobs) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._jobs {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_FileSummary, rhs: Ocr_V1_FileSummary) -> Bool {
+    if lhs._jobs != rhs._jobs {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -7874,7 +8219,7 @@ nonisolated extension Ocr_V1_PrintedJobs: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobLine"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}first_page\0\u{3}last_page\0\u{1}outcome\0\u{1}running\0\u{1}language\0\u{1}priority\0\u{1}attempts\0\u{1}epoch\0\u{1}failure\0\u{1}damage\0\u{2}\u{1b}confidence\0\u{3}poor_pages\0\u{2}\u{9}printed\0\u{2}L\u{2}distribution\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}first_page\0\u{3}last_page\0\u{1}outcome\0\u{1}running\0\u{1}language\0\u{1}priority\0\u{1}attempts\0\u{1}epoch\0\u{1}failure\0\u{1}damage\0\u{2}\u{1b}confidence\0\u{3}poor_pages\0\u{2}\u{9}printed\0\u{2}L\u{2}distribution\0\u{2}\u{a}file\0\u{3}file_pages\0\u{3}next_files\0")
 
   fileprivate class _StorageClass {
     var _job: String = String()
@@ -7894,6 +8239,9 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _poorPages: [UInt32] = []
     var _printed: Ocr_V1_PrintedJobs? = nil
     var _distribution: [UInt64] = []
+    var _file: Ocr_V1_FileSummary? = nil
+    var _filePages: UInt32? = nil
+    var _nextFiles: Data? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -7921,6 +8269,9 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _poorPages = source._poorPages
       _printed = source._printed
       _distribution = source._distribution
+      _file = source._file
+      _filePages = source._filePages
+      _nextFiles = source._nextFiles
     }
   }
 
@@ -7956,6 +8307,9 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 41: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._poorPages) }()
         case 50: try { try decoder.decodeSingularMessageField(value: &_storage._printed) }()
         case 190: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._distribution) }()
+        case 200: try { try decoder.decodeSingularMessageField(value: &_storage._file) }()
+        case 201: try { try decoder.decodeSingularUInt32Field(value: &_storage._filePages) }()
+        case 202: try { try decoder.decodeSingularBytesField(value: &_storage._nextFiles) }()
         default: break
         }
       }
@@ -8019,6 +8373,15 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
       if !_storage._distribution.isEmpty {
         try visitor.visitPackedUInt64Field(value: _storage._distribution, fieldNumber: 190)
       }
+      try { if let v = _storage._file {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 200)
+      } }()
+      try { if let v = _storage._filePages {
+        try visitor.visitSingularUInt32Field(value: v, fieldNumber: 201)
+      } }()
+      try { if let v = _storage._nextFiles {
+        try visitor.visitSingularBytesField(value: v, fieldNumber: 202)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -8045,6 +8408,9 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._poorPages != rhs_storage._poorPages {return false}
         if _storage._printed != rhs_storage._printed {return false}
         if _storage._distribution != rhs_storage._distribution {return false}
+        if _storage._file != rhs_storage._file {return false}
+        if _storage._filePages != rhs_storage._filePages {return false}
+        if _storage._nextFiles != rhs_storage._nextFiles {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -9066,7 +9432,7 @@ nonisolated extension Ocr_V1_RemoveBatchRequest: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Ocr_V1_ExportRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ExportRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}outcomes\0\u{1}partial\0\u{1}after\0\u{2}$natural\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}outcomes\0\u{1}partial\0\u{1}after\0\u{2}$natural\0\u{2}D\u{4}records\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9079,6 +9445,7 @@ nonisolated extension Ocr_V1_ExportRequest: SwiftProtobuf.Message, SwiftProtobuf
       case 3: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._after) }()
       case 40: try { try decoder.decodeSingularBoolField(value: &self.natural) }()
+      case 300: try { try decoder.decodeSingularBoolField(value: &self.records) }()
       default: break
       }
     }
@@ -9104,6 +9471,9 @@ nonisolated extension Ocr_V1_ExportRequest: SwiftProtobuf.Message, SwiftProtobuf
     if self.natural != false {
       try visitor.visitSingularBoolField(value: self.natural, fieldNumber: 40)
     }
+    if self.records != false {
+      try visitor.visitSingularBoolField(value: self.records, fieldNumber: 300)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -9113,6 +9483,7 @@ nonisolated extension Ocr_V1_ExportRequest: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.partial != rhs.partial {return false}
     if lhs._after != rhs._after {return false}
     if lhs.natural != rhs.natural {return false}
+    if lhs.records != rhs.records {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -9254,7 +9625,7 @@ nonisolated extension Ocr_V1_ExportMessage: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Ocr_V1_ExportHeader: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ExportHeader"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}counts\0\u{3}unknown_shards\0\u{1}generation\0\u{3}created_seconds\0\u{1}outputs\0\u{2}\u{f}sink\0\u{1}unsunk\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}counts\0\u{3}unknown_shards\0\u{1}generation\0\u{3}created_seconds\0\u{1}outputs\0\u{2}\u{f}sink\0\u{1}unsunk\0\u{2}W\u{4}backup\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9269,6 +9640,7 @@ nonisolated extension Ocr_V1_ExportHeader: SwiftProtobuf.Message, SwiftProtobuf.
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.outputs) }()
       case 20: try { try decoder.decodeSingularStringField(value: &self._sink) }()
       case 21: try { try decoder.decodeSingularUInt64Field(value: &self.unsunk) }()
+      case 300: try { try decoder.decodeSingularMessageField(value: &self._backup) }()
       default: break
       }
     }
@@ -9300,6 +9672,9 @@ nonisolated extension Ocr_V1_ExportHeader: SwiftProtobuf.Message, SwiftProtobuf.
     if self.unsunk != 0 {
       try visitor.visitSingularUInt64Field(value: self.unsunk, fieldNumber: 21)
     }
+    try { if let v = self._backup {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 300)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -9311,6 +9686,7 @@ nonisolated extension Ocr_V1_ExportHeader: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.outputs != rhs.outputs {return false}
     if lhs._sink != rhs._sink {return false}
     if lhs.unsunk != rhs.unsunk {return false}
+    if lhs._backup != rhs._backup {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -9318,7 +9694,7 @@ nonisolated extension Ocr_V1_ExportHeader: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Ocr_V1_ExportRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ExportRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}first_page\0\u{3}last_page\0\u{1}outcome\0\u{1}language\0\u{1}attempts\0\u{1}failure\0\u{1}result\0\u{1}node\0\u{2}\u{9}specification\0\u{3}file_pages\0\u{2}\u{9}epoch\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}first_page\0\u{3}last_page\0\u{1}outcome\0\u{1}language\0\u{1}attempts\0\u{1}failure\0\u{1}result\0\u{1}node\0\u{2}\u{9}specification\0\u{3}file_pages\0\u{2}\u{9}epoch\0\u{2}N\u{4}record\0")
 
   fileprivate class _StorageClass {
     var _job: String = String()
@@ -9335,6 +9711,7 @@ nonisolated extension Ocr_V1_ExportRow: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _specification: Ocr_V1_SpecificationMessage? = nil
     var _filePages: UInt32? = nil
     var _epoch: UInt32 = 0
+    var _record: Ocr_V1_RecordMessage? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -9359,6 +9736,7 @@ nonisolated extension Ocr_V1_ExportRow: SwiftProtobuf.Message, SwiftProtobuf._Me
       _specification = source._specification
       _filePages = source._filePages
       _epoch = source._epoch
+      _record = source._record
     }
   }
 
@@ -9391,6 +9769,7 @@ nonisolated extension Ocr_V1_ExportRow: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._specification) }()
         case 21: try { try decoder.decodeSingularUInt32Field(value: &_storage._filePages) }()
         case 30: try { try decoder.decodeSingularUInt32Field(value: &_storage._epoch) }()
+        case 300: try { try decoder.decodeSingularMessageField(value: &_storage._record) }()
         default: break
         }
       }
@@ -9445,6 +9824,9 @@ nonisolated extension Ocr_V1_ExportRow: SwiftProtobuf.Message, SwiftProtobuf._Me
       if _storage._epoch != 0 {
         try visitor.visitSingularUInt32Field(value: _storage._epoch, fieldNumber: 30)
       }
+      try { if let v = _storage._record {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 300)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -9468,6 +9850,7 @@ nonisolated extension Ocr_V1_ExportRow: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._specification != rhs_storage._specification {return false}
         if _storage._filePages != rhs_storage._filePages {return false}
         if _storage._epoch != rhs_storage._epoch {return false}
+        if _storage._record != rhs_storage._record {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -9553,7 +9936,7 @@ nonisolated extension Ocr_V1_SearchRequest: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Ocr_V1_SearchHit: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SearchHit"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{1}page\0\u{1}snippet\0\u{1}pages\0\u{1}indexing\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{1}page\0\u{1}snippet\0\u{1}pages\0\u{1}indexing\0\u{3}every_page\0\u{1}more\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9568,6 +9951,8 @@ nonisolated extension Ocr_V1_SearchHit: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 5: try { try decoder.decodeSingularStringField(value: &self.snippet) }()
       case 6: try { try decoder.decodeSingularUInt32Field(value: &self._pages) }()
       case 7: try { try decoder.decodeSingularUInt64Field(value: &self._indexing) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.everyPage) }()
+      case 9: try { try decoder.decodeSingularBoolField(value: &self.more) }()
       default: break
       }
     }
@@ -9599,6 +9984,12 @@ nonisolated extension Ocr_V1_SearchHit: SwiftProtobuf.Message, SwiftProtobuf._Me
     try { if let v = self._indexing {
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 7)
     } }()
+    if self.everyPage != false {
+      try visitor.visitSingularBoolField(value: self.everyPage, fieldNumber: 8)
+    }
+    if self.more != false {
+      try visitor.visitSingularBoolField(value: self.more, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -9610,6 +10001,8 @@ nonisolated extension Ocr_V1_SearchHit: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.snippet != rhs.snippet {return false}
     if lhs._pages != rhs._pages {return false}
     if lhs._indexing != rhs._indexing {return false}
+    if lhs.everyPage != rhs.everyPage {return false}
+    if lhs.more != rhs.more {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

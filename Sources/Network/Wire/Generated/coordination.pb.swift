@@ -1005,6 +1005,12 @@ package nonisolated struct Ocr_V1_SubmissionMessage: @unchecked Sendable {
   /// Clears the value of `sunk`. Subsequent reads from it will return its default value.
   package mutating func clearSunk() {_uniqueStorage()._sunk = nil}
 
+  /// The job comes from a backup. `sunk` may then have a whole result.
+  package var isRestored: Bool {
+    get {_storage._isRestored}
+    set {_uniqueStorage()._isRestored = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -3057,7 +3063,7 @@ nonisolated extension Ocr_V1_InventoryUpdateMessage: SwiftProtobuf.Message, Swif
 
 nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmissionMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}specification\0\u{3}file_epoch\0\u{3}is_beyond_end\0\u{1}rejection\0\u{2}\u{5}sunk\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}specification\0\u{3}file_epoch\0\u{3}is_beyond_end\0\u{1}rejection\0\u{2}\u{5}sunk\0\u{3}is_restored\0")
 
   fileprivate class _StorageClass {
     var _key: Data = Data()
@@ -3066,6 +3072,7 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
     var _isBeyondEnd: Bool = false
     var _rejection: Ocr_V1_AttemptFailureMessage? = nil
     var _sunk: Ocr_V1_CopyMessage? = nil
+    var _isRestored: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -3082,6 +3089,7 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
       _isBeyondEnd = source._isBeyondEnd
       _rejection = source._rejection
       _sunk = source._sunk
+      _isRestored = source._isRestored
     }
   }
 
@@ -3106,6 +3114,7 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
         case 4: try { try decoder.decodeSingularBoolField(value: &_storage._isBeyondEnd) }()
         case 5: try { try decoder.decodeSingularMessageField(value: &_storage._rejection) }()
         case 10: try { try decoder.decodeSingularMessageField(value: &_storage._sunk) }()
+        case 11: try { try decoder.decodeSingularBoolField(value: &_storage._isRestored) }()
         default: break
         }
       }
@@ -3136,6 +3145,9 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
       try { if let v = _storage._sunk {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
       } }()
+      if _storage._isRestored != false {
+        try visitor.visitSingularBoolField(value: _storage._isRestored, fieldNumber: 11)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3151,6 +3163,7 @@ nonisolated extension Ocr_V1_SubmissionMessage: SwiftProtobuf.Message, SwiftProt
         if _storage._isBeyondEnd != rhs_storage._isBeyondEnd {return false}
         if _storage._rejection != rhs_storage._rejection {return false}
         if _storage._sunk != rhs_storage._sunk {return false}
+        if _storage._isRestored != rhs_storage._isRestored {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -886,6 +886,16 @@ package nonisolated struct Ocr_V1_PeerListRequest: Sendable {
   /// As in JobsRequest.
   package var distribution: Bool = false
 
+  /// As in JobsRequest, but the answer is plain jobs. An older node does not know it, and lists all of its jobs.
+  package var files: Ocr_V1_FileQuery {
+    get {_files ?? Ocr_V1_FileQuery()}
+    set {_files = newValue}
+  }
+  /// Returns true if `files` has been explicitly set.
+  package var hasFiles: Bool {self._files != nil}
+  /// Clears the value of `files`. Subsequent reads from it will return its default value.
+  package mutating func clearFiles() {self._files = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -894,6 +904,7 @@ package nonisolated struct Ocr_V1_PeerListRequest: Sendable {
   fileprivate var _generation: UInt32? = nil
   fileprivate var _outcome: String? = nil
   fileprivate var _belowConfidence: Float? = nil
+  fileprivate var _files: Ocr_V1_FileQuery? = nil
 }
 
 /// The answer is as that of Admin.Export, its rows in ascending order of (source, pages, job).
@@ -943,6 +954,9 @@ package nonisolated struct Ocr_V1_PeerExportRequest: Sendable {
 
   /// As in ExportRequest. An older node does not know it, and gives its rows in the order of bytes.
   package var natural: Bool = false
+
+  /// As in ExportRequest. An older node gives rows without records.
+  package var records: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2590,7 +2604,7 @@ nonisolated extension Ocr_V1_SpoolReceipt: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Ocr_V1_PeerListRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PeerListRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}generation\0\u{1}outcome\0\u{1}limit\0\u{1}shards\0\u{1}form\0\u{1}running\0\u{4}!below_confidence\0\u{2}V\u{2}distribution\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}generation\0\u{1}outcome\0\u{1}limit\0\u{1}shards\0\u{1}form\0\u{1}running\0\u{4}!below_confidence\0\u{2}V\u{2}distribution\0\u{2}\u{a}files\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2607,6 +2621,7 @@ nonisolated extension Ocr_V1_PeerListRequest: SwiftProtobuf.Message, SwiftProtob
       case 7: try { try decoder.decodeSingularBytesField(value: &self.running) }()
       case 40: try { try decoder.decodeSingularFloatField(value: &self._belowConfidence) }()
       case 190: try { try decoder.decodeSingularBoolField(value: &self.distribution) }()
+      case 200: try { try decoder.decodeSingularMessageField(value: &self._files) }()
       default: break
       }
     }
@@ -2644,6 +2659,9 @@ nonisolated extension Ocr_V1_PeerListRequest: SwiftProtobuf.Message, SwiftProtob
     if self.distribution != false {
       try visitor.visitSingularBoolField(value: self.distribution, fieldNumber: 190)
     }
+    try { if let v = self._files {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 200)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2657,6 +2675,7 @@ nonisolated extension Ocr_V1_PeerListRequest: SwiftProtobuf.Message, SwiftProtob
     if lhs.form != rhs.form {return false}
     if lhs.running != rhs.running {return false}
     if lhs.distribution != rhs.distribution {return false}
+    if lhs._files != rhs._files {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2664,7 +2683,7 @@ nonisolated extension Ocr_V1_PeerListRequest: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Ocr_V1_PeerExportRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PeerExportRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}generation\0\u{1}outcomes\0\u{1}shards\0\u{1}after\0\u{4}\u{f}below_confidence\0\u{4}\u{a}split_files\0\u{2}\u{a}natural\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}generation\0\u{1}outcomes\0\u{1}shards\0\u{1}after\0\u{4}\u{f}below_confidence\0\u{4}\u{a}split_files\0\u{2}\u{a}natural\0\u{2}D\u{4}records\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2680,6 +2699,7 @@ nonisolated extension Ocr_V1_PeerExportRequest: SwiftProtobuf.Message, SwiftProt
       case 20: try { try decoder.decodeSingularFloatField(value: &self._belowConfidence) }()
       case 30: try { try decoder.decodeSingularBoolField(value: &self.splitFiles) }()
       case 40: try { try decoder.decodeSingularBoolField(value: &self.natural) }()
+      case 300: try { try decoder.decodeSingularBoolField(value: &self.records) }()
       default: break
       }
     }
@@ -2714,6 +2734,9 @@ nonisolated extension Ocr_V1_PeerExportRequest: SwiftProtobuf.Message, SwiftProt
     if self.natural != false {
       try visitor.visitSingularBoolField(value: self.natural, fieldNumber: 40)
     }
+    if self.records != false {
+      try visitor.visitSingularBoolField(value: self.records, fieldNumber: 300)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2726,6 +2749,7 @@ nonisolated extension Ocr_V1_PeerExportRequest: SwiftProtobuf.Message, SwiftProt
     if lhs._belowConfidence != rhs._belowConfidence {return false}
     if lhs.splitFiles != rhs.splitFiles {return false}
     if lhs.natural != rhs.natural {return false}
+    if lhs.records != rhs.records {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

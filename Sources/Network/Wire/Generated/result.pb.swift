@@ -96,6 +96,9 @@ package nonisolated struct Ocr_V1_ResultOriginMessage: Sendable {
 
   package var node: Data = Data()
 
+  /// Appended to a result by `node backup`, because another cluster does not know the node. Not part of the digest.
+  package var nodeName: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -343,7 +346,7 @@ fileprivate nonisolated let _protobuf_package = "ocr.v1"
 
 nonisolated extension Ocr_V1_ResultMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ResultMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pages\0\u{3}source_sha256\0\u{1}engine\0\u{1}models\0\u{3}profile_digest\0\u{1}node\0\u{1}milliseconds\0\u{3}file_page_count\0\u{1}reused\0\u{1}outputs\0\u{1}candidates\0\u{4}\u{9}whole_digest\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pages\0\u{3}source_sha256\0\u{1}engine\0\u{1}models\0\u{3}profile_digest\0\u{1}node\0\u{1}milliseconds\0\u{3}file_page_count\0\u{1}reused\0\u{1}outputs\0\u{1}candidates\0\u{4}\u{9}whole_digest\0\u{c}\u{1e}\u{1}")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -432,7 +435,7 @@ nonisolated extension Ocr_V1_ResultMessage: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Ocr_V1_ResultOriginMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ResultOriginMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\u{6}node\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\u{6}node\0\u{4}\u{18}node_name\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -441,6 +444,7 @@ nonisolated extension Ocr_V1_ResultOriginMessage: SwiftProtobuf.Message, SwiftPr
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 6: try { try decoder.decodeSingularBytesField(value: &self.node) }()
+      case 30: try { try decoder.decodeSingularStringField(value: &self.nodeName) }()
       default: break
       }
     }
@@ -450,11 +454,15 @@ nonisolated extension Ocr_V1_ResultOriginMessage: SwiftProtobuf.Message, SwiftPr
     if !self.node.isEmpty {
       try visitor.visitSingularBytesField(value: self.node, fieldNumber: 6)
     }
+    if !self.nodeName.isEmpty {
+      try visitor.visitSingularStringField(value: self.nodeName, fieldNumber: 30)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_ResultOriginMessage, rhs: Ocr_V1_ResultOriginMessage) -> Bool {
     if lhs.node != rhs.node {return false}
+    if lhs.nodeName != rhs.nodeName {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

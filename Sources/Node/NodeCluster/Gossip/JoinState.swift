@@ -18,7 +18,21 @@ final class JoinState: Sendable {
         var complaint: String {
             complaints.sorted { $0.key < $1.key }.map { "\($0.key): \($0.value)" }.joined(separator: "; ")
         }
+
+        /// The failure of a join that has timed out, if a seed did respond but has another key.
+        var keyFailure: OperationError? {
+            let seeds = complaints.filter { $0.value.contains(JoinState.wrongKeyText) }.keys.sorted()
+            guard !seeds.isEmpty else { return nil }
+            return OperationError(
+                "\(JoinState.wrongKeyText): this node has no key in common with "
+                    + seeds.map(\.description).joined(separator: ", "),
+                hint: "copy the key file from a member, and join again with --key FILE", kind: .incomplete,
+                code: "join-timeout")
+        }
     }
+
+    /// How `PeerFailure` words a handshake without a common key; the membership core passes on only the text.
+    private static let wrongKeyText: String = "wrong cluster key"
 
     private let state = Mutex(State())
 
@@ -91,12 +105,15 @@ final class JoinState: Sendable {
                 return state.nextWaiter
             }
             timers.asyncAfter(deadline: .now() + timeout.inSeconds) { [self] in
-                let (waiter, complaint) = state.withLock { ($0.waiters.removeValue(forKey: number), $0.complaint) }
+                let (waiter, complaint, keyFailure) = state.withLock {
+                    ($0.waiters.removeValue(forKey: number), $0.complaint, $0.keyFailure)
+                }
                 waiter?.resume(
-                    throwing: OperationError(
-                        "no seed answered within \(Int(timeout.inSeconds)) s\(complaint.isEmpty ? "" : ": ")\(complaint)",
-                        hint: "the node keeps retrying; `node doctor` tests each seed", kind: .incomplete,
-                        code: "join-timeout"))
+                    throwing: keyFailure
+                        ?? OperationError(
+                            "no seed answered within \(Int(timeout.inSeconds)) s\(complaint.isEmpty ? "" : ": ")\(complaint)",
+                            hint: "the node keeps retrying; `node doctor` tests each seed", kind: .incomplete,
+                            code: "join-timeout"))
             }
             begin()
         }
@@ -106,14 +123,15 @@ final class JoinState: Sendable {
     /// Ends a node that was started by `node join` and is still alone after that time.
     func giveUp(after timeout: Duration, _ seeds: [String]) {
         timers.asyncAfter(deadline: .now() + timeout.inSeconds) { [self] in
-            let (hasJoined, complaint) = state.withLock { ($0.hasJoined, $0.complaint) }
+            let (hasJoined, complaint, keyFailure) = state.withLock { ($0.hasJoined, $0.complaint, $0.keyFailure) }
             guard !hasJoined else { return }
             onFatal(
-                OperationError(
-                    "no seed answered within \(Int(timeout.inSeconds)) s (\(seeds.joined(separator: ", ")))\(complaint.isEmpty ? "" : ": ")\(complaint)",
-                    hint:
-                        "check that the seeds are running with the same key and that their port is open for UDP and TCP; `node doctor` tests this",
-                    kind: .incomplete))
+                keyFailure
+                    ?? OperationError(
+                        "no seed answered within \(Int(timeout.inSeconds)) s (\(seeds.joined(separator: ", ")))\(complaint.isEmpty ? "" : ": ")\(complaint)",
+                        hint:
+                            "check that the seeds are running with the same key and that their port is open for UDP and TCP; `node doctor` tests this",
+                        kind: .incomplete))
         }
     }
 }

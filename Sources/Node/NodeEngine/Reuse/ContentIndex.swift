@@ -1,4 +1,4 @@
-// Which job has the result of a content. A memory, not part of the ledger: losing it costs recognitions, nothing else.
+// Which job has the result of a content. A cache, not part of the ledger: losing it costs recognitions, nothing else.
 
 import ClusterModel
 

@@ -73,6 +73,7 @@ package final class ResultReuse: @unchecked Sendable {
     }
 
     private let surroundings: ReuseSurroundings
+    private let journal: ContentJournal?
     private let patience: Duration
     private let condition = MonotonicCondition()
     private var entries: [JobEpoch: Entry] = [:]
@@ -84,10 +85,16 @@ package final class ResultReuse: @unchecked Sendable {
     private var statistics = ReuseFigures()
     private var isStopped = false
 
-    /// - Parameter patience: how long a job waits for another one of its content that is at a worker.
-    init(_ surroundings: ReuseSurroundings, patience: Duration = .seconds(30)) {
+    /// Blocks while the journal is read.
+    ///
+    /// - Parameters:
+    ///   - journal: keeps the index of this node's results across restarts.
+    ///   - patience: how long a job waits for another one of its content that is at a worker.
+    init(_ surroundings: ReuseSurroundings, journal: ContentJournal? = nil, patience: Duration = .seconds(30)) {
         self.surroundings = surroundings
+        self.journal = journal
         self.patience = patience
+        journal?.replay { index.note($0.content, $0.job) }
     }
 
     package var figures: ReuseFigures { locked { statistics } }
@@ -191,6 +198,7 @@ package final class ResultReuse: @unchecked Sendable {
             }
             condition.broadcast()
         }
+        if let news { journal?.append(ContentNote(content: news.content, job: news.result.job)) }
         if let news, news.isOwn, let home = surroundings.home(news.content), home != surroundings.node {
             surroundings.tell(ContentNote(content: news.content, job: news.result.job), home)
         }

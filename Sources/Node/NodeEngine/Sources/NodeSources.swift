@@ -38,17 +38,22 @@ package struct NodeSources: Sendable {
         }
         let layout = options.layout
         peers = ReferencedSourcePeers(cluster: cluster)
-        resolver = SourceResolver(
+        var neighbourhood = SourceResolver.Neighbourhood(
+            replicas: { key in loop.snapshot.map { Array($0.placement.replicas(of: layout.shard(of: key))) } ?? [] },
+            name: { cluster.name(of: $0) })
+        neighbourhood.uploadHolders = {
+            Uploads.holders(of: JobKeys.key(batch: $0.batch, source: $0.source, pages: .all), loop, layout)
+        }
+        var resolver = SourceResolver(
             node: node, maximumBytes: options.workers.limits.bytes, spool: spool, peers: peers,
-            remotes: StoreSources(stores: options.stores),
-            neighbourhood: SourceResolver.Neighbourhood(
-                replicas: { key in
-                    loop.snapshot.map { Array($0.placement.replicas(of: layout.shard(of: key))) } ?? []
-                },
-                name: { cluster.name(of: $0) }))
+            remotes: StoreSources(stores: options.stores), neighbourhood: neighbourhood)
+        resolver.confinedRemotes = StoreSources(stores: options.stores, isConfined: true)
+        self.resolver = resolver
         let parts = ReuseParts(
             node: node, layout: layout, loop: loop, cluster: cluster, reader: reader, peers: peers, logger: logger)
-        let reuse = options.reusesResults ? ResultReuse(parts.surroundings(names: models)) : nil
+        let reuse =
+            options.reusesResults
+            ? ResultReuse(parts.surroundings(names: models), journal: ContentJournal(in: options.dataDirectory)) : nil
         self.reuse = reuse
         prefetcher = SourcePrefetcher(resolver, budgetBytes: options.prefetchBytes, prepare: reuse?.preparation)
         self.reader = reader
@@ -75,6 +80,11 @@ package struct NodeSources: Sendable {
         reuse?.ended(assignment, outcome)
     }
 
+    /// What stores the files of API callers.
+    package var uploads: Uploads {
+        Uploads(resolver: resolver, spool: spool, peers: peers, reader: reader, loop: loop, layout: layout)
+    }
+
     /// What answers other nodes that ask for files.
     package var answers: SourcePeerAnswers {
         SourcePeerAnswers(
@@ -93,7 +103,7 @@ package struct NodeSources: Sendable {
     /// What copies files to others before this node goes.
     package var spooling: any DrainSpooling {
         NodeSpooling(
-            reader: reader, node: node, spool: spool,
+            reader: reader, node: node, spool: spool, uploads: uploads,
             peers: peers, targets: targets,
             sender: SpoolSender(resolver, peers: peers, targets: targets, name: resolver.neighbourhoodName))
     }
@@ -105,7 +115,7 @@ package struct NodeSources: Sendable {
             isCurrent: { [layout, loop] in loop.snapshot?.syncedShards.contains(layout.shard(of: $0)) ?? false },
             holders: targets,
             lookUp: { [peers] in peers.lookUp($0, on: $1, cancellation: SourceCancellation()) })
-        return SpoolSweeper(spool: spool, needs: needs, logger: logger)
+        return SpoolSweeper(spool: spool, needs: needs, uploads: uploads, logger: logger)
     }
 
     /// Nodes that hold the record of a job and stay.
@@ -164,6 +174,7 @@ private struct NodeSpooling: DrainSpooling {
     let reader: LedgerReader
     let node: NodeID
     let spool: Spool
+    let uploads: Uploads
     let peers: ReferencedSourcePeers
     let targets: SpoolSender.Targets
     let sender: SpoolSender
@@ -189,7 +200,8 @@ private struct NodeSpooling: DrainSpooling {
         let sender = sender
         let pages = SpoolCandidates(
             reader: reader, node: node, spool: spool, targets: targets,
-            lookUp: { [peers] in peers.lookUp($0, on: $1, cancellation: cancellation) })
+            lookUp: { [peers] in peers.lookUp($0, on: $1, cancellation: cancellation) },
+            pendingUpload: { [uploads] in try uploads.pending($0) })
         DispatchQueue.global().asyncAfter(deadline: end) { cancellation.cancel() }
         return try await queue.run {
             let report = try sender.run(

@@ -18,6 +18,7 @@ final class SpoolCandidates: @unchecked Sendable {
     private let spool: Spool
     private let targets: SpoolSender.Targets
     private let lookUp: LookUp
+    private let pendingUpload: (SpooledCopy) throws -> SpoolCandidate?
     private var after: Int64 = 0
     private var hasListed = false
     private var afterNoted: JobKey?
@@ -28,10 +29,12 @@ final class SpoolCandidates: @unchecked Sendable {
 
     /// - Parameters:
     ///   - targets: the nodes that hold a job's record and stay, best first.
+    ///   - pendingUpload: see `Uploads.pending`.
     init(
         reader: LedgerReader, node: NodeID, spool: Spool, targets: @escaping SpoolSender.Targets,
-        lookUp: @escaping LookUp
+        lookUp: @escaping LookUp, pendingUpload: @escaping (SpooledCopy) throws -> SpoolCandidate? = { _ in nil }
     ) {
+        self.pendingUpload = pendingUpload
         self.reader = reader
         self.node = node
         self.spool = spool
@@ -120,6 +123,14 @@ final class SpoolCandidates: @unchecked Sendable {
         var rest = copies ?? spool.copies
         var found: [SpoolCandidate] = []
         while found.count < limit, let copy = rest.popLast() {
+            if copy.fingerprint?.isUpload == true {
+                do {
+                    if let candidate = try pendingUpload(copy) { found.append(candidate) }
+                } catch is Uploads.Unanswered {
+                    unansweredCount += 1
+                }
+                continue
+            }
             // Of a job that has ended, or that others alone know, nobody needs this node's copy.
             guard let record = try reader.record(copy.key)?.record, record.outcome == .pending,
                 record.specification.origin != node, record.specification.fingerprint == copy.fingerprint

@@ -1,6 +1,7 @@
 // Removes copies of files from the spool when nobody needs them any more: their jobs have ended, or their batch is gone.
 
 import ClusterModel
+import Coordination
 import ImageSources
 import Ledger
 import Logging
@@ -39,20 +40,26 @@ struct SpoolNeeds: Sendable {
     }
 }
 
-/// Looks through the spool at the start and then once a minute.
+/// Looks through the spool at the start and then once a minute. Restores the replicas of uploads after the members change.
 package struct SpoolSweeper: Service {
     private static let interval: Duration = .seconds(60)
 
     package let spool: Spool
     let needs: SpoolNeeds
+    let uploads: Uploads
     package let logger: Logger
 
     package func run() async {
         let queue = BlockingQueue("spool-sweep")
         await runUntilShutdown {
+            var repairedFor: [NodeID] = []
             repeat {
                 do {
-                    let count: Int = try await queue.run { try spool.sweep { try needs.need($0, $1) } }
+                    let members: [NodeID] = uploads.loop.snapshot?.placement.alive.sorted() ?? []
+                    if members != repairedFor, try await queue.run({ try uploads.repair() }) { repairedFor = members }
+                    let count: Int = try await queue.run {
+                        try spool.sweep { try $1?.isUpload == true ? uploads.need($0, $1) : needs.need($0, $1) }
+                    }
                     if count > 0 { logger.info("removed \(count) spooled files that are no longer needed") }
                 } catch {
                     logger.warning("the spool could not be scanned: \(error)")

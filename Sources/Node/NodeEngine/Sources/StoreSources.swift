@@ -7,6 +7,8 @@ import SystemSupport
 
 struct StoreSources: RemoteSources {
     let stores: RemoteStores
+    /// As in `StoreClient.file`.
+    var isConfined: Bool = false
 
     func readRemote(
         _ source: SourceReference, fingerprint: SourceFingerprint?, cancellation: SourceCancellation,
@@ -15,7 +17,7 @@ struct StoreSources: RemoteSources {
         let stores = stores
         return BlockingCall.wait(cancellation) {
             do throws(StoreError) {
-                let transfer = try stores.transfer(source, expected: fingerprint)
+                let transfer = try stores.transfer(source, expected: fingerprint, isConfined: isConfined)
                 let facts = try await transfer.open()
                 let description = SourceDescription(
                     byteCount: facts.byteCount ?? -1, modifiedNanoseconds: facts.modifiedNanoseconds, digest: nil)

@@ -77,7 +77,7 @@ extension AdminService {
     }
 
     /// Gives the batch's fallback engine the adopted pages that were still waiting for it (Coordinator+Doubtful).
-    private func admitToReader(_ jobs: [JobSpecification], of batch: Batch) async throws {
+    func admitToReader(_ jobs: [JobSpecification], of batch: Batch) async throws {
         guard let reader = batch.profile.reader else { return }
         let readable = jobs.filter { mayRead($0.language, reader) }
         guard !readable.isEmpty else { return }

@@ -35,7 +35,7 @@ extension AdminService {
             ($0.createdSeconds, $0.id) > ($1.createdSeconds, $1.id)
         }
         for batch in earlier where try agrees(batch, with: header) {
-            if try await hasRules(header.recipe.languageRules, batch) { return (batch.id.name, batch) }
+            if try await hasRules(of: header, batch) { return (batch.id.name, batch) }
         }
         // A sink may still hold the results of a batch that was removed: no name is used twice.
         let taken = Set(all.map(\.id.name))
@@ -55,21 +55,27 @@ extension AdminService {
 
     /// Whether a batch was submitted with these `--language-for` rules, as far as it records that. Its jobs keep their
     /// languages, so other rules need another batch.
-    private func hasRules(_ rules: [Data], _ batch: Batch) async throws -> Bool {
-        guard !rules.isEmpty else { return true }
+    private func hasRules(of header: Ocr_V1_SubmitHeader, _ batch: Batch) async throws -> Bool {
+        let rules: [Data] = header.recipe.languageRules
+        guard !rules.isEmpty || header.exactOptions else { return true }
         let recipes: [Ocr_V1_SubmitRecipe] = try await inventory(of: batch.id).submissions.values
             .compactMap { SubmissionCodec.recipe($0.recipe) }.filter { !$0.unspecified }
+        if header.exactOptions { return recipes.allSatisfy { $0.languageRules == rules } }
         return recipes.isEmpty || recipes.contains { $0.languageRules == rules }
     }
 
     /// Whether a submission asks for nothing that a batch has not.
     private func agrees(_ batch: Batch, with header: Ocr_V1_SubmitHeader) throws -> Bool {
         let sink = header.sink.isEmpty ? batch.sink : try sink(header, nil)
-        let language = LanguageSpecification.written(header.language) ?? header.language
+        let asked = header.language.isEmpty && header.exactOptions ? facts.defaultLanguage : header.language
+        let language = LanguageSpecification.written(asked) ?? asked
         let meant = LanguageWords.specification(language, installed: own.languages.installed()) ?? language
-        guard sink == batch.sink, header.language.isEmpty || [language, meant].contains(batch.language) else {
+        guard sink == batch.sink, asked.isEmpty || [language, meant].contains(batch.language) else {
             return false
         }
-        return try header.profile.applied(to: batch.profile) == batch.profile
+        var omitted: Profile = header.exactOptions ? facts.defaultProfile : batch.profile
+        // Further outputs do not change the text.
+        omitted.outputs = batch.profile.outputs
+        return try header.profile.applied(to: omitted) == batch.profile
     }
 }

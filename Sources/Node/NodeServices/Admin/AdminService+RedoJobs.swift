@@ -3,6 +3,7 @@
 import ClusterModel
 import GRPCCore
 import Ledger
+import NodeEngine
 import Wire
 
 extension AdminService {

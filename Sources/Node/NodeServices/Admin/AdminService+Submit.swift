@@ -5,6 +5,7 @@ import Coordination
 import Ledger
 import FoundationEssentials
 import GRPCCore
+import ImageSources
 import NodeEngine
 import NodeSupport
 import Synchronization
@@ -71,11 +72,20 @@ extension AdminService {
     ) async throws {
         var opened: (batch: Batch, header: Ocr_V1_SubmitHeader)?
         var chunkNumber: UInt64 = 0
-        for try await message in request {
+        var messages = request.makeAsyncIterator()
+        while let message = try await messages.next() {
+            if case .batch(let header) = message.restore.kind, opened == nil {
+                return try await restore(
+                    header, next: { try await messages.next()?.restore },
+                    answer: { try await call.answers.send(SubmissionAnswer(told: $0)) })
+            }
             guard !call.isComplete else { throw OperationError.badUsage("a submission continues after its end") }
             switch message.kind {
             case .header(let header):
                 guard opened == nil else { throw OperationError.badUsage("a submission has one header") }
+                if !header.recipe.hasManifest, !header.recipe.isList {
+                    try await requireAccess(to: header.recipe.sources)
+                }
                 let batch = try await open(header)
                 opened = (batch, header)
                 var progress = Ocr_V1_SubmitProgress()
@@ -95,6 +105,11 @@ extension AdminService {
                     throw OperationError.badUsage("a submission begins with a header")
                 }
                 chunkNumber += 1
+                if chunkNumber == 1, header.recipe.hasManifest || header.recipe.isList, !header.recipe.live,
+                    !header.isFromRemoteCaller
+                {
+                    try await requireAccess(to: chunk.entries.filter { !$0.hasFailure }.map(\.source))
+                }
                 let flight = try await call.pace.begin()
                 if !header.dryRun { try await requireSameProfile(batch) }
                 let submission = try await call.intake?.receive(chunk) ?? 0
@@ -111,6 +126,13 @@ extension AdminService {
         }
         // A client before 0.2 ends by closing its stream in order; one that is killed breaks the stream.
         if opened?.header.hasRecipe == false, !Task.isCancelled { call.isComplete = true }
+    }
+
+    private func requireAccess(to sources: [Data]) async throws {
+        let sample = sources.prefix(SourceAccess.sampleCount).map { SourceReference(bytes: Array($0)) }
+        let directory = facts.dataDirectory
+        // A queue of its own: a file server that hangs must hold up only this submission.
+        try await BlockingQueue("source-access").run { try SourceAccess.require(sample, dataDirectory: directory) }
     }
 
     /// Another node may have made a batch of that name at the same time: one of the two stays.
@@ -137,7 +159,7 @@ extension AdminService {
         if let complaint = own.languages.complaint(about: profile) {
             throw OperationError.refused("model-not-installed", complaint.message, hint: complaint.hint)
         }
-        try await requireReleases(for: profile)
+        try await requireReleases(for: profile, isFromRemoteCaller: header.isFromRemoteCaller)
         let wanted = header.language.isEmpty ? existing?.language ?? facts.defaultLanguage : header.language
         var language = wanted
         for text in [wanted] + header.ruleLanguages {
@@ -199,7 +221,7 @@ extension AdminService {
         var rejections: [Submission] = []
         var readings: [String: (specification: String, complaint: String?)] = [:]
         // Not asked of self for each entry, which would copy all of it.
-        let origin = facts.id
+        let origin: NodeID = header.isFromRemoteCaller ? .remoteCaller : facts.id
         for entry in entries {
             let source = SourceReference(bytes: Array(entry.source))
             let written = entry.hasLanguage && !entry.language.isEmpty ? entry.language : batch.language

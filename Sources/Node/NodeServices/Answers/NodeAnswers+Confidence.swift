@@ -13,13 +13,13 @@ extension NodeAnswers {
     /// Jobs that are looked up at once.
     private static let poorChunkCount = 50
 
-    /// The poor pages of this node's copies of some shards by batch, and whether every result has been looked at. Nil while the
+    /// The pages of this node's copies of some shards by batch, and whether every result has been looked at. Nil while the
     /// index cannot be used, as with a full disk: that is no reason not to answer.
-    package func poorPages(_ shards: ShardSet) async -> (pages: [BatchID: Int], isComplete: Bool)? {
+    func pages(_ shards: ShardSet) async -> (pages: [BatchID: PageTally], isComplete: Bool)? {
         let confidence = indexes.confidence
         return try? await ratings.run {
             let isComplete = (try? confidence.catchUp(within: Self.catchUpPatience)) ?? false
-            return (pages: try confidence.poorPages(shards: shards), isComplete: isComplete)
+            return (pages: try confidence.pages(shards: shards), isComplete: isComplete)
         }
     }
 

@@ -49,7 +49,7 @@ extension NodeAnswers {
                     }
                 }
                 for entry in page where wanted.isEmpty || wanted.contains(entry.record.outcome) {
-                    let row: Ocr_V1_ExportRow
+                    var row: Ocr_V1_ExportRow
                     if let below {
                         guard let poor = poorRow(entry, below: below) else { continue }
                         row = poor
@@ -58,6 +58,7 @@ extension NodeAnswers {
                         row = first
                     } else {
                         row = self.row(entry.record, entry.result)
+                        if request.records { row.record = BackupCodec.message(of: entry.record) }
                     }
                     if byteCount + row.weight > TransportLimits.writeAheadByteCount, !message.rows.isEmpty {
                         try await write(message)

@@ -17,6 +17,7 @@ extension NodeAnswers {
         _ request: Ocr_V1_PeerListRequest, _ write: @Sendable (Ocr_V1_JobLine) async throws -> Void
     ) async throws {
         if request.distribution { return try await write(try await distributionHere(request)) }
+        if request.hasFiles { return try await listFilesHere(request, write) }
         if request.hasBelowConfidence { return try await listPoorHere(request, write) }
         if request.outcome == Self.damagedOutcome { return try await listDamagedHere(request, write) }
         let shards = try shards(request.shards)

@@ -24,7 +24,7 @@ extension NodeAnswers {
         }
         let totals = held.totals
         // After them, too: it knows of every job that is done there.
-        let poor = await poorPages(shards)
+        let rated = await pages(shards)
         guard let snapshot = loop.snapshot else {
             throw OperationError("the node is starting", kind: .unavailable, code: "starting")
         }
@@ -48,11 +48,19 @@ extension NodeAnswers {
             batch.owed = UInt64(max(0, entry.owed - (stuck[entry.batch.id] ?? 0)))
             batch.unsunk = UInt64(unsunkCounts[entry.batch.id] ?? 0)
             batch.sinkTrouble = troubles[entry.batch.id] ?? ""
-            if let poor { batch.poorPages = UInt64(poor.pages[entry.batch.id] ?? 0) }
+            if entry.batch.improves == nil { batch.counts.files = UInt64(held.files[entry.batch.id] ?? 0) }
+            if let rated {
+                let tally = rated.pages[entry.batch.id] ?? PageTally()
+                batch.poorPages = UInt64(tally.poorCount)
+                // The index follows the ledger: at rest it must cover exactly the done jobs, and in motion be up to date.
+                if tally.resultCount == entry.counts.done || (rated.isComplete && entry.counts.pending > 0) {
+                    batch.counts.pages = UInt64(tally.pageCount)
+                }
+            }
             batch.account = Ocr_V1_AccountMessage(held.accounts[entry.batch.id] ?? BatchAccount())
             report.batchReports.append(batch)
         }
-        report.poorPagesComplete = poor?.isComplete ?? false
+        report.poorPagesComplete = rated?.isComplete ?? false
         report.primaryShards = snapshot.primaryShards.words
         report.replicaShards = snapshot.replicaShards.words
         report.syncedShards = snapshot.syncedShards.words
@@ -117,6 +125,7 @@ extension NodeAnswers {
         node.held = UInt64(snapshot.held)
         if let seconds = snapshot.secondsToDrain { node.secondsToDrain = seconds }
         if let rate = loop.jobsPerSecond { node.jobsPerSecond = rate }
+        node.pagesPerSecond = workers.pagesPerSecond()
         let steals = loop.steals.times
         node.stealAnswers = UInt64(steals.total)
         if let median = steals.quantile(0.5) { node.stealMsMedian = median.inSeconds * 1_000 }

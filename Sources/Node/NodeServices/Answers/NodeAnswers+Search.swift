@@ -10,7 +10,7 @@ import Wire
 
 extension NodeAnswers {
     private static let searchHitCount = 50
-    private static let searchHitCeiling = 10_000
+    package static let searchHitCeiling = 10_000
     /// Results that the index takes in at once while somebody waits.
     private static let indexStepCount = 1_000
     /// Between two words about an index that is being completed.
@@ -29,7 +29,8 @@ extension NodeAnswers {
             request.hasBatch
             ? try await batchID(request.batch, request.hasGeneration ? request.generation : nil) : nil
         try await completeIndex(write)
-        let limit = Self.hitCount(request.limit)
+        // The asking node wants one more than it shows, to learn whether there are more.
+        let limit = request.limit == 0 ? Self.searchHitCount : min(Int(request.limit), Self.searchHitCeiling + 1)
         let query = request.query
         let search = indexes.search
         let hits: [SearchHit]
@@ -46,7 +47,24 @@ extension NodeAnswers {
             message.page = UInt32(clamping: hit.page)
             message.pages = UInt32(clamping: hit.pageCount)
             message.snippet = hit.snippet
+            message.everyPage = true
             try await write(message)
+        }
+    }
+
+    /// A hit for each matching page of a job, of which a node before 0.2 has named only the best one.
+    func everyPage(of hit: Ocr_V1_SearchHit, _ job: Ocr_V1_JobDetail, query: String) async throws -> [Ocr_V1_SearchHit]
+    {
+        let search = indexes.search
+        let matches = try await searches.run {
+            let result = try ResultCodec.decode(Array(job.result), withOutputs: false)
+            return try search.matches(of: query, in: result.pages.map(\.text))
+        }
+        return matches.map { index, snippet in
+            var page = hit
+            page.page = (job.line.hasFirstPage ? job.line.firstPage : 1) &+ UInt32(index)
+            page.snippet = snippet
+            return page
         }
     }
 

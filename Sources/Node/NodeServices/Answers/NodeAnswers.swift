@@ -20,17 +20,19 @@ package struct WorkerFigures: Sendable {
     let prefetch: @Sendable () -> PrefetchStatistics
     package let note: WorkerNote
     package let readers: @Sendable () -> [Ocr_V1_ReaderStatus]
+    let pagesPerSecond: @Sendable () -> Double
 
     package init(
         reports: @escaping @Sendable () -> [SlotReport], slots: @escaping @Sendable () -> SlotFigures,
         prefetch: @escaping @Sendable () -> PrefetchStatistics, note: WorkerNote,
-        readers: @escaping @Sendable () -> [Ocr_V1_ReaderStatus]
+        readers: @escaping @Sendable () -> [Ocr_V1_ReaderStatus], pagesPerSecond: @escaping @Sendable () -> Double
     ) {
         self.reports = reports
         self.slots = slots
         self.prefetch = prefetch
         self.note = note
         self.readers = readers
+        self.pagesPerSecond = pagesPerSecond
     }
 }
 
@@ -136,7 +138,7 @@ extension NodeAnswers {
 
     /// The label of the node that recognised a job.
     func recogniser(of result: StoredResult?) -> String? {
-        result.flatMap { ResultCodec.node(of: $0.body) }.map(nodeName)
+        result.flatMap { ResultCodec.origin(of: $0.body) }.map { $0.name ?? nodeName($0.node) }
     }
 
     /// Everything that this machine holds.

@@ -6,6 +6,7 @@ import Coordination
 import FoundationEssentials
 import GRPCCore
 import Ledger
+import NodeEngine
 import NodeSupport
 import Transport
 import Wire
@@ -30,8 +31,11 @@ extension ClusterQuestions {
         header.header.outputs = batch.profile.outputs.map(\.rawValue)
         if let sink = batch.sink { header.header.sink = sink }
         header.header.unsunk = UInt64(survey.unsunk[batch.id] ?? 0)
+        if request.records {
+            header.header.backup = BackupCodec.message(of: batch, watches: own.loop.snapshot?.watches ?? [])
+        }
         try await response.write(header)
-        if batch.sink != nil {
+        if batch.sink != nil, !request.records {
             // What is here has no texts.
             var summary = Ocr_V1_ExportMessage()
             summary.summary.rows = 0
@@ -45,6 +49,7 @@ extension ClusterQuestions {
         part.outcomes = request.outcomes
         if request.hasAfter { part.after = request.after }
         part.natural = request.natural
+        part.records = request.records
         let pacer = LocalServer.makePacer()
         try await merged(part, chosenNodes(survey)) { row in
             var message = Ocr_V1_ExportMessage()

@@ -26,6 +26,7 @@ extension ClusterQuestions {
         }
         let survey = try await survey()
         if request.distribution { return try await response.write(try await distribution(of: batch, survey)) }
+        if request.hasFiles { return try await files(request, of: batch, survey, to: response) }
         let running = survey.runningKeys
         let limit = request.limit == 0 ? UInt64.max : request.limit
         if request.hasOutcome, request.outcome == "running" {

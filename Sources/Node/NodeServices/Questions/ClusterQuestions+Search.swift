@@ -14,7 +14,7 @@ extension ClusterQuestions {
         case hits(node: Int, [Ocr_V1_SearchHit])
     }
 
-    /// The best hits of all nodes.
+    /// The best hits of all nodes, one for each matching page; those of a file together and in page order.
     package func search(
         _ request: Ocr_V1_SearchRequest, to response: GRPCCore.RPCWriter<Ocr_V1_SearchHit>
     ) async throws {
@@ -28,21 +28,42 @@ extension ClusterQuestions {
             part.batch = batch.name
             part.generation = batch.generation
         }
-        part.limit = UInt32(limit)
+        part.limit = UInt32(limit + 1)
         let lists = try await found(part, nodes) { missing in
             var progress = Ocr_V1_SearchHit()
             progress.indexing = missing
             try await response.write(progress)
         }
         // Each list has its best first; ranks of different nodes cannot be compared.
-        var sent = 0
-        for position in 0..<(lists.map(\.count).max() ?? 0) {
-            for list in lists where position < list.count && sent < limit {
-                try await response.write(list[position])
-                sent += 1
-            }
+        let ranked = (0..<(lists.map(\.count).max() ?? 0)).flatMap { position in
+            lists.compactMap { position < $0.count ? $0[position] : nil }
         }
+        var pages: [Ocr_V1_SearchHit] = []
+        for hit in ranked where pages.count <= limit { pages += try await everyPage(of: hit, query: request.query) }
+        var hits = Self.byFile(pages.prefix(limit))
+        if pages.count > limit { hits[hits.count - 1].more = true }
+        for hit in hits { try await response.write(hit) }
         try survey.requireComplete(batch, "the search may have missed pages")
+    }
+
+    /// The hit itself, or all matching pages of its job if it comes from a node before 0.2.
+    private func everyPage(of hit: Ocr_V1_SearchHit, query: String) async throws -> [Ocr_V1_SearchHit] {
+        guard !hit.everyPage, hit.pages > 1, let key = Bits128(hex: hit.job).map(JobKey.init) else { return [hit] }
+        guard let job = try await details(of: [key], withResult: true).found[key], job.hasResult else {
+            throw OperationError(
+                "the result of job \(hit.job) is unavailable: the search may have missed pages", hint: "try again",
+                kind: .incomplete, code: "incomplete")
+        }
+        let pages = try await own.everyPage(of: hit, job, query: query)
+        return pages.isEmpty ? [hit] : pages
+    }
+
+    /// Moves the hits of each file to the place of its best one.
+    private static func byFile(_ hits: ArraySlice<Ocr_V1_SearchHit>) -> [Ocr_V1_SearchHit] {
+        let files = hits.map { FileFilter.position(source: $0.source, batch: $0.batch) }
+        let places = Dictionary(zip(files, files.indices), uniquingKeysWith: min)
+        return zip(files, hits).map { (place: places[$0] ?? 0, hit: $1) }
+            .sorted { ($0.place, $0.hit.page) < ($1.place, $1.hit.page) }.map(\.hit)
     }
 
     /// The hits of each node, in the order of the nodes.

@@ -53,6 +53,15 @@ extension ClusterQuestions {
         work.cancelled = all.reduce(0) { $0 + $1.cancelled }
         work.total = all.reduce(0) { $0 + $1.total }
         work.damaged = all.reduce(0) { $0 + $1.damaged }
+        var (files, pages) = (ReportedSum(), ReportedSum())
+        // A second pass reads files and pages that are counted with the first one.
+        for (batch, status) in zip(batches, all) where batch.improves == nil {
+            files.add(status.hasFiles ? status.files : nil)
+            pages.add(status.hasPages ? status.pages : nil)
+        }
+        if let files = files.value { work.files = files }
+        if let pages = pages.value { work.pages = pages }
+        if let rate = survey.pagesPerSecond { work.pagesPerSecond = rate }
         let reports = survey.nodes.values
         work.duplicates = reports.reduce(0) { $0 + $1.work.duplicates }
         // Each replica sees a divergence when the second result comes to it.
@@ -71,6 +80,7 @@ extension ClusterQuestions {
         work.watches = UInt64(own.watchCounts.values.reduce(0, +))
         let pending = Int(clamping: work.pending + work.running)
         let isPaused = loop.snapshot?.isClusterPaused ?? false
+        work.clusterPaused = isPaused
         if let seconds = survey.etaSeconds(pending: pending, isPaused: isPaused), survey.coversAllShards {
             work.etaSeconds = seconds
         }
@@ -139,6 +149,8 @@ extension ClusterQuestions {
         status.total = UInt64(counts.total)
         status.damaged = UInt64(survey.damaged[id] ?? 0)
         if let poor = survey.poorPages[id] { status.poorPages = UInt64(poor) }
+        if let files = survey.files[id, default: ReportedSum()].value { status.files = files }
+        if let pages = survey.pages[id, default: ReportedSum()].value { status.pages = pages }
         return status
     }
 

@@ -34,6 +34,9 @@ package struct ClusterSurvey: Sendable {
     package var damaged: [BatchID: Int] = [:]
     /// Poor pages of the chosen shards by batch; none of nodes that do not tell.
     package var poorPages: [BatchID: Int] = [:]
+    /// Files and pages of the chosen shards by batch.
+    var files: [BatchID: ReportedSum] = [:]
+    var pages: [BatchID: ReportedSum] = [:]
     /// What keeps a node from writing to the sink of a batch: "NAME: …", of the first by name.
     var sinkTroubles: [BatchID: String] = [:]
     package var now: Instant
@@ -76,6 +79,12 @@ package struct ClusterSurvey: Sendable {
     package var jobsPerSecond: Double? {
         let rates = nodes.values.compactMap { $0.node.hasJobsPerSecond ? $0.node.jobsPerSecond : nil }
         return rates.isEmpty ? nil : rates.reduce(0, +)
+    }
+
+    /// Nil unless every node that answered reports it.
+    var pagesPerSecond: Double? {
+        let rates = nodes.values.map(\.node)
+        return rates.allSatisfy(\.hasPagesPerSecond) ? rates.reduce(0) { $0 + $1.pagesPerSecond } : nil
     }
 
     package func etaSeconds(pending: Int, isPaused: Bool) -> Double? {
@@ -124,6 +133,13 @@ package struct ClusterSurvey: Sendable {
             own.cancelled = Int(clamping: report.counts.cancelled)
             own.done = Int(clamping: report.counts.done)
             counts[id, default: OutcomeCounts()] += own
+            // A node that has no such jobs has no files or pages either, whether or not it can count them.
+            if own.total > 0 {
+                files[id, default: ReportedSum()].add(report.counts.hasFiles ? report.counts.files : nil)
+            }
+            if own.done > 0 {
+                pages[id, default: ReportedSum()].add(report.counts.hasPages ? report.counts.pages : nil)
+            }
             if report.counts.damaged > 0 { damaged[id, default: 0] += Int(clamping: report.counts.damaged) }
             if report.unsunk > 0 { unsunk[id, default: 0] += Int(clamping: report.unsunk) }
             if report.hasPoorPages { poorPages[id, default: 0] += Int(clamping: report.poorPages) }
@@ -131,6 +147,16 @@ package struct ClusterSurvey: Sendable {
             running[id, default: 0] += Int(clamping: report.counts.running)
             owed[id, default: 0] += Int(clamping: report.owed)
         }
+    }
+}
+
+/// A sum that is unknown as soon as one of its terms is.
+struct ReportedSum: Hashable, Sendable {
+    private(set) var value: UInt64? = 0
+
+    mutating func add(_ term: UInt64?) {
+        guard let sum = value, let term else { return value = nil }
+        value = sum &+ term
     }
 }
 

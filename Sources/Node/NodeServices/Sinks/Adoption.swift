@@ -101,7 +101,8 @@ package struct Adoption: Sendable {
         return SourceFingerprint(byteCount: 0, modifiedNanoseconds: 0)
     }
 
-    private static func unread(_ copy: RecordCopy) -> JobSpecification? {
+    /// The job of a second pass for a result with low-confidence pages that no fallback engine has read.
+    static func unread(_ copy: RecordCopy) -> JobSpecification? {
         guard let result = copy.result.flatMap({ try? ResultCodec.decode($0.body) }), result.isDoubtful,
             result.pages.allSatisfy({ $0.notes.readings.isEmpty })
         else { return nil }

@@ -27,7 +27,9 @@ extension AdminService {
 
     /// Stores a record. Returns when the live nodes have it and, if it begins a submission, when the batch's sink is open.
     func announce(_ record: SubmissionRecord, in batch: BatchID) async throws {
-        try await announce(ClusterModel.Inventory(submissions: [record]), in: batch)
+        // An inventory forgets its oldest finished records, so due webhooks are written again with each new one.
+        let webhooks: [SubmissionRecord] = try await inventory(of: batch).submissions.values.filter(\.isDueWebhook)
+        try await announce(ClusterModel.Inventory(submissions: webhooks + [record]), in: batch)
         if record.state == .open, record.kind != .repair { try await openSink(of: batch) }
     }
 

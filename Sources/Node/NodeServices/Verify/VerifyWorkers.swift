@@ -1,5 +1,5 @@
-// The workers with which a node recognises jobs once more, for `node verify` of anybody, or makes pictures of their pages: few,
-// beside those of its queue, and there only while somebody asks.
+// Workers beside those of a node's queue, which run only while somebody asks: for `node verify`, for pictures of pages, and
+// for `POST /v1/ocr`.
 
 import ClusterModel
 import Dispatch
@@ -19,7 +19,9 @@ package final class VerifyWorkers: Sendable {
     }
 
     /// How long workers are kept that nobody asks, with the models that they have loaded.
-    private static let idleTime = DispatchTimeInterval.seconds(15)
+    private let idleTime: DispatchTimeInterval
+    /// Calls that may be under way.
+    private let callLimit: Int
     /// Images that are larger come one at a time.
     private static let prefetchBytes = 64 << 20
 
@@ -42,6 +44,21 @@ package final class VerifyWorkers: Sendable {
         self.node = node
         self.resolver = resolver
         self.product = product
+        idleTime = .seconds(15)
+        callLimit = Limits.recogniseCallCount
+    }
+
+    /// As many workers as the queue has, at the node's own CPU priority, so that the kernel runs them first. The caller
+    /// limits the calls.
+    package init(aheadOf workers: WorkerPoolConfiguration, node: NodeID, resolver: SourceResolver) {
+        var configuration = workers
+        configuration.niceness = 0
+        self.configuration = configuration
+        self.node = node
+        self.resolver = resolver
+        product = .texts
+        idleTime = .seconds(300)
+        callLimit = .max
     }
 
     /// The node's own work goes on: they are a quarter of its workers.
@@ -59,9 +76,10 @@ package final class VerifyWorkers: Sendable {
     {
         let (workers, number) = try enter()
         defer { leave() }
-        // The number tells it from the same job in another call.
+                // The number distinguishes this call from another for the same job. It is odd, because a worker treats an even
+        // attempt as the retry after a crash and uses the slower library engine.
         let assignment = Assignment(
-            key: key, epoch: 0, attempt: number, specification: specification, profile: profile)
+            key: key, epoch: 0, attempt: number &* 2 &+ 1, specification: specification, profile: profile)
         let outcome = await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
                 workers.recognise(assignment) { _, outcome in continuation.resume(returning: outcome) }
@@ -82,7 +100,7 @@ package final class VerifyWorkers: Sendable {
     private func enter() throws -> (SampleWorkers, UInt32) {
         try state.withLock { state in
             guard !state.isStopped else { throw Self.unavailable }
-            guard state.callCount < Limits.recogniseCallCount else {
+            guard state.callCount < callLimit else {
                 throw OperationError(
                     "\(state.callCount) jobs are already queued for verification", hint: "try again later", code: "busy"
                 )
@@ -108,7 +126,7 @@ package final class VerifyWorkers: Sendable {
             return state.callCount == 0 ? state.totalCount : nil
         }
         guard let last else { return }
-        stopping.asyncAfter(deadline: .now() + Self.idleTime) { [self] in
+        stopping.asyncAfter(deadline: .now() + idleTime) { [self] in
             let idle = state.withLock { state -> SampleWorkers? in
                 guard state.callCount == 0, state.totalCount == last else { return nil }
                 defer { state.workers = nil }

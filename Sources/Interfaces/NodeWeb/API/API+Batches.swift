@@ -1,0 +1,149 @@
+// The routes about batches, and search.
+
+import ClusterModel
+import Dashboard
+import GRPCCore
+import Hummingbird
+import NodeServices
+import Operations
+import Reports
+import Results
+import Wire
+
+/// A request for one page of a list.
+struct Paging {
+    let limit: Int
+    /// What the last item of the previous page was sorted by.
+    let cursor: [UInt8]?
+
+    init(_ call: Call) {
+        limit = call.integer("limit") ?? 100
+        cursor = call.text("cursor").flatMap(HexText.bytes).flatMap { $0.isEmpty ? nil : $0 }
+    }
+
+    func response(_ items: [JSONValue], next: [UInt8]?) -> Response {
+        JSONValue.object([("items", .array(items)), ("next", JSONValue(next.map(HexText.text)))]).response()
+    }
+}
+
+extension Call {
+    /// The messages of an answer. One that ends as incomplete is a 409, unless the caller has asked for a partial one.
+    func all<Message: Sendable>(of response: StreamingClientResponse<Message>) async throws -> [Message] {
+        var messages: [Message] = []
+        do {
+            for try await message in response.messages { messages.append(message) }
+        } catch  where OperationError(from: error).kind == .incomplete {
+            guard flag("partial") else {
+                throw OperationError.refused(
+                    "incomplete", OperationError(from: error).message, hint: "try again, or add partial=true")
+            }
+        }
+        return messages
+    }
+}
+
+extension API {
+    func listBatches(_ call: Call) async throws -> Response {
+        let paging = Paging(call)
+        let rest = try await admin.batches(.init()).batches.map { (key: Array($0.counts.label.utf8), batch: $0) }
+            .filter { paging.cursor?.lexicographicallyPrecedes($0.key) ?? true }
+            .sorted { $0.key.lexicographicallyPrecedes($1.key) }
+        let items: [JSONValue] = rest.prefix(paging.limit).map { _, batch in
+            let counts: Ocr_V1_BatchStatus = batch.counts
+            let jobs: JSONValue = .object([
+                ("pending", .unsigned(counts.pending + counts.running)), ("done", .unsigned(counts.done)),
+                ("failed", .unsigned(counts.failed)), ("cancelled", .unsigned(counts.cancelled)),
+            ])
+            return .object([
+                ("name", .text(counts.label)), ("created", .integer(batch.createdSeconds)),
+                ("language", .text(batch.language)),
+                ("outputs", .array(batch.outputs.map(JSONValue.text))),
+                ("sink", batch.hasSink ? .text(batch.sink) : .null),
+                ("jobs", jobs), ("counts_complete", .bool(!counts.completeness.isIncomplete)),
+            ])
+        }
+        return paging.response(items, next: rest.count > paging.limit ? rest[paging.limit - 1].key : nil)
+    }
+
+    func batchState(_ call: Call) async throws -> Response {
+        try await context.state(ofBatch: call.text("batch") ?? "", patience: .seconds(call.integer("wait") ?? 0)).json
+            .response()
+    }
+
+    func deleteBatch(_ call: Call) async throws -> Response {
+        var request = Ocr_V1_RemoveBatchRequest()
+        request.name = call.text("batch") ?? ""
+        // Nodes that are away remove their part when they return.
+        return JSONValue.object([("changed", .unsigned(try await admin.removeBatch(request).count))]).response()
+    }
+
+    /// Of a whole batch, or of some jobs.
+    func retry(batch: String? = nil, jobs: [String] = []) async throws -> Response {
+        var request = Ocr_V1_RetryRequest()
+        if let batch { request.batch = batch }
+        request.jobs = jobs
+        return try Self.changed(try await admin.retry(request))
+    }
+
+    /// Of a whole batch, or of some jobs.
+    func cancel(batch: String? = nil, jobs: [String] = []) async throws -> Response {
+        var request = Ocr_V1_CancelRequest()
+        if let batch { request.batch = batch }
+        request.jobs = jobs
+        return try Self.changed(try await admin.cancel(request))
+    }
+
+    private static func changed(_ answer: Ocr_V1_CountResponse) throws -> Response {
+        guard answer.unknownShards == 0 else {
+            throw OperationError(
+                "\(answer.count) jobs were changed, but \(answer.unknownShards) shards are unavailable",
+                hint: "repeat the request", kind: .unavailable)
+        }
+        return JSONValue.object([("changed", .unsigned(answer.count))]).response()
+    }
+
+    func export(_ call: Call) async throws -> Response {
+        let (batch, isPartial): (String, Bool) = (call.text("batch") ?? "", call.flag("partial"))
+        let format: Download.Format = call.text("format").flatMap(Download.Format.init) ?? .jsonl
+        if !isPartial {
+            let state: BatchState = try await context.state(ofBatch: batch, patience: .zero)
+            guard state.verdict == .succeeded else {
+                let unread: String = state.unreadCount.flatMap { $0 > 0 ? ", \($0) with unread pages" : nil } ?? ""
+                throw OperationError.refused(
+                    "incomplete", "the state of the batch is \(state.verdict): \(state.progress.summary)\(unread)",
+                    hint: "add partial=true to export what is there")
+            }
+        }
+        let download: Download = try await answers.download(batch, as: format, isPartial: isPartial)
+        return Delivery(connection: call.connection).response(
+            of: download, batch: batch, format: format, isPartial: isPartial)
+    }
+
+    func search(_ call: Call) async throws -> Response {
+        let paging = Paging(call)
+        let offset: Int = (paging.cursor ?? []).prefix(2).reduce(0) { $0 << 8 | Int($1) }
+        let end: Int = offset + paging.limit
+        guard offset < NodeAnswers.searchHitCeiling else {
+            throw OperationError.refused(
+                "too-many-hits", "search returns the best \(NodeAnswers.searchHitCeiling) pages",
+                hint: "narrow the query")
+        }
+        func best(_ count: Int) async throws -> [Ocr_V1_SearchHit] {
+            var request = Ocr_V1_SearchRequest()
+            (request.query, request.limit) = (call.text("q") ?? "", UInt32(count))
+            if let batch = call.text("batch") { request.batch = batch }
+            return try await admin.search(request) { try await call.all(of: $0) }.filter { !$0.hasIndexing }
+        }
+        // Hits are grouped by file, so a longer list has the same hits as a shorter one, but not in the same places.
+        let earlier = Set(offset == 0 ? [] : try await best(offset).map { "\($0.job) \($0.page)" })
+        let hits: [Ocr_V1_SearchHit] = try await best(end)
+        let items: [JSONValue] = hits.filter { !earlier.contains("\($0.job) \($0.page)") }.map { hit in
+            .object([
+                ("job", .text(hit.job)), ("batch", .text(hit.batch)), ("source", .text(SourceText.text(hit.source))),
+                ("page", hit.hasPage ? .unsigned(UInt64(hit.page)) : .null),
+                ("snippet", .text(hit.snippet.replacing("\u{2}", with: "[").replacing("\u{3}", with: "]"))),
+            ])
+        }
+        return paging.response(items, next: hits.last?.more == true ? [UInt8(end >> 8), UInt8(end & 0xFF)] : nil)
+    }
+}

@@ -1,0 +1,96 @@
+// `POST /v1/ocr`: one file, recognised by this node's own workers without a batch or a ledger.
+
+import ClusterModel
+import Hummingbird
+import NodeServices
+import Operations
+import Results
+import SystemSupport
+import Wire
+
+extension API {
+    /// Longer files would hold a connection for minutes, and their documents would take the node's memory.
+    private static let pageLimit: Int = 100
+    /// Parts of one file that are recognised at the same time.
+    private static let partConcurrency: Int = 8
+    /// In place of a batch, in job keys.
+    private static let noBatch = BatchID(name: "ocr")
+
+    func recognise(_ call: Call) async throws -> Response {
+        try requireServing()
+        var call: Call = call
+        let files: [IncomingFile] = try await incoming.receive(&call)
+        guard files.count == 1, let file = files.first else {
+            throw OperationError.badUsage("this route takes one file", hint: "upload several with POST /v1/jobs")
+        }
+        let format: DocumentFormat = call.text("format").flatMap(DocumentFormat.init) ?? .text
+        var options: [String: String] = call.options
+        options["outputs"] = (format.kind ?? .words).output.rawValue
+        let (language, profile) = try await service.localRecognition(language: call.text("language"), options: options)
+        let records: [ExportRecord] = try await records(of: file, language: language, profile: profile)
+        let acceptsPartial: Bool = call.flag("partial")
+        let bytes: [UInt8] = try await BlockingQueue("document").run {
+            let output = BufferedOutput()
+            let document = try SingleDocument(format, acceptsPartial: acceptsPartial, to: output)
+            for record in records { try document.add(record) }
+            do { try document.finish() } catch let error as OperationError where error.code == "pages-missing" {
+                throw OperationError.refused("unprocessable", error.message, hint: error.hint)
+            }
+            return output.bytes
+        }
+        return Response(bytes, type: format.mediaType)
+    }
+
+    /// The results of all pages, in order.
+    private func records(of file: IncomingFile, language: String, profile: Profile) async throws -> [ExportRecord] {
+        let first: ExportRecord = try await record(of: file, .all, language, profile)
+        guard let pageCount = first.result?.filePageCount, PageSplit.isSplit(pageCount: pageCount) else {
+            return [first]
+        }
+        guard pageCount <= Self.pageLimit else {
+            throw OperationError.refused(
+                "too-large", "the file has \(pageCount) pages, and this route takes \(Self.pageLimit)",
+                hint: "upload it with POST /v1/jobs")
+        }
+        // Merging PDFs would parse a worker's output in the node's own process.
+        if profile.outputs.contains(.pdf) {
+            return [try await record(of: file, .pages(first: 1, last: pageCount), language, profile)]
+        }
+        return try await withThrowingTaskGroup(of: ExportRecord.self) { group in
+            var records: [ExportRecord] = [first]
+            for (index, pages) in PageSplit.furtherParts(pageCount: pageCount).enumerated() {
+                if index >= Self.partConcurrency, let next = try await group.next() { records.append(next) }
+                group.addTask { try await record(of: file, pages, language, profile) }
+            }
+            for try await next in group { records.append(next) }
+            return records.sorted { $0.page ?? 1 < $1.page ?? 1 }
+        }
+    }
+
+    private func record(of file: IncomingFile, _ pages: PageRange, _ language: String, _ profile: Profile) async throws
+        -> ExportRecord
+    {
+        let key: JobKey = JobKeys.key(batch: Self.noBatch, source: file.path, pages: pages)
+        let job = JobSpecification(batch: Self.noBatch, source: file.path, pages: pages, language: language)
+        switch try await workers.work(on: job, as: key, profile: profile) {
+        case .recognised(let stored), .recognisedInPart(let stored, _):
+            return ExportRecord(
+                job: key.description, source: SourceReference(path: file.name), batch: "", page: pages.firstPage,
+                outcome: Outcome.done.name, language: language, attempts: 1, result: try ResultCodec.decode(stored.body)
+            )
+        case .failed(let failure): throw Self.error(failure, of: file)
+        case .returned: throw OperationError("the node is stopping", hint: "use another node", kind: .unavailable)
+        }
+    }
+
+    private static func error(_ failure: Failure, of file: IncomingFile) -> OperationError {
+        let message: String = failure.text.replacing(file.path.text, with: file.name)
+        return switch failure.code {
+        case .unsupportedFormat: .refused("unsupported-format", message)
+        case .tooManyBytes, .tooManyPixels, .tooManyPages: .refused("too-large", message)
+        case .languageUnavailable: .refused("language-not-installed", message, hint: "install it on this node")
+        case .undecodable, .emptyFile, .timeout, .cpuLimit: .refused("unprocessable", message)
+        default: OperationError(message, hint: "try again", kind: .unavailable, code: failure.code.name)
+        }
+    }
+}

@@ -1,0 +1,203 @@
+// Submitting over HTTP: sources that the configuration allows, and uploaded files.
+
+import ClusterModel
+import FoundationEssentials
+import HTTPTypes
+import Hummingbird
+import ImageSources
+import NodeEngine
+import NodeServices
+import NodeSupport
+import Operations
+import Results
+import Submission
+import Synchronization
+import SystemSupport
+import Wire
+
+extension API {
+    /// `POST /v1/batches`.
+    func submitSources(_ call: Call) async throws -> Response {
+        guard case .array(let items) = call["sources"] else { throw OperationError.badUsage("`sources` is required") }
+        let sources: [SourceReference] = items.map { SourceReference(text: $0.plainText) }
+        try await rules.check(sources: sources)
+        let webhook: Webhook? = try call["webhook"].map { try self.webhook(url: $0["url"], secret: $0["secret"]) }
+        let receipt = Receipt()
+        // Paths are read by this node and URLs by any, so they are two submissions to one batch.
+        for group in [sources.filter { !$0.isPath }, sources.filter(\.isPath)] where !group.isEmpty {
+            let filter = SourceFilter(api: self, receipt: receipt, named: sources, isLocal: group[0].isPath)
+            try await submit(group, call, filter, receipt)
+        }
+        if let webhook, let batch = receipt.batch { try await service.register(webhook, for: batch) }
+        return receipt.json.response(.accepted)
+    }
+
+    /// `POST /v1/jobs`.
+    func upload(_ call: Call) async throws -> Response {
+        try requireServing()
+        var call: Call = call
+        let files: [IncomingFile] = try await incoming.receive(&call)
+        defer { withExtendedLifetime(files) {} }
+        let named: [UploadFilter.Named] = try await BlockingQueue("upload").run {
+            try files.map { file in
+                let fingerprint: SourceFingerprint = try self.open(file).uploadFingerprint(name: file.path)
+                return UploadFilter.Named(
+                    file: file, source: Self.source(for: file.name, fingerprint), fingerprint: fingerprint)
+            }
+        }
+        let receipt = Receipt()
+        try await submit(files.map(\.path), call, UploadFilter(api: self, receipt: receipt, files: named), receipt)
+        return receipt.json.response(.accepted)
+    }
+
+    /// "/uploads/scan.3fa9c1d07b2e4411.png". The digits come from the content, so that no file replaces another of its name.
+    private static func source(for name: String, _ fingerprint: SourceFingerprint) -> SourceReference {
+        let digits = String(UInt64(bitPattern: fingerprint.modifiedNanoseconds), radix: 16)
+        let dot: String.Index = name.dropFirst().lastIndex(of: ".") ?? name.endIndex
+        return SourceReference(path: "/uploads/\(name[..<dot]).\(digits)\(name[dot...])")
+    }
+
+    /// Blocks.
+    func open(_ file: IncomingFile) throws -> OpenFile {
+        do throws(Failure) {
+            return try FileSource.openFile(file.path, maximumBytes: incoming.byteLimit).get()
+        } catch {
+            guard error.code == .tooManyBytes else { throw OperationError(error.text, kind: .unavailable) }
+            throw OperationError.refused("too-large", "\(file.name) has \(error.detail)")
+        }
+    }
+
+    private func submit(_ sources: [SourceReference], _ call: Call, _ filter: any SubmissionFilter, _ receipt: Receipt)
+        async throws
+    {
+        var request = SubmitRequest(
+            SourceList(sources.map(\.bytes), rules: try LanguageRules([[UInt8]]())),
+            RecognitionRequest(language: call.text("language"), options: call.options))
+        request.batch = call.text("batch") ?? receipt.batch
+        request.priority = Int32(clamping: call.integer("priority") ?? 0)
+        request.sink = call.text("sink")
+        if let sink = request.sink { try await rules.check(sink: sink) }
+        let tally: SubmissionTally = try await context.submit(request, filter: filter)
+        try tally.requireFinished(advice: "repeat the request, here or on another node")
+        receipt.add(tally)
+    }
+
+    /// `POST /v1/batches/NAME/webhooks`.
+    func addWebhook(_ call: Call) async throws -> Response {
+        let batch: String = call.text("batch") ?? ""
+        try await service.register(try webhook(url: call["url"], secret: call["secret"]), for: batch)
+        return try await context.state(ofBatch: batch, patience: .zero).json.response(.accepted)
+    }
+
+    private func webhook(url: JSONValue?, secret: JSONValue?) throws -> Webhook {
+        let webhook = Webhook(url: url?.plainText ?? "", secret: secret?.plainText ?? "")
+        try rules.check(webhook: webhook.url)
+        return webhook
+    }
+}
+
+/// What the submissions of one request came to.
+private final class Receipt: Sendable {
+    private struct State {
+        var tallies: [SubmissionTally] = []
+        var jobs: [JSONValue] = []
+        var replicas: Int = .max
+    }
+
+    private let state = Mutex(State())
+
+    var batch: String? { state.withLock { $0.tallies.first?.batch } }
+
+    func add(_ tally: SubmissionTally) {
+        state.withLock { state in
+            state.tallies.append(tally)
+            state.replicas = min(state.replicas, Int(tally.copies))
+        }
+    }
+
+    func add(_ entries: [Ocr_V1_SubmitEntry], to batch: Batch, replicas: Int = .max) {
+        state.withLock { state in
+            state.replicas = min(state.replicas, replicas)
+            for entry in entries.prefix(Limits.submissionChunkCount - state.jobs.count) {
+                let source = SourceReference(bytes: Array(entry.source))
+                let key: JobKey = JobKeys.key(batch: batch.id, source: source, pages: .all)
+                state.jobs.append(.object([("id", .text(key.description)), ("source", .text(source.text))]))
+            }
+        }
+    }
+
+    var json: JSONValue {
+        let state: State = state.withLock { $0 }
+        func sum(_ count: (SubmissionTally) -> UInt64) -> JSONValue { .unsigned(state.tallies.map(count).reduce(0, +)) }
+        return .object([
+            ("batch", JSONValue(batch)), ("new", sum(\.new)), ("changed", sum(\.changed)), ("known", sum(\.known)),
+            ("failed", sum(\.failed)), ("skipped", sum(\.skippedTotal)), ("replicas", JSONValue(state.replicas)),
+            ("jobs", .array(state.jobs)),
+        ])
+    }
+}
+
+/// Checks every file that is found under an allowed folder, since a symbolic link may lead out of it.
+private struct SourceFilter: SubmissionFilter {
+    let api: API
+    let receipt: Receipt
+    /// All sources of the request.
+    let named: [SourceReference]
+    let isLocal: Bool
+
+    func adjust(_ header: inout Ocr_V1_SubmitHeader) {
+        header.sources = named.map { Data($0.bytes) }
+        header.exactOptions = true
+        header.confine(namesLocalFiles: isLocal)
+    }
+
+    func prepare(_ entries: [Ocr_V1_SubmitEntry], batch: String) async throws -> [Ocr_V1_SubmitEntry] {
+        let allowed: [Bool] = await api.rules.allow(sources: entries.map { SourceReference(bytes: Array($0.source)) })
+        let checked: [Ocr_V1_SubmitEntry] = zip(entries, allowed).map { entry, isAllowed in
+            guard !isAllowed else { return entry }
+            // Under a name that no file has: the dashboard shows the pictures of failed jobs, too.
+            let name = SourceReference(bytes: Array(entry.source) + " (not allowed)".utf8)
+            return Ocr_V1_SubmitEntry(name, Failure(.sourceUnreadable, "it leads outside of [api] sources"))
+        }
+        receipt.add(checked, to: try await api.service.own.batch(named: batch))
+        return checked
+    }
+}
+
+/// Replicates the files of a request, and gives their entries the names that they have in the cluster.
+private struct UploadFilter: SubmissionFilter {
+    struct Named {
+        let file: IncomingFile
+        let source: SourceReference
+        let fingerprint: SourceFingerprint
+    }
+
+    let api: API
+    let receipt: Receipt
+    let files: [Named]
+
+    func adjust(_ header: inout Ocr_V1_SubmitHeader) {
+        // Not as paths, so that every node derives the same name for the batch.
+        header.sources = files.map { Data("upload:".utf8 + $0.source.bytes) }
+        header.exactOptions = true
+        header.confine()
+    }
+
+    func prepare(_ entries: [Ocr_V1_SubmitEntry], batch name: String) async throws -> [Ocr_V1_SubmitEntry] {
+        let batch: Batch = try await api.service.own.batch(named: name)
+        return try await BlockingQueue("upload").run {
+            try entries.map { found in
+                guard let named = files.first(where: { $0.file.path.bytes.elementsEqual(found.source) }) else {
+                    throw OperationError(
+                        "an uploaded file has disappeared", hint: "repeat the request", kind: .unavailable)
+                }
+                let replicas: Int = try api.uploads.store(
+                    try api.open(named.file), as: named.source, named.fingerprint, in: batch)
+                let entry = Ocr_V1_SubmitEntry(
+                    SourceEntry(source: named.source, language: nil, priority: nil, fingerprint: named.fingerprint))
+                receipt.add([entry], to: batch, replicas: replicas)
+                return entry
+            }
+        }
+    }
+}

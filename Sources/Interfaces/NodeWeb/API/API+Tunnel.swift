@@ -1,0 +1,159 @@
+// The node's side of `--server` (docs/internals/protocol.md#remote-commands): passes calls on to the admin socket, as far as
+// the caller's role and `[api]` allow them, and stores the files that the command line uploads.
+
+import ClusterModel
+import Dashboard
+import FoundationEssentials
+import GRPCCore
+import HTTPTypes
+import Hummingbird
+import ImageSources
+import NIOCore
+import NodeEngine
+import NodeServices
+import NodeSupport
+import Operations
+import SwiftProtobuf
+import Synchronization
+import SystemSupport
+import Wire
+
+extension API {
+    /// The calls that may come over HTTP. Keys, joins and watches need a shell on a member.
+    private static let methods: [String: Role] = [
+        "Ping": .reading, "Status": .reading, "Wait": .reading, "Jobs": .reading, "Show": .reading, "Batches": .reading,
+        "Export": .reading, "Search": .reading, "Watches": .reading, "Submit": .operating, "Retry": .operating,
+        "Cancel": .operating, "Relabel": .operating, "RemoveBatch": .operating, "Pause": .operating,
+        "Resume": .operating, "Drain": .operating,
+        "DrainGroup": .operating,
+    ]
+    /// Above a chunk of a submission.
+    private static let requestByteLimit: Int = 4 << 20
+
+    func tunnel(_ call: Call) async throws -> Response {
+        let method: String = call.text("method") ?? ""
+        guard let role = Self.methods[method] else {
+            throw OperationError.refused(
+                "forbidden", "this command cannot use --server", hint: "run it on a node's machine")
+        }
+        if role == .operating { try Self.requireOperator(call.role) }
+        // The seat of the request ends with its header, and this one with its body.
+        let seat: Seats.Seat = try queries.take()
+        let body = ResponseBody { writer in
+            defer { withExtendedLifetime(seat) {} }
+            let frames = Conduit<ByteBuffer>(limit: 4)
+            let tasks = [Task { await relay(method, call.request.body, to: frames) }, Task { await frames.beat() }]
+            defer {
+                for task in tasks { task.cancel() }
+                frames.close()
+            }
+            let stream: AsyncThrowingStream<ByteBuffer, any Error> = frames.stream
+            let pieces = AsyncThrowingStream { try await stream.first { _ in true }.map { Array(buffer: $0) } }
+            try await Delivery(connection: call.connection).body(of: Download(pieces: pieces)).write(writer)
+        }
+        var headers: HTTPFields = [.contentType: "application/octet-stream"]
+        // Tells nginx to pass each frame on at once.
+        if let name = HTTPField.Name("X-Accel-Buffering") { headers[name] = "no" }
+        return Response(status: .ok, headers: headers, body: body)
+    }
+
+    private func relay(_ method: String, _ body: RequestBody, to frames: Conduit<ByteBuffer>) async {
+        let refusal = Mutex<OperationError?>(nil)
+        let request = StreamingClientRequest<[UInt8]> { writer in
+            do {
+                var reader = TunnelReader(byteLimit: Self.requestByteLimit)
+                for try await piece in body {
+                    for case .message(let bytes) in try reader.frames(after: piece) {
+                        try await writer.write(method == "Submit" ? try await checked(submission: bytes) : bytes)
+                    }
+                }
+                guard reader.isBetweenFrames else { throw OperationError.badUsage("the request is truncated") }
+            } catch let error as OperationError {
+                refusal.withLock { $0 = error }
+                throw error
+            }
+        }
+        var failure: OperationError?
+        do {
+            try await client.bidirectionalStreaming(
+                request: request, descriptor: MethodDescriptor(service: Ocr_V1_Admin.descriptor, method: method),
+                serializer: OpaqueMessages(), deserializer: OpaqueMessages(), options: .defaults
+            ) { response in
+                for try await message in response.messages { try await frames.send(TunnelFrame.message(message).bytes) }
+            }
+        } catch {
+            failure = OperationError(from: error)
+        }
+        try? await frames.send(TunnelFrame.end(refusal.withLock { $0 } ?? failure).bytes)
+        frames.finish(.success(()))
+    }
+
+    /// A message of a submission, with its paths marked as uploads. Throws if it names what callers may not.
+    private func checked(submission bytes: [UInt8]) async throws -> [UInt8] {
+        guard let given = try? Ocr_V1_SubmitMessage(serializedBytes: bytes) else {
+            throw OperationError.badUsage("the submission is malformed")
+        }
+        func urls(_ sources: [Data]) -> [SourceReference] {
+            sources.map { SourceReference(bytes: Array($0)) }.filter { $0.remoteScheme != nil }
+        }
+        // A new message, so that nothing passes that is not checked here, such as a block of a backup.
+        var message = Ocr_V1_SubmitMessage()
+        message.kind = given.kind
+        switch given.kind {
+        case .header(var header):
+            try await rules.check(sources: urls(header.recipe.sources))
+            if !header.sink.isEmpty { try await rules.check(sink: header.sink) }
+            header.confine()
+            message.header = header
+        case .chunk(let chunk): try await rules.check(sources: urls(chunk.entries.map(\.source)))
+        case .end, nil: break
+        }
+        return try message.serializedBytes()
+    }
+
+    private func upload(namedBy call: Call) async throws -> (Batch, SourceReference, SourceFingerprint) {
+        let source = SourceReference(text: call.text("source") ?? "")
+        let fingerprint = SourceFingerprint(
+            byteCount: Int64(call.integer("bytes") ?? 0), modifiedNanoseconds: Int64(call.integer("fingerprint") ?? 0))
+        guard source.isPath, source.bytes.count <= Limits.sourceByteCount, fingerprint.isUpload else {
+            throw OperationError.badUsage("the request does not name an upload")
+        }
+        guard fingerprint.byteCount <= incoming.byteLimit else {
+            throw OperationError.refused(
+                "too-large", "\(fingerprint.byteCount) bytes, more than \(incoming.byteLimit) ([limits] max_bytes)")
+        }
+        return (try await service.own.batch(named: call.text("batch") ?? ""), source, fingerprint)
+    }
+
+    /// "done" if the batch has recognised every page of this very file, so that nobody will need its bytes.
+    func uploadState(_ call: Call) async throws -> Response {
+        let (batch, source, fingerprint) = try await upload(namedBy: call)
+        let file: FileJobs? = try await service.file(source, in: batch)
+        let isDone: Bool =
+            file?.outcome == .done && file?.jobs.first?.fingerprint == fingerprint
+            && file?.jobs.contains(where: \.line.hasUnreadPages) == false
+        return Response(Array((isDone ? "done" : "wanted").utf8), type: "text/plain")
+    }
+
+    func storeUpload(_ call: Call) async throws -> Response {
+        try requireServing()
+        let (batch, source, fingerprint) = try await upload(namedBy: call)
+        var call: Call = call
+        let files: [IncomingFile] = try await incoming.receive(&call)
+        try await BlockingQueue("upload").run {
+            let file: OpenFile = try open(files[0])
+            guard try file.uploadFingerprint(name: source) == fingerprint else {
+                throw OperationError.refused("source-changed", "\(source.text) changed while it was uploaded")
+            }
+            _ = try uploads.store(file, as: source, fingerprint, in: batch)
+        }
+        return Response(Array("stored".utf8), type: "text/plain")
+    }
+}
+
+/// Passes encoded messages through.
+private struct OpaqueMessages: MessageSerializer, MessageDeserializer {
+    func serialize<Bytes: GRPCContiguousBytes>(_ message: [UInt8]) -> Bytes { Bytes(message) }
+
+    func deserialize<Bytes: GRPCContiguousBytes>(_ bytes: Bytes) -> [UInt8] { bytes.withUnsafeBytes { Array($0) } }
+}

@@ -1,0 +1,114 @@
+// The HTTP API of a node (docs/guides/api.md): finds a request's route, checks the caller and the arguments, and turns
+// errors into problem documents.
+
+import ClusterModel
+import Dashboard
+import GRPCCore
+import HTTPTypes
+import Hummingbird
+import NIOCore
+import NodeCluster
+import NodeEngine
+import NodeServices
+import NodeSupport
+import Operations
+import Results
+import SystemSupport
+import Wire
+import WorkerPool
+
+/// What the handlers of all routes share.
+struct API: ProgramInterface {
+    let service: AdminService
+    let context: OperationContext
+    let rules: CallerRules
+    let client: GRPCClient<NodeTransport>
+    let answers: AdminAnswers
+    let uploads: Uploads
+    let incoming: IncomingFiles
+    let workers: VerifyWorkers
+
+    // Together they leave some of the server's 256 connections to the dashboard and the probes.
+    /// Requests with files, and submissions.
+    let transfers = Seats(96, of: "uploads and recognitions")
+    /// Long polls, lists and remote commands.
+    let queries = Seats(112, of: "queries")
+    /// Each is a child process.
+    let documents = Seats(16, of: "document downloads")
+
+    private static let readinessTimeout: Duration = .seconds(1)
+
+    init(
+        _ node: FrontEndParts, rules: CallerRules, context: OperationContext, client: GRPCClient<NodeTransport>,
+        answers: AdminAnswers
+    ) async throws {
+        (service, self.rules, self.context, self.client, self.answers) = (node.service, rules, context, client, answers)
+        uploads = node.engine.sources.uploads
+        incoming = try await IncomingFiles(in: node.options.dataDirectory, byteLimit: node.options.workers.limits.bytes)
+        workers = VerifyWorkers(
+            aheadOf: node.options.workers, node: node.engine.facts.id, resolver: node.engine.sources.resolver)
+    }
+
+    var admin: AdminClient { AdminClient(wrapping: client) }
+
+    /// Ends the recognitions in progress, and refuses later ones.
+    func stopWorkers() async { await BlockingQueue("stop-api").run { [workers] in workers.stop() } }
+
+    func respond(to request: Request, as role: Role, over connection: any Channel) async -> Response {
+        let segments: [Substring] = request.uri.path.split(separator: "/", omittingEmptySubsequences: false)
+        let matches = Route.all.compactMap { route in route.match(segments).map { (route: route, path: $0) } }
+        guard let (route, path) = matches.first(where: { $0.route.method == request.method }) else {
+            var response: Response = OperationError.notFound("there is no such route", hint: "see /openapi.json")
+                .problem
+            if !matches.isEmpty {
+                let allowed: String = matches.map(\.route.method.rawValue).joined(separator: ", ")
+                response = OperationError.refused("method-not-allowed", "this route takes \(allowed)").problem
+                response.headers[.allow] = allowed
+            }
+            return request.method == .head ? response.createHeadResponse() : response
+        }
+        do {
+            if route.role == .operating { try Self.requireOperator(role) }
+            let seat: Seats.Seat? = try seats(for: route)?.take()
+            defer { withExtendedLifetime(seat) {} }
+            return try await route.handle(self, Call(request, route, path: path, role: role, connection: connection))
+        } catch {
+            return OperationError(from: error).problem
+        }
+    }
+
+    private func seats(for route: Route) -> Seats? {
+        switch route.body {
+        case .none: route.role == nil ? nil : queries
+        case .json, .files: transfers
+        }
+    }
+
+    static func requireOperator(_ role: Role) throws(OperationError) {
+        guard role == .operating else {
+            throw .refused("forbidden", "your token is read-only", hint: "`node http-token` prints the operator token")
+        }
+    }
+
+    var healthy: Response { JSONValue.object([("status", .text("ok"))]).response() }
+
+    func readiness() async throws -> Response {
+        try requireServing()
+        guard service.loop.failing == nil else { throw Self.notReady("its ledger cannot be written") }
+        guard service.cluster.value?.joinTrouble == nil else { throw Self.notReady("it has not joined its cluster") }
+        var options = CallOptions.defaults
+        options.timeout = Self.readinessTimeout
+        guard (try? await admin.ping(.init(), options: options)) != nil else { throw Self.notReady("it is starting") }
+        return healthy
+    }
+
+    /// Throws on a node that is leaving, which takes no new files.
+    func requireServing() throws(OperationError) {
+        if service.departure.isUnderWay { throw Self.notReady("it is draining or stopping") }
+    }
+
+    private static func notReady(_ reason: String) -> OperationError {
+        OperationError(
+            "the node is not ready: \(reason)", hint: "use another node", kind: .unavailable, code: "not-ready")
+    }
+}

@@ -1,0 +1,164 @@
+// The files of requests, on disk while their requests last, so that memory does not grow with their size or number.
+
+import ClusterModel
+import Dispatch
+import Glibc
+import HTTPTypes
+import Hummingbird
+import NIOCore
+import NodeSupport
+import Synchronization
+import SystemPackage
+import SystemSupport
+
+/// A file that a caller has sent. Deleted with its last reference.
+final class IncomingFile: Sendable {
+    /// Characters of a name.
+    static let nameLength: Int = 255
+
+    /// Never used twice in a process: fetched files are shared by their paths.
+    let path: SourceReference
+    /// What the caller calls it, without folders and control characters.
+    let name: String
+    private let state: Mutex<(descriptor: SystemPackage.FileDescriptor?, room: [Seats.Seat])>
+
+    fileprivate init(path: String, name: String?) throws(Errno) {
+        self.path = SourceReference(path: path)
+        let last = name?.unicodeScalars.split { $0 == "/" || $0 == "\\" }.last?.filter {
+            $0.value >= 0x20 && $0.value != 0x7F
+        }
+        let plain = String(String.UnicodeScalarView((last.map(Array.init) ?? []).suffix(Self.nameLength)))
+        self.name = plain.allSatisfy { $0 == "." } ? "upload" : plain
+        let descriptor = try SystemPackage.FileDescriptor.open(
+            bytes: self.path.bytes, .writeOnly, options: [.create, .exclusiveCreate], permissions: 0o600)
+        state = Mutex((descriptor, []))
+    }
+
+    deinit {
+        close()
+        DispatchQueue.global().async { [path] in _ = CPath.with(path.bytes) { unlink($0) } }
+    }
+
+    var isEmpty: Bool { state.withLock { $0.room.isEmpty } }
+
+    fileprivate func append(_ bytes: [UInt8], room: Seats.Seat) throws(Errno) {
+        try state.withLock { state throws(Errno) in
+            state.room.append(room)
+            try state.descriptor?.write(all: bytes)
+        }
+    }
+
+    fileprivate func close() { state.withLock { $0.descriptor.take() }?.release() }
+}
+
+/// The folder `incoming` of the data directory.
+final class IncomingFiles: Sendable {
+    /// Of the body of one request.
+    let byteLimit: Int
+    private let folder: String
+    private let room: Seats
+    private let count = Atomic<UInt64>(0)
+
+    /// What a form may have besides its files.
+    private static let formByteCount: Int = 1 << 20
+    private static let fieldByteLimit: Int = 16 << 10
+    private static let partLimit: Int = Limits.submissionChunkCount
+    /// Of all requests together, unless two files of the largest size need more.
+    private static let totalByteLimit: Int = 2 << 30
+    /// Stays free for the ledger.
+    private static let reservedByteCount: UInt64 = 256 << 20
+    private static let hint: String = "the limit is [limits] max_bytes"
+
+    /// Creates the folder, and removes what an earlier process has left in it.
+    init(in dataDirectory: String, byteLimit: Int) async throws {
+        self.byteLimit = byteLimit
+        folder = dataDirectory + "/incoming"
+        room = Seats(max(Self.totalByteLimit, 2 * byteLimit), of: "bytes of uploads")
+        try await BlockingQueue("incoming").run { [folder] in
+            do throws(Errno) {
+                try Files.makeFolder(folder, permissions: 0o700)
+                for name in try Files.names(in: folder) { unlink("\(folder)/\(name)") }
+            } catch {
+                throw OperationError(
+                    "\(folder) cannot be used: \(error)", hint: "check its owner", kind: .configuration)
+            }
+        }
+    }
+
+    /// Stores the files of a request, and adds the other fields of a form to its arguments. None of the files is empty.
+    func receive(_ call: inout Call) async throws -> [IncomingFile] {
+        var form: MultipartReader? = try MultipartReader(contentType: call.request.headers[.contentType] ?? "")
+        let limit: Int = byteLimit + (form == nil ? 0 : Self.formByteCount)
+        // Only a trial: room is taken as the bytes arrive.
+        if let announced = call.bodyByteCount, announced <= limit { _ = try room.take(announced) }
+        try call.admitBody(upTo: limit, hint: Self.hint)
+        let reception = Reception(self)
+        if form == nil { try await reception.take([.part(field: "", fileName: call.text("name") ?? "")]) }
+        var received: Int = 0
+        for try await piece in call.request.body {
+            received += piece.readableBytes
+            guard received <= limit else { throw Call.tooLarge(limit, hint: Self.hint) }
+            try await reception.take(try form?.events(after: piece.readableBytesView) ?? [.bytes(Array(buffer: piece))])
+        }
+        try form?.finish()
+        let (files, fields) = reception.parts.withLock { ($0.files, $0.fields) }
+        files.last?.close()
+        try call.add(fields)
+        guard !files.isEmpty else {
+            throw OperationError.badUsage("the form has no file", hint: "curl: -F file=@scan.png")
+        }
+        if let empty = files.first(where: \.isEmpty) {
+            throw OperationError.refused("unprocessable", "the file \(empty.name) is empty")
+        }
+        return files
+    }
+
+    /// The parts of one request.
+    private final class Reception: Sendable {
+        struct Parts {
+            var files: [IncomingFile] = []
+            var fields: [(String, [UInt8])] = []
+            var isInFile: Bool = false
+        }
+
+        let parts = Mutex(Parts())
+        private let owner: IncomingFiles
+        private let disk = BlockingQueue("incoming")
+
+        init(_ owner: IncomingFiles) { self.owner = owner }
+
+        func take(_ events: [MultipartReader.Event]) async throws {
+            try await disk.run { [self] in
+                do {
+                    for event in events { try parts.withLock { try take(event, &$0) } }
+                } catch let error as Errno {
+                    throw OperationError(
+                        "the file cannot be stored: \(error)", hint: "use another node", kind: .unavailable)
+                }
+            }
+        }
+
+        private func take(_ event: MultipartReader.Event, _ parts: inout Parts) throws {
+            switch event {
+            case .part(let field, let fileName):
+                guard parts.files.count + parts.fields.count < partLimit else {
+                    throw OperationError.refused("too-large", "a form has at most \(partLimit) parts")
+                }
+                parts.files.last?.close()
+                parts.isInFile = fileName != nil || field == "file"
+                guard parts.isInFile else { return parts.fields.append((field, [])) }
+                let number: UInt64 = owner.count.add(1, ordering: .relaxed).newValue
+                parts.files.append(try IncomingFile(path: "\(owner.folder)/\(number)", name: fileName))
+            case .bytes(let bytes) where bytes.isEmpty: return
+            case .bytes(let bytes) where parts.isInFile:
+                guard DiskSpace(below: owner.folder)?.free ?? .max > reservedByteCount else { throw Errno.noSpace }
+                try parts.files.last?.append(bytes, room: try owner.room.take(bytes.count))
+            case .bytes(let bytes):
+                parts.fields[parts.fields.count - 1].1 += bytes
+                guard parts.fields[parts.fields.count - 1].1.count <= fieldByteLimit else {
+                    throw OperationError.refused("too-large", "a form field has at most \(fieldByteLimit) bytes")
+                }
+            }
+        }
+    }
+}

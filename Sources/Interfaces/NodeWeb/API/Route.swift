@@ -1,0 +1,168 @@
+// What the API knows of each of its routes, and the checked arguments of one request.
+
+import ClusterModel
+import Dashboard
+import FoundationEssentials
+import HTTPTypes
+import Hummingbird
+import NIOCore
+import NIOHTTPTypes
+import ObjectStorage
+import Results
+
+/// A row of `Route.all`.
+struct Route: Sendable {
+    /// What a request carries.
+    enum Body: Sendable {
+        case none
+        /// A JSON object, whose members are arguments.
+        case json([Schema.Field])
+        /// One file, or a multipart form whose other fields are parameters.
+        case files
+    }
+
+    /// What a successful response carries.
+    enum Reply: Sendable {
+        case json(Schema, status: Int = 200)
+        case media([String])
+    }
+
+    let method: HTTPRequest.Method
+    /// With "{name}" for a parameter.
+    let path: String
+    /// The operation's id in the OpenAPI document; nil leaves the route out of it.
+    let name: String?
+    let summary: String
+    /// Who may call it; nil for anyone.
+    let role: Role?
+    var parameters: [Schema.Field] = []
+    var body: Body = .none
+    let reply: Reply
+    let handle: @Sendable (API, Call) async throws -> Response
+
+    /// The parameters in a request's path; nil if the path is another route's.
+    func match(_ segments: [Substring]) -> [(String, [UInt8])]? {
+        let pattern: [Substring] = path.split(separator: "/", omittingEmptySubsequences: false)
+        guard pattern.count == segments.count else { return nil }
+        var found: [(String, [UInt8])] = []
+        for (expected, given) in zip(pattern, segments) where expected != given {
+            guard expected.hasPrefix("{"), !given.isEmpty else { return nil }
+            found.append((String(expected.dropFirst().dropLast()), PercentEncoding.decode(given.utf8)))
+        }
+        return found
+    }
+}
+
+/// A request whose arguments have the shapes that its route declares.
+struct Call: Sendable {
+    let request: Request
+    let role: Role
+    let connection: any Channel
+    private let route: Route
+    private var arguments: [(String, JSONValue)] = []
+
+    /// Above 1,000 sources of ordinary length.
+    private static let jsonByteLimit: Int = 1 << 20
+
+    init(_ request: Request, _ route: Route, path: [(String, [UInt8])], role: Role, connection: any Channel)
+        async throws
+    {
+        (self.request, self.route, self.role, self.connection) = (request, route, role, connection)
+        let query: [(String, [UInt8])] = (request.uri.query ?? "").split(separator: "&").map { pair in
+            let bytes: [UInt8] = pair.utf8.map { $0 == UInt8(ascii: "+") ? 0x20 : $0 }
+            let name = bytes.prefix { $0 != UInt8(ascii: "=") }
+            return (
+                String(decoding: PercentEncoding.decode(name), as: UTF8.self),
+                PercentEncoding.decode(bytes.dropFirst(name.count + 1))
+            )
+        }
+        try add(path + query)
+        guard case .json(let fields) = route.body else { return }
+        let body: JSONValue = try await json()
+        try Schema.object(fields).check(body)
+        if case .object(let members) = body { arguments += members }
+    }
+
+    /// Adds parameters from the URL or from a form.
+    mutating func add(_ parameters: [(String, [UInt8])]) throws(OperationError) {
+        for (name, bytes) in parameters {
+            guard let text = String(validating: bytes, as: UTF8.self) else {
+                throw .badUsage("a parameter is not UTF-8")
+            }
+            arguments.append((name, route.parameters.first { $0.name == name }?.schema.value(of: text) ?? .text(text)))
+        }
+        try Schema.object(route.parameters).check(.object(arguments))
+    }
+
+    private func json() async throws -> JSONValue {
+        try admitBody(upTo: Self.jsonByteLimit, hint: "send fewer sources per request")
+        let bytes: ByteBuffer
+        do {
+            bytes = try await request.body.collect(upTo: Self.jsonByteLimit)
+        } catch is NIOTooManyBytesError {
+            throw Self.tooLarge(Self.jsonByteLimit, hint: "send fewer sources per request")
+        }
+        do { return try JSONDecoder().decode(JSONValue.self, from: Data(bytes.readableBytesView)) } catch {
+            throw OperationError.badUsage("the body is not JSON", hint: "files are uploaded with POST /v1/jobs")
+        }
+    }
+
+    /// The announced size of the body.
+    var bodyByteCount: Int? { request.headers[.contentLength].map { Int($0) ?? .max } }
+
+    /// Refuses a body that is announced as too large, and otherwise tells a client that waits for it to send the body.
+    func admitBody(upTo limit: Int, hint: String) throws(OperationError) {
+        guard bodyByteCount ?? 0 <= limit else { throw Self.tooLarge(limit, hint: hint) }
+        guard request.headers[.expect]?.lowercased() == "100-continue" else { return }
+        connection.writeAndFlush(HTTPResponsePart.head(HTTPResponse(status: .continue)), promise: nil)
+    }
+
+    static func tooLarge(_ limit: Int, hint: String) -> OperationError {
+        .refused("too-large", "the body is larger than \(limit) bytes", hint: hint)
+    }
+
+    subscript(name: String) -> JSONValue? { arguments.first { $0.0 == name }?.1 }
+
+    func text(_ name: String) -> String? { self[name]?.plainText }
+
+    func integer(_ name: String) -> Int? { text(name).flatMap { Int($0) } }
+
+    func flag(_ name: String) -> Bool { text(name) == "true" }
+
+    /// The recognition options that the caller has set.
+    var options: [String: String] {
+        Dictionary(Profile.options.compactMap { option in text(option.name).map { (option.name, $0) } }) { first, _ in
+            first
+        }
+    }
+}
+
+extension JSONValue {
+    /// A scalar, or a list of scalars, as `Profile.options` writes it.
+    var plainText: String {
+        switch self {
+        case .text(let text): text
+        case .array(let items): items.map(\.plainText).joined(separator: ",")
+        default: line
+        }
+    }
+
+    /// A member of an object.
+    subscript(name: String) -> JSONValue? {
+        guard case .object(let members) = self else { return nil }
+        return members.first { $0.0 == name }?.1
+    }
+
+    func response(_ status: HTTPResponse.Status = .ok) -> Response {
+        var bytes: [UInt8] = []
+        write(to: &bytes)
+        return Response(bytes + [0x0A], type: "application/json", status: status)
+    }
+}
+
+extension Response {
+    init(_ bytes: [UInt8], type: String, status: HTTPResponse.Status = .ok) {
+        self.init(
+            status: status, headers: [.contentType: type], body: ResponseBody(byteBuffer: ByteBuffer(bytes: bytes)))
+    }
+}

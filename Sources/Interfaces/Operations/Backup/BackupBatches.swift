@@ -1,0 +1,69 @@
+// What backup and restore share: which batches are meant, in which order, and how each is reported.
+
+import ClusterModel
+import Results
+import Wire
+
+/// One batch that was backed up or restored.
+package struct BackupSummary: Sendable {
+    package let name: String
+    package let counts: Ocr_V1_BackupBatchEnd
+    /// Where its texts are; they are not part of a backup. Nil where they stay in the cluster.
+    package let sink: String?
+    /// What is missing; empty if nothing is.
+    package var problems: [String]
+
+    init(_ header: Ocr_V1_BackupBatch, _ counts: Ocr_V1_BackupBatchEnd) {
+        name = header.batch.name
+        self.counts = counts
+        sink = header.batch.hasSink ? header.batch.sink : nil
+        problems = header.problem.isEmpty ? [] : ["the backup may lack jobs: \(header.problem)"]
+    }
+
+    /// "71 of 78 done, 7 failed".
+    package var text: String {
+        ExportSummary.text(
+            done: counts.done, failed: counts.failed, cancelled: counts.cancelled, pending: counts.pending)
+    }
+}
+
+extension Ocr_V1_BackupBatchEnd {
+    package var total: UInt64 { pending + done + failed + cancelled }
+}
+
+/// Chooses among the batches of a cluster or a backup.
+enum BatchSelection {
+    /// The named batches with their second passes, each pass after the batch that it improves.
+    ///
+    /// - Parameters:
+    ///   - names: empty for all.
+    ///   - place: "the cluster" or a file, for errors.
+    ///   - identity: the name of a batch, and that of the one it improves.
+    static func ordered<Item>(
+        _ all: [Item], named names: [String], in place: String, identity: (Item) -> (name: String, improves: String?)
+    ) throws(OperationError) -> [Item] {
+        let known = Set(all.map { identity($0).name })
+        func isFirstPass(_ item: Item) -> Bool { identity(item).improves.map { !known.contains($0) } ?? true }
+        for name in names {
+            guard let item = all.first(where: { identity($0).name == name }) else {
+                throw .notFound("\(place) has no batch \(HumanText.printable(name))")
+            }
+            if let first = identity(item).improves, !isFirstPass(item), !names.contains(first) {
+                throw .badUsage(
+                    "\(HumanText.printable(name)) is a second pass",
+                    hint: "use --batch \(HumanText.printable(first)), which includes it")
+            }
+        }
+        var level: [Item] = all.filter { isFirstPass($0) && (names.isEmpty || names.contains(identity($0).name)) }
+        var rest: [Item] = all.filter { !isFirstPass($0) }
+        var chosen: [Item] = []
+        while !level.isEmpty {
+            chosen += level
+            let firsts = Set(level.map { identity($0).name })
+            func follows(_ item: Item) -> Bool { identity(item).improves.map(firsts.contains) ?? false }
+            level = rest.filter(follows)
+            rest.removeAll(where: follows)
+        }
+        return chosen + (names.isEmpty ? rest : [])
+    }
+}

@@ -1,0 +1,161 @@
+// Backing up a cluster: an export of each batch with whole records, merged from all nodes, into one file.
+
+import ClusterModel
+import GRPCCore
+import Reports
+import Results
+import SystemSupport
+import Wire
+
+/// What to back up, and where to.
+package struct BackupRequest: Sendable {
+    /// Nil for standard output.
+    let path: [UInt8]?
+    /// Empty for all.
+    let batches: [String]
+    /// Whether to write a backup that may lack jobs.
+    let acceptsPartial: Bool
+
+    package init(path: [UInt8]?, batches: [String], acceptsPartial: Bool) {
+        self.path = path
+        self.batches = batches
+        self.acceptsPartial = acceptsPartial
+    }
+}
+
+extension OperationContext {
+    /// Writes a backup. After an error there is no new file, and an earlier one of that name is unchanged.
+    package func backup(_ request: BackupRequest) async throws -> [BackupSummary] {
+        try await withNode { admin in
+            let chosen = try BatchSelection.ordered(
+                try await admin.batches(.init()).batches, named: request.batches, in: "the cluster"
+            ) { ($0.counts.name, $0.hasImproves ? $0.improves : nil) }
+            if request.batches.isEmpty { try await Self.requireCatalogue(admin, isEmpty: chosen.isEmpty) }
+            let queue = BlockingQueue("backup")
+            let writer = try await queue.run { try BackupWriter(path: request.path) }
+            let run = BackupRun(request: request, admin: admin, writer: writer, queue: queue, report: report)
+            defer { report(.phaseEnded) }
+            do {
+                var summaries: [BackupSummary] = []
+                // Second passes first: a job of one is done only after it has improved the result of the first pass.
+                for batch in chosen.reversed() {
+                    if let summary = try await run.copy(batch.counts) { summaries.append(summary) }
+                }
+                try await queue.run { try writer.finish() }
+                return summaries.reversed()
+            } catch {
+                await queue.run { writer.abandon() }
+                let failure = OperationError(from: error)
+                throw OperationError(
+                    "\(failure.message): no backup was written", hint: failure.hint, kind: failure.kind)
+            }
+        }
+    }
+
+    /// A node that has just joined, or is cut off, may not know every batch.
+    private static func requireCatalogue(_ admin: AdminClient, isEmpty: Bool) async throws {
+        let completeness: Ocr_V1_CompletenessStatus = try await admin.status(.init()).work.completeness
+        guard let problem = completeness.problem, isEmpty || completeness.value == .unknown(.inventoryStale) else {
+            return
+        }
+        throw OperationError(
+            "this node may not know every batch, because \(problem): no backup was written",
+            hint: "try again, or name the batches with --batch", kind: .incomplete)
+    }
+}
+
+/// Copies batches from the nodes to a file.
+private struct BackupRun: Sendable {
+    /// How long a batch may take to become complete by itself, as when a submission is about to end.
+    private static let patience: Duration = .seconds(15)
+    private static let retryInterval: Duration = .milliseconds(500)
+
+    /// The batch may soon be complete; nothing of it was written.
+    private struct NotYet: Error {}
+
+    let request: BackupRequest
+    let admin: AdminClient
+    let writer: BackupWriter
+    let queue: BlockingQueue
+    let report: @Sendable (OperationEvent) -> Void
+
+    /// Returns nil for a batch that was removed since it was listed.
+    func copy(_ listed: Ocr_V1_BatchStatus) async throws -> BackupSummary? {
+        var question = Ocr_V1_ExportRequest()
+        (question.batch, question.partial, question.records) = (listed.label, true, true)
+        let deadline: ContinuousClock.Instant = .now + Self.patience
+        while true {
+            let mayWait: Bool = .now < deadline
+            do {
+                return try await admin.export(question) { try await receive($0.messages, listed, mayWait: mayWait) }
+            } catch is NotYet {
+                try await Task.sleep(for: Self.retryInterval)
+            }
+        }
+    }
+
+    private func receive(
+        _ messages: RPCAsyncSequence<Ocr_V1_ExportMessage, any Error>, _ listed: Ocr_V1_BatchStatus, mayWait: Bool
+    ) async throws -> BackupSummary? {
+        var stream = messages.makeAsyncIterator()
+        let header: Ocr_V1_ExportHeader
+        do {
+            header = try await stream.next()?.header ?? Ocr_V1_ExportHeader()
+        } catch  where request.batches.isEmpty && OperationError(from: error).code == "not-found" {
+            report(.note("batch \(HumanText.printable(listed.label)) was removed during the backup"))
+            return nil
+        }
+        let batch = try checked(header, listed, mayWait: mayWait)
+        var block = Ocr_V1_BackupBlock()
+        block.batch = batch
+        try await write([block])
+        var blocks = BackupBlocks()
+        var (rows, sent): (UInt64, UInt64?) = (0, nil)
+        while let message = try await stream.next() {
+            if case .summary(let summary) = message.kind { sent = summary.rows }
+            guard case .row(let row) = message.kind else { continue }
+            guard row.hasRecord else { throw Self.olderNode }
+            rows += 1
+            let full = try blocks.add(BackupCodec.job(of: row))
+            guard !full.isEmpty else { continue }
+            try await write(full)
+            report(.exporting(rows: rows, total: header.counts.total))
+        }
+        // A shard may be handed over, and dropped by the node that was asked, between the count and the rows.
+        guard sent == rows, rows >= header.counts.total else {
+            throw OperationError(
+                "only \(rows) of \(header.counts.total) jobs of batch \(HumanText.printable(listed.label)) arrived",
+                hint: "run the backup again; `node status` shows whether shards are being moved", kind: .incomplete)
+        }
+        try await write(blocks.finish())
+        return BackupSummary(batch, blocks.counts)
+    }
+
+    /// The entry of a batch in the file. Throws if the batch may lack jobs and that is not accepted.
+    private func checked(
+        _ header: Ocr_V1_ExportHeader, _ listed: Ocr_V1_BatchStatus, mayWait: Bool
+    ) throws -> Ocr_V1_BackupBatch {
+        guard header.hasBackup else { throw Self.olderNode }
+        var batch: Ocr_V1_BackupBatch = header.backup
+        batch.wasRunning = listed.pending + listed.running > 0 || listed.total != header.counts.total
+        let completeness: Ocr_V1_CompletenessStatus = header.counts.completeness
+        guard let problem = completeness.problem else { return batch }
+        guard request.acceptsPartial else {
+            if mayWait, completeness.value?.isFinal != true { throw NotYet() }
+            throw OperationError(
+                "batch \(HumanText.printable(listed.label)) is incomplete, because \(problem)",
+                hint: completeness.remedy(batch: listed.label) + "; --partial backs up what is available",
+                kind: .incomplete)
+        }
+        batch.problem = problem
+        return batch
+    }
+
+    private func write(_ blocks: [Ocr_V1_BackupBlock]) async throws {
+        try await queue.run { [writer] in for block in blocks { try writer.write(block) } }
+    }
+
+    private static let olderNode = OperationError(
+        "a node runs a version that does not support backups",
+        hint: "finish the upgrade; `node status` shows the versions")
+}

@@ -1,0 +1,185 @@
+// Restoring a backup: its batches are submitted to a running cluster, each job with the state that it had.
+
+import ClusterModel
+import FoundationEssentials
+import GRPCCore
+import Reports
+import Results
+import Submission
+import Synchronization
+import SystemSupport
+import Wire
+
+/// What to restore.
+package struct RestoreRequest: Sendable {
+    let path: [UInt8]
+    /// Empty for all.
+    let batches: [String]
+    /// Whether only to verify the file; no node is needed then.
+    let isCheck: Bool
+
+    package init(path: [UInt8], batches: [String], isCheck: Bool) {
+        self.path = path
+        self.batches = batches
+        self.isCheck = isCheck
+    }
+}
+
+extension OperationContext {
+    /// Restores batches. Changes nothing unless the whole file is undamaged; repeating it resumes an interrupted restore.
+    package func restore(_ request: RestoreRequest) async throws -> [BackupSummary] {
+        let queue = BlockingQueue("restore")
+        let reader = try await queue.run { try BackupReader(path: request.path) }
+        let name: String = HumanText.printable(SourceReference(bytes: request.path).text)
+        let sections = try BatchSelection.ordered(reader.sections, named: request.batches, in: name) {
+            ($0.header.batch.name, $0.header.batch.hasImproves ? $0.header.batch.improves : nil)
+        }
+        if request.isCheck { return sections.map { BackupSummary($0.header, $0.counts) } }
+        let file = Data(try SourceFeed.absolute(request.path))
+        return try await withNode { admin in
+            let run = RestoreRun(reader: reader, file: file, admin: admin, queue: queue, report: report)
+            try await run.checkCluster(for: sections)
+            defer { report(.phaseEnded) }
+            var summaries: [BackupSummary] = []
+            for section in sections {
+                do {
+                    summaries.append(try await run.restore(section))
+                } catch {
+                    let failure = OperationError(from: error)
+                    let rerun = "rerun the command to resume"
+                    throw OperationError(
+                        "batch \(HumanText.printable(section.header.batch.name)) was not restored: \(failure.message)",
+                        hint: failure.hint.isEmpty ? rerun : "\(failure.hint); \(rerun)",
+                        kind: failure.kind == .refused && !summaries.isEmpty ? .failed : failure.kind)
+                }
+            }
+            let held: [Ocr_V1_BatchDetail] = try await admin.batches(.init()).batches
+            for (index, section) in sections.enumerated() where summaries[index].problems.isEmpty {
+                summaries[index].problems = RestoreRun.shortfall(of: section, in: held).map { [$0] } ?? []
+            }
+            return summaries
+        }
+    }
+}
+
+/// Sends batches from a file to a node.
+private struct RestoreRun: Sendable {
+    let reader: BackupReader
+    /// Its absolute path.
+    let file: Data
+    let admin: AdminClient
+    let queue: BlockingQueue
+    let report: @Sendable (OperationEvent) -> Void
+
+    /// Refuses a cluster in which another batch has the name of one in the backup.
+    func checkCluster(for sections: [BackupReader.Section]) async throws {
+        let names = Set(sections.map(\.header.batch.name))
+        for live in try await admin.batches(.init()).batches where names.contains(live.counts.name) {
+            guard !sections.contains(where: { Self.isSame(live, $0) }) else { continue }
+            let label: String = HumanText.printable(live.counts.label)
+            throw OperationError(
+                "the cluster has another batch named \(label): nothing was restored",
+                hint: "remove it with `node batch rm \(ShellWord.quoted(label))`, or choose other batches with --batch",
+                kind: .refused)
+        }
+    }
+
+    /// Whether a batch of the cluster is the one that a section was taken of, or was restored from it.
+    private static func isSame(_ live: Ocr_V1_BatchDetail, _ section: BackupReader.Section) -> Bool {
+        guard let batch = try? BackupCodec.batch(section.header), batch.id.name == live.counts.name else {
+            return false
+        }
+        if let first = batch.improves { return live.improves == first.name }
+        return live.createdSeconds == batch.createdSeconds && live.profile == batch.profile
+            && live.sink == batch.sink ?? ""
+    }
+
+    /// Why the cluster cannot confirm that it has the jobs of a section; nil if it does.
+    static func shortfall(of section: BackupReader.Section, in held: [Ocr_V1_BatchDetail]) -> String? {
+        guard let counts = held.first(where: { isSame($0, section) })?.counts else { return "it was removed meanwhile" }
+        if counts.completeness.value?.isFinal == true { return counts.completeness.problem }
+        guard counts.total < section.counts.total else { return nil }
+        return "the cluster reports only \(counts.total) of its \(section.counts.total) jobs; see `node status`"
+    }
+
+    func restore(_ section: BackupReader.Section) async throws -> BackupSummary {
+        // gRPC reports an error of the sending side as a lost connection.
+        let readFailure = Mutex<(any Error)?>(nil)
+        let (label, requeued): (String, Int)
+        do {
+            (label, requeued) = try await admin.submit { writer in
+                try await send(section, to: writer) { error in readFailure.withLock { $0 = error } }
+            } onResponse: { response in
+                try await follow(response.messages, total: section.counts.total)
+            }
+        } catch {
+            throw readFailure.withLock { $0 } ?? error
+        }
+        var summary = BackupSummary(section.header, section.counts)
+        if requeued > 0 {
+            summary.problems.append("\(requeued) results are missing from its sink; their jobs will run again")
+        }
+        summary.problems += try await startWatches(section.header.watches, in: label)
+        return summary
+    }
+
+    private func send(
+        _ section: BackupReader.Section, to writer: RPCWriter<Ocr_V1_SubmitMessage>, failed: (any Error) -> Void
+    ) async throws {
+        var message = Ocr_V1_SubmitMessage()
+        message.restore.batch = section.header
+        (message.restore.batch.backupID, message.restore.batch.file) = (reader.id, file)
+        try await writer.write(message)
+        var offset: Int = section.offset
+        while true {
+            do {
+                (message.restore, offset) = try await queue.run { [reader, offset] in try reader.block(at: offset) }
+            } catch {
+                return failed(error)
+            }
+            try await writer.write(message)
+            if case .end = message.restore.kind { return }
+        }
+    }
+
+    /// Returns how commands name the batch, and how many of its results were not found in its sink.
+    private func follow(
+        _ answers: RPCAsyncSequence<Ocr_V1_SubmitProgress, any Error>, total: UInt64
+    ) async throws -> (label: String, requeued: Int) {
+        var (count, requeued, label): (UInt64, Int, String?) = (0, 0, nil)
+        do {
+            for try await progress in answers {
+                count += progress.knownCount
+                requeued += Int(clamping: progress.changedCount)
+                if progress.recordsSubmissions { label = progress.batch }
+                report(.exporting(rows: count, total: total))
+            }
+        } catch  where OperationError(from: error).message == "an empty submission message" {
+            throw OperationError("the node runs a version that does not support backups", hint: "restart it")
+        }
+        guard let label else { throw OperationError("the node did not confirm it", kind: .incomplete) }
+        return (label, requeued)
+    }
+
+    /// Starts the watches that the batch does not have yet. Returns why some could not be started.
+    private func startWatches(_ watches: [Ocr_V1_WatchMessage], in batch: String) async throws -> [String] {
+        guard !watches.isEmpty else { return [] }
+        var question = Ocr_V1_WatchesRequest()
+        question.batch = batch
+        let known = Set(try await admin.watches(question).watches.map(\.source))
+        var problems: [String] = []
+        for watch in watches where !known.contains(watch.source) {
+            var request = Ocr_V1_StartWatchesRequest()
+            (request.header.batch, request.header.language) = (batch, watch.language)
+            (request.header.priority, request.sources) = (watch.priority, [watch.source])
+            (request.languageRules, request.intervalSeconds) = (watch.languageRules, watch.intervalSeconds)
+            request.queueURL = watch.queueURL
+            do {
+                _ = try await admin.startWatches(request)
+            } catch {
+                problems.append("a watch was not restarted: \(OperationError(from: error).message)")
+            }
+        }
+        return problems
+    }
+}

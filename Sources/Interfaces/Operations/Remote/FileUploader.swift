@@ -1,0 +1,101 @@
+// Sends the local files of a submission to a remote node, each before its entry.
+
+import AsyncHTTPClient
+import ClusterModel
+import FoundationEssentials
+import ImageSources
+import NIOCore
+import NIOHTTP1
+import NodeServices
+import ObjectStorage
+import SystemSupport
+import Wire
+
+/// Jobs keep the paths that the files have here. Files that the batch has already recognised are not sent again.
+struct FileUploader: SubmissionFilter {
+    let server: RemoteServer
+    let isDryRun: Bool
+
+    /// Files that are sent at the same time.
+    static let concurrency: Int = 8
+    private static let attemptLimit: Int = 8
+
+    func adjust(_ header: inout Ocr_V1_SubmitHeader) {
+        // They only name the batch, which must depend on this machine and not on the node that happens to answer.
+        let machine = Data("client://\(ProcessInfo.processInfo.hostName)".utf8)
+        header.sources = header.sources.map { SourceReference(bytes: Array($0)).isPath ? machine + $0 : $0 }
+    }
+
+    func prepare(_ entries: [Ocr_V1_SubmitEntry], batch: String) async throws -> [Ocr_V1_SubmitEntry] {
+        try await withThrowingTaskGroup(of: (Int, Ocr_V1_SubmitEntry).self) { group in
+            var prepared: [Ocr_V1_SubmitEntry] = entries
+            for (index, entry) in entries.enumerated() {
+                if index >= Self.concurrency, let (place, done) = try await group.next() { prepared[place] = done }
+                group.addTask { (index, try await prepare(entry, batch: batch)) }
+            }
+            for try await (place, done) in group { prepared[place] = done }
+            return prepared
+        }
+    }
+
+    private func prepare(_ entry: Ocr_V1_SubmitEntry, batch: String) async throws -> Ocr_V1_SubmitEntry {
+        let source = SourceReference(bytes: Array(entry.source))
+        guard source.isPath, !entry.hasFailure else { return entry }
+        let disk = BlockingQueue("upload")
+        do {
+            let (file, fingerprint) = try await disk.run {
+                let file: OpenFile = try FileSource.openFile(source, maximumBytes: .max).get()
+                return (file, try file.uploadFingerprint(name: source))
+            }
+            var upload: Ocr_V1_SubmitEntry = entry
+            (upload.byteCount, upload.modifiedNanoseconds) = (fingerprint.byteCount, fingerprint.modifiedNanoseconds)
+            upload.clearTag()
+            if isDryRun { return upload }
+            let names: [String] = [batch, source.text].map { PercentEncoding.encode($0.utf8, keepsSlash: false) }
+            let target: String =
+                "/v1/rpc/upload?batch=\(names[0])&source=\(names[1])&bytes=\(fingerprint.byteCount)"
+                + "&fingerprint=\(fingerprint.modifiedNanoseconds)"
+            try await retrying {
+                guard try await exchange(.GET, target) != "done" else { return }
+                let body = pieces(of: file, source, disk)
+                _ = try await exchange(.PUT, target, body: .stream(body, length: .known(fingerprint.byteCount)))
+            }
+            return upload
+        } catch let failure as Failure {
+            return Ocr_V1_SubmitEntry(source, failure)
+        } catch let error as OperationError where error.code == "too-large" || error.code == "source-changed" {
+            let code: Failure.Code = error.code == "too-large" ? .tooManyBytes : .sourceChanged
+            return Ocr_V1_SubmitEntry(source, Failure(code, error.message))
+        }
+    }
+
+    private func exchange(_ method: HTTPMethod, _ target: String, body: HTTPClientRequest.Body? = nil) async throws
+        -> String
+    {
+        let response: HTTPClientResponse = try await server.send(method, target, body: body)
+        do { return String(buffer: try await response.body.collect(upTo: 64)) } catch { throw server.lost(error) }
+    }
+
+    /// Repeats what failed because the node was overloaded or briefly away, for about two minutes.
+    private func retrying(_ attempt: () async throws -> Void) async throws {
+        for count in 1... {
+            do {
+                return try await attempt()
+            } catch let error as OperationError where error.kind == .unavailable && count < Self.attemptLimit {
+                try await Task.sleep(for: .milliseconds(500 << count))
+            }
+        }
+    }
+
+    private func pieces(of file: OpenFile, _ source: SourceReference, _ disk: BlockingQueue)
+        -> AsyncThrowingStream<ByteBuffer, any Error>
+    {
+        let served = ServedSource(file, of: source)
+        return AsyncThrowingStream {
+            switch await disk.run({ served.next() }) {
+            case .success(let bytes): return bytes.map { ByteBuffer(bytes: $0) }
+            case .failure(let failure): throw OperationError.refused("source-changed", failure.detail)
+            }
+        }
+    }
+}

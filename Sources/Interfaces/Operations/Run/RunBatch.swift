@@ -1,0 +1,223 @@
+// The batch of a run: how it stood before, and the changes that make its jobs those of this run.
+
+import ClusterModel
+import Coordination
+import GRPCCore
+import NodeEngine
+import Results
+import Wire
+
+/// A batch as a run found it before it submitted anything.
+struct RunBatch: Sendable {
+    /// What `align` found out about the jobs.
+    struct History: Sendable {
+        /// Hashes of the jobs that were done before the run, and stay so.
+        fileprivate var unchanged: Set<UInt64> = []
+        /// Hashes of the sources that have changed since they were first submitted.
+        fileprivate var changed: Set<UInt64> = []
+        /// Sources under the prefixes that are selected as a whole.
+        fileprivate(set) var listedCount: UInt64 = 0
+
+        func isUnchanged(job: String) -> Bool { unchanged.contains(InventoryHash.of(job.utf8)) }
+        func hasChanged(_ source: SourceReference) -> Bool { changed.contains(InventoryHash.of(source.bytes)) }
+    }
+
+    /// Sources whose language one run changes. Each change scans the batch.
+    private static let relabelLimit: Int = 1_000
+
+    var name: String
+    let isNew: Bool
+    /// Whether it had unfinished work or a watch, which somebody else may be waiting for.
+    let wasBusy: Bool
+    private let language: String
+    /// Hashes of the jobs that had ended, with their epochs.
+    private let ended: Set<UInt64>
+
+    init(named name: String, _ admin: AdminClient) async throws {
+        self.name = name
+        let detail = try await admin.batches(.init()).batches.first { $0.counts.name == name }
+        isNew = detail == nil
+        wasBusy = detail.map { $0.counts.pending + $0.counts.running + $0.watches > 0 } ?? false
+        language = detail?.language ?? ""
+        guard detail != nil else {
+            ended = []
+            return
+        }
+        ended = try await admin.jobs(Self.listing(name)) { response in
+            var ended: Set<UInt64> = []
+            for try await line in response.messages where Self.hasEnded(line) { ended.insert(Self.version(line)) }
+            return ended
+        }
+    }
+
+    private static func listing(_ batch: String) -> Ocr_V1_JobsRequest {
+        var request = Ocr_V1_JobsRequest()
+        request.batch = batch
+        return request
+    }
+
+    private static func hasEnded(_ line: Ocr_V1_JobLine) -> Bool {
+        ["done", "failed", "cancelled"].contains(line.outcome)
+    }
+    private static func version(_ line: Ocr_V1_JobLine) -> UInt64 {
+        InventoryHash.of(line.job.utf8, seed: UInt64(line.epoch))
+    }
+
+    // MARK: After the submission
+
+    private struct Changes: Sendable {
+        var history = History()
+        var restarted: [String] = []
+        var cancelled: [String] = []
+        var languages: [SourceReference: String] = [:]
+    }
+
+    /// Restarts the run's jobs that were cancelled, that failed for a reason outside the file, or whose manifest row has
+    /// another language now. Cancels unfinished jobs whose sources are no longer wanted.
+    func align(with selection: RunSelection, _ input: RunInput, _ admin: AdminClient) async throws -> History {
+        guard !isNew else { return History() }
+        let changes: Changes = try await admin.jobs(Self.listing(name)) { response in
+            var changes = Changes()
+            for try await line in response.messages { note(line, selection, input, in: &changes) }
+            return changes
+        }
+        for jobs in Self.chunks(changes.cancelled) { _ = try await Self.cancel(name, jobs: jobs, admin) }
+        try await relabel(changes.languages, selection, admin)
+        for jobs in Self.chunks(changes.restarted) { try await Self.retry(name, jobs: jobs, admin) }
+        for pass in try await readerPasses(admin) where pass.counts.cancelled > 0 {
+            try await Self.retry(pass.counts.name, jobs: [], admin)
+        }
+        return changes.history
+    }
+
+    private func note(_ line: Ocr_V1_JobLine, _ selection: RunSelection, _ input: RunInput, in changes: inout Changes) {
+        guard !line.isRejected else { return }
+        let source = SourceReference(bytes: Array(line.source))
+        switch selection.role(of: source) {
+        case .foreign, .rejected:
+            // A file that exists may have been submitted by a watch a moment ago.
+            if !Self.hasEnded(line), input.isList || RunInput.isMissing(source.bytes) {
+                changes.cancelled.append(line.job)
+            }
+            return
+        case .named(let asked):
+            if input.manifest != nil, !Self.means(asked ?? language, line.language) {
+                changes.languages[source] = asked ?? language
+                return
+            }
+        case .listed: break
+        }
+        if line.firstPage <= 1, selection.isUnderWholePrefix(source) { changes.history.listedCount += 1 }
+        if NextEpoch.hasBegunAnew(line.epoch) { changes.history.changed.insert(InventoryHash.of(source.bytes)) }
+        guard Self.hasEnded(line), ended.contains(Self.version(line)) else { return }
+        if Self.deservesRetry(line) {
+            changes.restarted.append(line.job)
+        } else {
+            changes.history.unchanged.insert(InventoryHash.of(line.job.utf8))
+        }
+    }
+
+    private static func deservesRetry(_ line: Ocr_V1_JobLine) -> Bool {
+        let code = Failure.Code.allCases.first { $0.name == line.failure.code }
+        return switch line.outcome {
+        // Pages that a changed file no longer has stay cancelled.
+        case "cancelled": code != .sourceChanged
+        case "failed": code?.isOfTheFile != true
+        default: line.hasDamage && !line.unreadCodes.allSatisfy(\.isOfTheFile)
+        }
+    }
+
+    /// Whether a language, as a manifest writes it, is that of a job.
+    private static func means(_ written: String, _ language: String) -> Bool {
+        written == language
+            || LanguageWords.specification(written, installed: language.split(separator: "+").map(String.init))
+                == language
+    }
+
+    private func relabel(_ languages: [SourceReference: String], _ selection: RunSelection, _ admin: AdminClient)
+        async throws
+    {
+        // The node takes a pattern, which cannot quote a "*".
+        guard languages.count <= Self.relabelLimit,
+            !languages.keys.contains(where: { $0.bytes.contains(UInt8(ascii: "*")) })
+        else {
+            throw OperationError(
+                "the manifest changes the language of \(HumanText.count(UInt64(languages.count))) files that an earlier run recognised",
+                hint: "specify a new folder with --to", kind: .refused)
+        }
+        for (source, language) in languages {
+            var request = Ocr_V1_RelabelRequest()
+            (request.batch, request.language, request.pattern, request.redo) = (
+                name, language, .init(source.bytes), true
+            )
+            do {
+                try Self.requireWhole(try await admin.relabel(request))
+            } catch  where OperationError(from: error).kind == .refused {
+                selection.reject(source, Failure(.languageUnavailable, OperationError(from: error).description))
+            }
+        }
+    }
+
+    // MARK: Stopping
+
+    /// Cancels the unfinished jobs, which the next run restarts. Returns how many there were.
+    func cancel(_ admin: AdminClient, options: CallOptions) async throws -> UInt64 {
+        var count: UInt64 = try await Self.cancel(name, jobs: [], admin, options: options)
+        for pass in try await readerPasses(admin, options: options) {
+            count += try await Self.cancel(pass.counts.name, jobs: [], admin, options: options)
+        }
+        return count
+    }
+
+    /// Cancels what interrupted runs with other sources or options left in a private node, which would come first.
+    func cancelOthers(_ admin: AdminClient) async throws {
+        for other in try await admin.batches(.init()).batches
+        where other.counts.name != name && other.improves != name && other.counts.pending + other.counts.running > 0 {
+            _ = try await Self.cancel(other.counts.name, jobs: [], admin)
+        }
+    }
+
+    // MARK: Calls
+
+    /// The batches in which a fallback engine reads this one's low-confidence pages.
+    private func readerPasses(_ admin: AdminClient, options: CallOptions = .defaults) async throws
+        -> [Ocr_V1_BatchDetail]
+    {
+        let all: [Ocr_V1_BatchDetail] = try await admin.batches(.init(), options: options).batches
+        guard let reader = all.first(where: { $0.counts.name == name })?.reader, !reader.isEmpty else { return [] }
+        return all.filter { $0.improves == name && $0.reader == reader }
+    }
+
+    private static func chunks(_ jobs: [String]) -> [[String]] {
+        stride(from: 0, to: jobs.count, by: Limits.operationJobCount).map {
+            Array(jobs[$0...].prefix(Limits.operationJobCount))
+        }
+    }
+
+    /// - Parameter jobs: none means all.
+    private static func cancel(_ batch: String, jobs: [String], _ admin: AdminClient, options: CallOptions = .defaults)
+        async throws -> UInt64
+    {
+        var request = Ocr_V1_CancelRequest()
+        (request.batch, request.jobs) = (batch, jobs)
+        return try requireWhole(try await admin.cancel(request, options: options))
+    }
+
+    /// - Parameter jobs: none means all.
+    private static func retry(_ batch: String, jobs: [String], _ admin: AdminClient) async throws {
+        var request = Ocr_V1_RetryRequest()
+        (request.batch, request.jobs) = (batch, jobs)
+        try requireWhole(try await admin.retry(request))
+    }
+
+    @discardableResult
+    private static func requireWhole(_ response: Ocr_V1_CountResponse) throws -> UInt64 {
+        guard response.unknownShards == 0 else {
+            throw OperationError(
+                "\(HumanText.count(response.unknownShards)) shards did not answer",
+                hint: "check `node status`, and rerun the command",
+                kind: .incomplete)
+        }
+        return response.count
+    }
+}

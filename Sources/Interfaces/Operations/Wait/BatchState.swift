@@ -1,0 +1,92 @@
+// The verdict of `wait` as a value, for callers that poll and for webhooks.
+
+import ClusterModel
+import Reports
+import Results
+import Synchronization
+import Wire
+
+/// How a batch stands.
+package struct BatchState: Sendable {
+    /// Every state but `running` is final until somebody submits or retries.
+    package enum Verdict: String, CaseIterable, Sendable {
+        case running
+        /// Every page has its text: `wait` exits with 0.
+        case succeeded
+        /// Every job has ended, and some failed, were cancelled or lack pages: `wait` exits with 1.
+        case failed
+        /// Jobs are lost or a submission was interrupted: `wait` exits with 2.
+        case incomplete
+    }
+
+    package var name: String
+    package let verdict: Verdict
+    package let progress: Ocr_V1_WaitProgress
+    /// Done jobs with a page that could not be read; nil until all jobs have ended.
+    package let unreadCount: UInt64?
+
+    /// The body of `GET /v1/batches/NAME` and of a webhook.
+    package var json: JSONValue {
+        .object([
+            ("name", .text(name)), ("state", .text(verdict.rawValue)), ("final", .bool(verdict != .running)),
+            ("summary", .text(progress.summary)),
+            (
+                "jobs",
+                .object([
+                    ("pending", .unsigned(progress.pending + progress.running)), ("done", .unsigned(progress.done)),
+                    ("failed", .unsigned(progress.failed)), ("cancelled", .unsigned(progress.cancelled)),
+                ])
+            ),
+            ("jobs_with_unread_pages", unreadCount.map(JSONValue.unsigned) ?? .null),
+            ("eta_seconds", progress.hasEtaSeconds ? .double(progress.etaSeconds) : .null),
+        ])
+    }
+}
+
+private final class LatestProgress: Sendable {
+    let value = Mutex<Ocr_V1_WaitProgress?>(nil)
+}
+
+extension OperationContext {
+    /// How much longer a batch without pending jobs has to become final.
+    private static let confirmationTime: Duration = .seconds(3)
+
+    /// The state of a batch as soon as it is final, or after `patience`.
+    package func state(ofBatch name: String, patience: Duration) async throws -> BatchState {
+        let latest = LatestProgress()
+        let (running, noteRunning) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+        var context: OperationContext = self
+        context.report = { event in
+            guard case .progress(let progress) = event else { return }
+            latest.value.withLock { $0 = progress }
+            if !progress.finished, !progress.stalled { noteRunning.yield() }
+        }
+        return try await withThrowingTaskGroup(of: BatchState?.self) { group in
+            group.addTask { [context] in
+                do {
+                    let result: WaitResult = try await context.wait(batch: name)
+                    return BatchState(
+                        name: name, verdict: result.shortfall == nil ? .succeeded : .failed, progress: result.progress,
+                        unreadCount: result.damaged.incomplete)
+                } catch {
+                    guard let last = latest.value.withLock({ $0 }), last.stalled else { throw error }
+                    return BatchState(name: name, verdict: .incomplete, progress: last, unreadCount: nil)
+                }
+            }
+            group.addTask {
+                // Only after the first answer: a batch that has ended is never reported as running.
+                for await _ in running { break }
+                try await Task.sleep(for: patience)
+                // A cluster confirms the end of a batch by a second survey, so its first answer is never final.
+                if latest.value.withLock({ $0.map { $0.pending + $0.running } }) == 0 {
+                    try await Task.sleep(for: Self.confirmationTime)
+                }
+                guard let last = latest.value.withLock({ $0 }), !last.finished, !last.stalled else { return nil }
+                return BatchState(name: name, verdict: .running, progress: last, unreadCount: nil)
+            }
+            defer { group.cancelAll() }
+            for try await case let state? in group { return state }
+            throw CancellationError()
+        }
+    }
+}

@@ -1,0 +1,85 @@
+// The flags of `node run` that say what is written where.
+
+import ArgumentParser
+import ClusterModel
+import Operations
+import Results
+import Submission
+import SystemSupport
+
+/// `--to`, `--output` and `--format`.
+package struct RunOutput: ParsableArguments {
+    @Option(help: ArgumentHelp("Output folder, or - for standard output (the default).", valueName: "dir"))
+    package var to: String?
+
+    @Option(
+        name: .shortAndLong,
+        help: ArgumentHelp(
+            "Output file, whose extension selects the format; or a folder, like --to.", valueName: "path"))
+    package var output: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Output formats: text (the default), hocr, alto, tsv, words, pdf (searchable).", valueName: "text,…"))
+    package var format: String?
+
+    package init() {}
+
+    /// The destination as it was typed.
+    var name: String { to ?? output ?? "-" }
+
+    var isStream: Bool { name == "-" || name == "/dev/stdout" }
+
+    package func validate() throws {
+        if to != nil, output != nil { throw ValidationError("Specify either --to or --output.") }
+        if name.isEmpty { throw ValidationError("The output must be a path, or - for standard output.") }
+        if try askedKinds().count > 1, isStream {
+            throw ValidationError("Standard output takes one --format; specify a folder: --to DIR.")
+        }
+    }
+
+    /// The formats of `--format`, each once.
+    private func askedKinds() throws -> [TreeKind] {
+        guard let format else { return [] }
+        var kinds: [TreeKind] = []
+        for name in format.split(separator: ",") {
+            guard let kind = TreeKind(rawValue: String(name)) else {
+                throw ValidationError("unknown format '\(name)'; expected one of text, hocr, alto, tsv, words, pdf.")
+            }
+            if !kinds.contains(kind) { kinds.append(kind) }
+        }
+        if kinds.isEmpty { throw ValidationError("--format must be text, hocr, alto, tsv, words or pdf.") }
+        return kinds
+    }
+
+    private static let kindsByExtension: [String: TreeKind] = [
+        "txt": .text, "hocr": .hocr, "html": .hocr, "alto": .alto, "xml": .alto, "tsv": .tsv, "json": .words,
+        "jsonl": .words, "pdf": .pdf,
+    ]
+
+    /// Where the documents go, and their formats.
+    ///
+    /// - Parameter isOneFile: whether the sources are a single file.
+    func resolved(isOneFile: Bool) throws -> (destination: RunRequest.Destination, kinds: [TreeKind]) {
+        let asked: [TreeKind] = try askedKinds()
+        let kinds: [TreeKind] = asked.isEmpty ? [.text] : asked
+        if isStream { return (.stream, kinds) }
+        let path: [UInt8] = RawArguments.process.bytes(of: name)
+        guard !SourceFeed.isRemote(path) else {
+            throw OperationError.badUsage(
+                "the output must be a local path", hint: "use `node submit --sink` or `node export` for S3")
+        }
+        let status = FileStatus(path)
+        if name.hasSuffix("/") || status?.isFolder == true { return (.folder(path), kinds) }
+        let implied: TreeKind? = Self.kindsByExtension.first { name.lowercased().hasSuffix("." + $0.key) }?.value
+        let isFile: Bool =
+            if output == nil { implied != nil && isOneFile && kinds.count == 1 } else {
+                implied != nil || status != nil || isOneFile && kinds.count == 1
+            }
+        guard isFile else { return (.folder(path), kinds) }
+        guard kinds.count == 1 else {
+            throw OperationError.badUsage("a file takes one --format", hint: "specify a folder: --to DIR")
+        }
+        return (.file(path), asked.isEmpty ? [implied ?? .text] : asked)
+    }
+}

@@ -1,0 +1,167 @@
+// Admission of one batch of a backup (docs/operating/backup.md). Jobs that had ended are adopted, like those of a sink.
+//
+// Invariant: a submission record is open before the first job is admitted, and finishes only if the backup had every job of the
+// batch and all were admitted. Until then no command calls the batch complete.
+
+import ClusterModel
+import Coordination
+import FoundationEssentials
+import ImageSources
+import Ledger
+import Membership
+import NodeSupport
+import Reports
+import Results
+import SystemSupport
+import Wire
+
+extension AdminService {
+    /// Restores a batch, block by block. Each answer counts its jobs as known, and as changed those that must run again; the
+    /// last has `recordsSubmissions`.
+    ///
+    /// - Parameter next: the blocks after `header`.
+    func restore(
+        _ header: Ocr_V1_BackupBatch, next: () async throws -> Ocr_V1_BackupBlock?,
+        answer: (Ocr_V1_SubmitProgress) async throws -> Void
+    ) async throws {
+        try await requireOneVersion()
+        let saved: Batch = try Self.validated { () throws(PacketError) in try BackupCodec.batch(header) }
+        let sink: SinkContents? = try await sinkContents(of: saved)
+        let batch: Batch = try await openRestored(saved)
+        let id: UInt64 = Ocr_V1_SubmitRecipe.id(header.backupID)
+        var record = nextRun(id, after: try await inventory(of: batch.id).submissions[id], kind: .client)
+        // Restoring an incomplete backup again would not complete the batch.
+        if header.problem.isEmpty {
+            let file: String = SourceReference(bytes: Array(header.file)).text
+            record.command = "node restore \(ShellWord.quoted(file))"
+        }
+        var progress = Ocr_V1_SubmitProgress()
+        progress.batch = batch.id.selector
+        do {
+            try await announce(record, in: batch.id)
+            var block: Ocr_V1_BackupBlock? = try await next()
+            while case .jobs(let jobs) = block?.kind {
+                let requeued = try await admit(jobs.jobs, to: batch, sink: sink, wasRunning: header.wasRunning)
+                record.count += UInt64(jobs.jobs.count)
+                (progress.knownCount, progress.changedCount) = (UInt64(jobs.jobs.count), UInt64(requeued))
+                try await answer(progress)
+                block = try await next()
+            }
+            guard case .end(let end) = block?.kind,
+                record.count == end.pending &+ end.done &+ end.failed &+ end.cancelled
+            else { throw OperationError("the backup ends after \(record.count) jobs", kind: .incomplete) }
+        } catch {
+            record.state = .interrupted
+            // In a task of its own: this one may be cancelled.
+            await Task { [record] in try? await announce(record, in: batch.id) }.value
+            throw error
+        }
+        record.state = header.problem.isEmpty ? .finished : .interrupted
+        try await announce(record, in: batch.id)
+        (progress.knownCount, progress.changedCount, progress.recordsSubmissions) = (0, 0, true)
+        try await answer(progress)
+    }
+
+    /// An older primary would admit restored jobs as new ones.
+    private func requireOneVersion() async throws {
+        let others = await questions.otherNodes().map(\.member.facts).filter { $0.version != NodeFacts.version }
+        guard let other = others.first else { return }
+        throw OperationError.refused(
+            "versions-differ", "node \(other.name) runs version \(other.version), and this one \(NodeFacts.version)",
+            hint: "finish the upgrade first")
+    }
+
+    private static func validated<Value>(_ decode: () throws(PacketError) -> Value) throws(OperationError) -> Value {
+        do { return try decode() } catch { throw OperationError("the backup is invalid: \(error)") }
+    }
+
+    /// What the sink of a batch has; nil if it has no sink, or nothing in it. Throws if the sink does not know the batch.
+    private func sinkContents(of batch: Batch) async throws -> SinkContents? {
+        guard let sink = batch.sink else { return nil }
+        return try await using(sink) { root in
+            let place = try root.child(batch.id.name)
+            guard try await place.label()?.differences(from: batch.profile, language: batch.language).isEmpty == true
+            else {
+                throw OperationError.refused(
+                    "sink", "its results are in the sink \(place.text), which is missing or holds another batch",
+                    hint: "make the sink available on all nodes, or choose other batches with --batch")
+            }
+            return try await sinkIndexes.contents(of: place, isFresh: true)
+        }
+    }
+
+    /// Finds the batch that a backup was taken of, or creates it.
+    private func openRestored(_ saved: Batch) async throws -> Batch {
+        var draft = BatchDraft(
+            name: saved.id.name, profile: saved.profile, language: saved.language,
+            createdSeconds: saved.createdSeconds, sink: saved.sink)
+        draft.restoredGeneration = saved.id.generation
+        if let first = saved.improves {
+            let live: [Batch] = try await own.batches(named: nil)
+            let named: [BatchID] = live.map(\.id).filter { $0.name == first.name }
+            draft.improves = named.contains(first) ? first : named.max() ?? first
+            if let pass = live.last(where: { $0.id.name == draft.name && $0.improves == draft.improves }) {
+                return pass
+            }
+        }
+        guard case .batch(.opened(let batch, _)) = try await reply({ [draft] in .openBatch($0, draft) }) else {
+            throw OperationError("the node did not accept the batch", code: "internal")
+        }
+        return batch
+    }
+
+    /// Returns when all jobs of a block are committed, with the number of those whose results the sink has lost.
+    private func admit(
+        _ jobs: [Ocr_V1_CopyMessage], to batch: Batch, sink: SinkContents?, wasRunning: Bool
+    ) async throws -> Int {
+        let origin: NodeID = facts.id
+        let (entries, unread, requeued) = try await sinkIndexes.queue.run {
+            var (entries, unread, requeued): ([Submission], [JobSpecification], Int) = ([], [], 0)
+            for job in jobs {
+                var copy: RecordCopy = try Self.validated { () throws(PacketError) in try BackupCodec.copy(job) }
+                copy = Self.moved(copy, to: batch.id, origin: origin)
+                let isLost: Bool = try batch.sink != nil && Self.isLost(copy, from: sink)
+                if isLost { requeued += 1 }
+                let hasEnded: Bool = copy.record.outcome != .pending && !isLost
+                entries.append(
+                    Submission(
+                        key: copy.record.key, specification: copy.record.specification,
+                        fileEpoch: hasEnded ? 0 : copy.record.epoch, sunk: hasEnded ? copy : nil, isRestored: true))
+                if hasEnded, wasRunning, batch.improves == nil, batch.profile.reader != nil {
+                    unread += [Adoption.unread(copy)].compactMap(\.self)
+                }
+            }
+            return (entries, unread, requeued)
+        }
+        try await admitAll(entries)
+        try await admitToReader(unread, of: batch)
+        return requeued
+    }
+
+    /// A record as one of this cluster, whose source is read through the node that restores it.
+    private static func moved(_ copy: RecordCopy, to batch: BatchID, origin: NodeID) -> RecordCopy {
+        let old: Record = copy.record
+        var specification: JobSpecification = old.specification
+        specification.batch = batch
+        // What an API caller has named is never a path of this machine.
+        if specification.origin != .remoteCaller { specification.origin = origin }
+        let record = Record(
+            key: JobKeys.key(batch: batch, source: specification.source, pages: specification.pages),
+            specification: specification, epoch: old.epoch, outcome: old.outcome, attempts: old.attempts,
+            failures: old.failures, lastFailure: old.lastFailure, resultDigest: old.resultDigest)
+        return RecordCopy(sequence: 0, record: record, result: copy.result)
+    }
+
+    /// Whether the text of a done job is neither in the backup nor in the sink. Blocks.
+    private static func isLost(_ copy: RecordCopy, from sink: SinkContents?) throws -> Bool {
+        guard let stored = copy.result, try !ResultCodec.decode(stored.body, withOutputs: false).isWhole else {
+            return false
+        }
+        let specification: JobSpecification = copy.record.specification
+        let held: [SunkJob] = try sink?.index.jobs(of: specification.source) ?? []
+        return !held.contains {
+            $0.record.specification.pages == specification.pages
+                && ($0.record.resultDigest == stored.digest || $0.record.epoch > copy.record.epoch)
+        }
+    }
+}

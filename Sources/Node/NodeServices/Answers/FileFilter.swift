@@ -1,0 +1,80 @@
+// Which jobs belong in one page of a list of files. A node applies it to its ledger, and the asking node applies it again to
+// what it receives, because a node before 0.2 sends all of its jobs.
+
+import ClusterModel
+import FoundationEssentials
+import Wire
+
+/// The conditions of a `FileQuery`.
+struct FileFilter: Sendable {
+    /// Files that one request asks for, at most: a page of 500, and one more that shows whether the list continues.
+    static let fileLimit = 501
+
+    let limit: Int
+    /// Empty where any file is wanted.
+    let positions: Set<[UInt8]>
+    private let lastPosition: [UInt8]?
+    private let after: [UInt8]
+    /// In lower case.
+    private let text: String
+    /// Nil unless the text is ASCII, which is compared without decoding the source.
+    private let asciiText: [UInt8]?
+
+    init(_ query: Ocr_V1_FileQuery) {
+        limit = min(max(1, Int(query.limit)), Self.fileLimit)
+        positions = Set(query.positions.prefix(Self.fileLimit).map { Array($0) })
+        lastPosition = positions.max { $0.lexicographicallyPrecedes($1) }
+        after = Array(query.after)
+        text = query.contains.lowercased()
+        asciiText = text.utf8.allSatisfy { $0 < 0x80 } ? Array(text.utf8) : nil
+    }
+
+    /// What identifies a file and orders the list. No source has a zero byte.
+    static func position(source: some Sequence<UInt8>, batch: String) -> [UInt8] { Array(source) + [0] + batch.utf8 }
+
+    /// - Parameter bound: the last position of a page that is already full.
+    func admits(_ source: UnsafeRawBufferPointer, batch: String, before bound: [UInt8]? = nil) -> Bool {
+        // Most records fail one of these two tests, which allocate nothing.
+        if let bound = lastPosition ?? bound, bound.lexicographicallyPrecedes(source) { return false }
+        guard contains(source) else { return false }
+        let position = Self.position(source: source, batch: batch)
+        return positions.isEmpty ? after.lexicographicallyPrecedes(position) : positions.contains(position)
+    }
+
+    func admits(_ line: Ocr_V1_JobLine) -> Bool { line.source.withUnsafeBytes { admits($0, batch: line.batch) } }
+
+    private func contains(_ source: UnsafeRawBufferPointer) -> Bool {
+        guard let asciiText else { return SourceReference(bytes: Array(source)).text.lowercased().contains(text) }
+        guard source.count >= asciiText.count else { return false }
+        let capitals = UInt8(ascii: "A")...UInt8(ascii: "Z")
+        return (0...(source.count - asciiText.count)).contains { start in
+            asciiText.indices.allSatisfy { offset in
+                let byte = source[start + offset]
+                return (capitals.contains(byte) ? byte | 0x20 : byte) == asciiText[offset]
+            }
+        }
+    }
+}
+
+/// The first files in the order of the list, each with one of its jobs. Holds at most `limit` of them.
+struct FirstFiles: Sendable {
+    private let limit: Int
+    private(set) var files: [(position: [UInt8], line: Ocr_V1_JobLine)] = []
+
+    init(limit: Int) { self.limit = limit }
+
+    /// The last position, once no later file can enter.
+    var bound: [UInt8]? { files.count == limit ? files.last?.position : nil }
+
+    mutating func add(_ line: Ocr_V1_JobLine) {
+        let position = FileFilter.position(source: line.source, batch: line.batch)
+        var (low, high) = (0, files.count)
+        while low < high {
+            let middle = (low + high) / 2
+            if files[middle].position.lexicographicallyPrecedes(position) { low = middle + 1 } else { high = middle }
+        }
+        guard low < limit, low == files.count || files[low].position != position else { return }
+        files.insert((position, line), at: low)
+        if files.count > limit { files.removeLast() }
+    }
+}

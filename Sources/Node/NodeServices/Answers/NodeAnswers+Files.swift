@@ -1,0 +1,55 @@
+// This node's part of a list of files (ClusterQuestions+Files).
+
+import ClusterModel
+import Ledger
+import SystemSupport
+import Wire
+
+extension NodeAnswers {
+    /// One job for each of the first files in the named shards; or, if the request names files, all their jobs there.
+    func listFilesHere(
+        _ request: Ocr_V1_PeerListRequest, _ write: @Sendable (Ocr_V1_JobLine) async throws -> Void
+    ) async throws {
+        let shards = try shards(request.shards)
+        let outcome = request.hasOutcome ? try Self.outcome(named: request.outcome) : nil
+        let batch =
+            request.hasBatch
+            ? try await batchID(request.batch, request.hasGeneration ? request.generation : nil) : nil
+        let (filter, reader) = (FileFilter(request.files), reader)
+        var first = FirstFiles(limit: filter.limit)
+        var next: Int64? = 0
+        while let sequence = next {
+            try Task.checkCancellation()
+            let bound = first.bound
+            let step = try await reads.run {
+                try reader.scanSources(batch: batch, outcome: outcome, shards: shards, afterSequence: sequence) {
+                    filter.admits($0, batch: $1.name, before: bound)
+                }
+            }
+            next = step.next
+            for record in step.records {
+                if filter.positions.isEmpty {
+                    first.add(Self.line(record))
+                } else {
+                    try await write(try await lineWithPages(record))
+                }
+            }
+        }
+        for file in first.files { try await write(file.line) }
+    }
+
+    /// The result of a file's first job knows how many pages the file has.
+    private func lineWithPages(_ record: Record) async throws -> Ocr_V1_JobLine {
+        var line = Self.line(record)
+        guard record.outcome == .done, record.specification.pages == .all else { return line }
+        let reader = reader
+        let pageCount = try await reads.run { () throws -> Int? in
+            guard let body = try reader.record(record.key)?.result?.body,
+                let result = try? ResultCodec.decode(body, withOutputs: false)
+            else { return nil }
+            return result.filePageCount ?? result.pages.count
+        }
+        if let pageCount { line.filePages = UInt32(clamping: pageCount) }
+        return line
+    }
+}

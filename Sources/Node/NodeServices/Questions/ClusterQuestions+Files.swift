@@ -1,0 +1,116 @@
+// One page of a list of files. The parts of a split file are in different shards, so the nodes are asked twice: for the first
+// files that they have a wanted job of, and then for all jobs of the files that came first overall.
+
+import ClusterModel
+import FoundationEssentials
+import GRPCCore
+import Synchronization
+import Wire
+
+extension ClusterQuestions {
+    /// Writes a line for each file, then one with `nextFiles` if the list may continue.
+    ///
+    /// An outcome selects the files that have such a job; `done` those that have no other.
+    func files(
+        _ request: Ocr_V1_JobsRequest, of batch: BatchID?, _ survey: ClusterSurvey,
+        to response: GRPCCore.RPCWriter<Ocr_V1_JobLine>
+    ) async throws {
+        let outcome = request.hasOutcome ? try NodeAnswers.outcome(named: request.outcome) : nil
+        var part = Ocr_V1_PeerListRequest()
+        if let batch {
+            part.batch = batch.name
+            part.generation = batch.generation
+        }
+        if let outcome { part.outcome = outcome.name }
+        part.files = request.files
+        part.files.positions = []
+        let limit = min(FileFilter(part.files).limit, FileFilter.fileLimit - 1)
+        part.files.limit = UInt32(limit + 1)
+        let first = Mutex(FirstFiles(limit: limit + 1))
+        try await listFiles(part, survey) { line in first.withLock { $0.add(line) } }
+        let found = first.withLock { $0.files.map(\.position) }
+        let positions = found.prefix(limit)
+
+        part.clearOutcome()
+        part.files.positions = positions.map { Data($0) }
+        let running = Set(survey.runningKeys.map(\.description))
+        let tallies = Mutex<[[UInt8]: FileTally]>([:])
+        if !positions.isEmpty {
+            try await listFiles(part, survey) { line in
+                let position = FileFilter.position(source: line.source, batch: line.batch)
+                tallies.withLock { $0[position, default: FileTally()].add(line, isRunning: running.contains(line.job)) }
+            }
+        }
+        for position in positions {
+            guard let line = tallies.withLock({ $0[position]?.line }) else { continue }
+            if outcome == .done, line.file.jobs.done < line.file.jobs.total { continue }
+            try await response.write(line)
+        }
+        if found.count > limit, let last = positions.last {
+            var line = Ocr_V1_JobLine()
+            line.nextFiles = Data(last)
+            try await response.write(line)
+        }
+        try survey.requireComplete(batch, "files may be missing from the list")
+    }
+
+    /// Asks all chosen nodes at once, and passes on the jobs that the request selects.
+    private func listFiles(
+        _ request: Ocr_V1_PeerListRequest, _ survey: ClusterSurvey, take: @escaping @Sendable (Ocr_V1_JobLine) -> Void
+    ) async throws {
+        let filter = FileFilter(request.files)
+        let passes = request.hasBatch ? [] : try await own.batches(named: nil).filter { $0.improves != nil }
+        let hidden = Set(passes.map(\.id.name))
+        let receive: @Sendable (Ocr_V1_JobLine) async throws -> Void = { line in
+            // Only the cluster gives a reason when it cancels: the file has changed and no longer has those pages.
+            let isObsolete = line.outcome == Outcome.cancelled.name && line.hasFailure && line.hasFirstPage
+            if filter.admits(line), !hidden.contains(line.batch), !isObsolete { take(line) }
+        }
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            for (node, shards) in chosenNodes(survey) {
+                var part = request
+                part.shards = shards.words
+                group.addTask { [part] in
+                    if let node {
+                        try await node.follow(PeerMethod.ListJobs.self, part, receive: receive)
+                    } else {
+                        try await own.listHere(part, receive)
+                    }
+                }
+            }
+            try await group.waitForAll()
+        }
+    }
+}
+
+/// Sums up the jobs of one file.
+private struct FileTally: Sendable {
+    private var shown: Ocr_V1_JobLine?
+    private var jobs = Ocr_V1_BatchStatus()
+    private var pageCount: UInt32?
+
+    mutating func add(_ job: Ocr_V1_JobLine, isRunning: Bool) {
+        jobs.total += 1
+        switch Outcome(name: job.outcome) {
+        case .done: jobs.done += 1
+        case .failed: jobs.failed += 1
+        case .cancelled: jobs.cancelled += 1
+        case .pending, nil: if isRunning { jobs.running += 1 } else { jobs.pending += 1 }
+        }
+        if job.hasDamage { jobs.damaged += 1 }
+        if job.hasFilePages { pageCount = job.filePages }
+        if shown.map({ Self.rank(job) < Self.rank($0) }) ?? true { shown = job }
+    }
+
+    /// The lowest one represents the file.
+    private static func rank(_ job: Ocr_V1_JobLine) -> (Int, UInt32) {
+        (job.outcome == Outcome.failed.name ? 0 : job.hasDamage ? 1 : 2, job.firstPage)
+    }
+
+    var line: Ocr_V1_JobLine? {
+        guard var line = shown else { return nil }
+        line.file.jobs = jobs
+        if let pageCount { line.filePages = pageCount }
+        return line
+    }
+}

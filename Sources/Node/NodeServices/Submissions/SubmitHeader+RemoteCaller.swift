@@ -1,0 +1,26 @@
+// Submissions of callers outside the cluster, whose paths mean nothing on any node.
+
+import ClusterModel
+import FoundationEssentials
+import ImageSources
+import Wire
+
+extension Ocr_V1_SubmitHeader {
+    /// Whether its paths name uploads, and its URLs may redirect only where the configuration allows.
+    var isFromRemoteCaller: Bool { recipe.origin == Data(NodeID.remoteCaller.bits.bytes) }
+
+    /// Removes all sources but S3 prefixes from the recipe, so that no repair lists them without the API's checks.
+    ///
+    /// - Parameter namesLocalFiles: its paths are files of this node, and were checked. Otherwise they name uploads.
+    package mutating func confine(namesLocalFiles: Bool = false) {
+        let prefixes: [Data] = recipe.sources.filter { SourceReference(bytes: Array($0)).remoteScheme == .s3 }
+        var confined = Ocr_V1_SubmitRecipe()
+        confined.sources = prefixes
+        confined.languageRules = recipe.languageRules
+        confined.omitsSources =
+            prefixes.isEmpty || prefixes.count < recipe.sources.count || recipe.hasManifest || recipe.isList
+        confined.live = recipe.live
+        if !namesLocalFiles { confined.origin = Data(NodeID.remoteCaller.bits.bytes) }
+        recipe = confined
+    }
+}

@@ -1,0 +1,96 @@
+// Webhooks as records of a batch's inventory, which every node has (docs/internals/completeness.md#webhooks).
+//
+//     finished (due) ──delivered or given up──▶ accepted ──registered again, as the next run──▶ finished
+
+import ClusterModel
+import Coordination
+import FoundationEssentials
+import Ledger
+import NodeCluster
+import NodeEngine
+import NodeSupport
+import SystemSupport
+
+/// A request to be notified when a batch ends.
+package struct Webhook: Codable, Hashable, Sendable {
+    package let url: String
+    /// The key of the signature.
+    package let secret: String
+
+    package init(url: String, secret: String) {
+        self.url = url
+        self.secret = secret
+    }
+}
+
+/// A webhook that has yet to be delivered.
+package struct DueWebhook: Hashable, Sendable {
+    package let batch: BatchID
+    package let webhook: Webhook
+    fileprivate let record: SubmissionRecord
+
+    /// The same on every node and in every attempt.
+    package var id: String {
+        let hash: UInt64 = InventoryHash.of(Array(batch.selector.utf8), seed: record.id)
+        return "msg_\(String(hash, radix: 16))_\(record.run)"
+    }
+
+    /// This node's place in the order in which the serving nodes deliver it; nil if it is not serving.
+    package func rank(_ service: AdminService) -> Int? {
+        let serving: [NodeID] = service.loop.snapshot?.servingNodes ?? []
+        let id = WatchID(Bits128(high: InventoryHash.of(Array(batch.selector.utf8), seed: record.id), low: 0))
+        return WatchPlacement.ranking(of: id, serving).firstIndex(of: service.facts.id)
+    }
+}
+
+/// Reads the due webhooks of all batches, and rereads only what has changed.
+package struct WebhookReader: Sendable {
+    private var tasks = OpenTasks()
+    private var digest: UInt64?
+
+    package init() {}
+
+    /// The webhooks that are due now.
+    package mutating func due(_ service: AdminService) async throws -> [DueWebhook] {
+        let now: UInt64? = service.loop.snapshot?.inventoryDigest
+        if now != digest {
+            let (reader, before, layout) = (service.own.reader, tasks, service.facts.layout)
+            tasks = try await service.own.reads.run { try reader.openTasks(updating: before, layout: layout) }
+            digest = now
+        }
+        return tasks.webhooks.compactMap { batch, record in
+            (try? JSONDecoder().decode(Webhook.self, from: Data(record.cursor))).map {
+                DueWebhook(batch: batch, webhook: $0, record: record)
+            }
+        }
+    }
+}
+
+extension AdminService {
+    /// Due webhooks of one batch.
+    private static let webhookLimit: Int = 8
+
+    /// Has a URL notified when a batch next ends. Returns when the live nodes know of it.
+    package func register(_ webhook: Webhook, for name: String) async throws {
+        let batch: BatchID = try await own.batch(named: name).id
+        let known: [UInt64: SubmissionRecord] = try await inventory(of: batch).submissions
+        let id: UInt64 = max(InventoryHash.of(Array("webhook \(webhook.url)".utf8)), BatchRepair.id + 1)
+        guard known.values.count(where: { $0.isDueWebhook && $0.id != id }) < Self.webhookLimit else {
+            throw OperationError.refused("webhook-limit", "a batch has at most \(Self.webhookLimit) webhooks")
+        }
+        var record: SubmissionRecord = nextRun(id, after: known[id], kind: .repair)
+        (record.state, record.command) = (.finished, SubmissionRecord.webhookCommand)
+        record.cursor = Array(try JSONEncoder().encode(webhook))
+        guard record.cursor.count <= SubmissionRecord.cursorByteCount else {
+            throw OperationError.badUsage("the URL and the secret of the webhook are too long")
+        }
+        try await announce(ClusterModel.Inventory(submissions: [record]), in: batch)
+    }
+
+    /// Tells all nodes that a webhook needs no further attempt, and forgets its secret.
+    package func close(_ due: DueWebhook) async throws {
+        var record: SubmissionRecord = due.record
+        (record.state, record.cursor) = (.accepted, [])
+        try await announce(ClusterModel.Inventory(submissions: [record]), in: due.batch)
+    }
+}

@@ -1,0 +1,57 @@
+// Finds jobs by their sources. No index covers sources, so this reads every record of the batches, in bounded steps.
+
+import ClusterModel
+import SQLite
+
+extension LedgerReader {
+    /// Records that one read transaction looks at: some 10 ms.
+    package static let sourceScanCount: Int64 = 20_000
+
+    /// Looks at the next `sourceScanCount` places in order of arrival, and returns the jobs there that `isWanted` accepts.
+    ///
+    /// - Parameters:
+    ///   - batch: nil for all batches but second passes.
+    ///   - outcome: nil for any.
+    ///   - isWanted: takes a job's source and its batch; called before the rest of the record is read.
+    /// - Returns: also the `afterSequence` of the next step, nil at the end.
+    package func scanSources(
+        batch: BatchID?, outcome: Outcome?, shards: ShardSet, afterSequence: Int64,
+        isWanted: @Sendable (UnsafeRawBufferPointer, BatchID) -> Bool
+    ) throws(LedgerError) -> (records: [Record], next: Int64?) {
+        try read { snapshot, names in
+            let isAsked = names.books.map { book in
+                !book.batch.isRemoved && (batch == nil ? book.batch.improves == nil : book.batch.id == batch)
+                    && (outcome.map { book.counts[$0] } ?? book.counts.total) > 0
+            }
+            let books = zip(names.books, isAsked).filter { $1 && $0.lastSequence > afterSequence }.map(\.0)
+            guard let first = books.map(\.firstSequence).min(), let last = books.map(\.lastSequence).max() else {
+                return ([], nil)
+            }
+            let start = max(afterSequence, first - 1)
+            let end = min(last, start + Self.sourceScanCount)
+            let query = try snapshot.prepare(
+                """
+                SELECT batch, key, source, sequence FROM records
+                WHERE sequence > ?1 AND sequence <= ?2 AND (?3 IS NULL OR +outcome = ?3)
+                """)
+            query.bind(1, start)
+            query.bind(2, end)
+            query.bind(3, outcome.map { Int64($0.rawValue) })
+            let whole = try snapshot.prepare("SELECT \(RecordRow.columns) FROM records WHERE sequence = ?")
+            var records: [Record] = []
+            while try query.step() {
+                let index = Int(query.integer(0)) - 1
+                guard isAsked.indices.contains(index), let key = query.bits(1) else {
+                    throw LedgerError.corrupt("record \(query.integer(3)) has a damaged batch or key")
+                }
+                guard isAsked[index], shards.contains(JobKey(key)),
+                    query.withBytes(2, { isWanted($0, names.books[index].batch.id) })
+                else { continue }
+                whole.bind(1, query.integer(3))
+                if try whole.step() { records.append(try RecordRow(columnsOf: whole, names: names).record) }
+                whole.reset()
+            }
+            return (records, end < last ? end : nil)
+        }
+    }
+}

@@ -1,0 +1,64 @@
+// Files are counted once, into however many jobs they are split.
+
+import ClusterModel
+import LedgerWorkload
+import Testing
+
+@testable import Ledger
+@testable import SQLite
+
+@Suite struct FileCountTests {
+    private let directory = TemporaryDirectory()
+    private let batch = Workload.batchIDs[0]
+
+    /// Two files: one of a single job, and one of four.
+    private var records: [Record] {
+        let ranges: [PageRange] = [.all, .all] + PageSplit.furtherParts(pageCount: 16)
+        return ranges.enumerated().map { number, pages in
+            Record(
+                key: Workload(seed: 0).key(batch, number),
+                specification: JobSpecification(
+                    batch: batch, source: SourceReference(path: "/\(min(number, 1))"), pages: pages, language: "deu"))
+        }
+    }
+
+    private func fill() throws -> SQLiteLedger {
+        let ledger = try SQLiteLedger(directory: directory.path)
+        try ledger.begin()
+        _ = try ledger.merge(Workload.batch(batch))
+        for record in records { _ = try ledger.merge(record, result: nil) }
+        try ledger.commit()
+        return ledger
+    }
+
+    private func files(in shards: ShardSet = .all(.standard)) throws -> Int? {
+        try LedgerReader(directory: directory.path).accounts(shards: shards).files[batch]
+    }
+
+    @Test func `the count follows jobs that change, leave or are rolled back`() throws {
+        let ledger = try fill()
+        #expect(try files() == 2 && files(in: ShardSet(layout: .standard)) == 0)
+        var cancelled = records[2]
+        cancelled.outcome = .cancelled
+        try ledger.begin()
+        _ = try ledger.drop([records[4].stamp])
+        ledger.rollback()
+        try ledger.begin()
+        _ = try ledger.merge(cancelled, result: nil)
+        #expect(try ledger.drop([records[0].stamp, records[3].stamp]).count == 2)
+        try ledger.commit()
+        #expect(try files() == 1)
+    }
+
+    @Test(arguments: [
+        "DROP TABLE parts; PRAGMA user_version = 10",
+        "UPDATE parts SET count = 0; UPDATE meta SET value = 0 WHERE name = 'clean'",
+    ])
+    func `a migration and a crash count the parts again`(change: String) throws {
+        try fill().close()
+        try SQLConnection(path: directory.path + "/ledger.sqlite").execute(change)
+        let ledger = try SQLiteLedger(directory: directory.path)
+        #expect(try files() == 2)
+        try ledger.close()
+    }
+}

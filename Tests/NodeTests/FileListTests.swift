@@ -1,0 +1,90 @@
+// Search, status and the table of files count what users count: files and pages, not jobs.
+
+import Foundation
+import PageFiles
+import Testing
+import Wire
+
+@testable import NodeEngine
+@testable import NodeServices
+
+@Suite(.waitsForPrograms)
+struct FileListTests {
+    @Test func `a split file is one file with all its pages, on whichever nodes its parts are`() async throws {
+        let port = try LoopbackPort.free()
+        let cluster = try RunningCluster()
+        let other = try cluster.add("a")
+        let node = try cluster.add("b", flags: ["--http", "\(port)"])
+        let paths = ["Book.pdf", "broken.png", "leaf.pdf"].map { cluster.directory + "/" + $0 }
+        try Data(PDFBuilder.text(pageCount: 10, lineCount: 0)).write(to: URL(fileURLWithPath: paths[0]))
+        try Data([0x89, 0x50, 0x4E, 0x47, 0x0D, 0x0A, 0x1A, 0x0A, 7]).write(to: URL(fileURLWithPath: paths[1]))
+        try Data(PDFBuilder.text(pageCount: 1, lineCount: 0)).write(to: URL(fileURLWithPath: paths[2]))
+        #expect(other.command(["submit", "--batch", "b"] + paths).exitCode == 0)
+        #expect(other.command("wait").exitCode == 1)
+
+        let word = try #require(PDFBuilder.line(1).split(separator: " ").first.map(String.init))
+        let hits = node.command("search", word, "--json")
+        #expect(hits.lines.filter { $0["pages"] as? Int == 10 }.map { $0["page"] as? Int } == Array(1...10))
+        #expect(hits.lines.count == 11 && hits.errors.isEmpty, "\(hits.errors)")
+        let some = node.command("search", word, "--json", "--limit", "10")
+        #expect(some.lines.count == 10 && some.errors.contains("more than 10 pages match"), "\(some.errors)")
+
+        var work: [String: Any] = [:]
+        try node.wait("the pages are counted") {
+            work = node.command("status", "--batch", "b", "--json").json["work"] as? [String: Any] ?? [:]
+            return work["pages"] is Int
+        }
+        #expect(["total", "files", "pages"].map { work[$0] as? Int } == [5, 3, 11])
+        #expect(work["pages_per_second"] is Double)
+        #expect(node.command("status", "--batch", "c").exitCode == 1)
+
+        func list(_ query: String) async throws -> (files: [String], next: String?) {
+            let answer = try await WebPageTests.json(port, "/api/files?" + query)
+            let files = try #require(answer["files"] as? [[String: Any]]).map { file in
+                let source = (file["job"] as? [String: Any])?["source"] as? String ?? ""
+                let jobs = file["jobs"] as? [String: Int] ?? [:]
+                return "\(source.split(separator: "/").last ?? "") \(jobs["done"] ?? -1)/\(jobs["total"] ?? -1)"
+                    + " \(file["pages"] as? Int ?? -1)"
+            }
+            return (files, (answer["next"] as? String)?.addingPercentEncoding(withAllowedCharacters: .alphanumerics))
+        }
+        let first = try await list("limit=2")
+        #expect(first.files == ["Book.pdf 3/3 10", "broken.png 0/1 -1"])
+        let second = try await list("limit=2&after=\(try #require(first.next))")
+        #expect(second.files == ["leaf.pdf 1/1 1"] && second.next == nil)
+        #expect(try await list("batch=b&q=bOOK.").files == ["Book.pdf 3/3 10"])
+        #expect(try await list("state=failed").files == ["broken.png 0/1 -1"])
+        #expect(try await list("state=pending").files == [])
+    }
+
+    @Test func `the jobs of a node that ignores the query are filtered by the one that asked`() {
+        var query = Ocr_V1_FileQuery()
+        query.contains = "MÜLLER"
+        query.after = Data(FileFilter.position(source: "/müller/1".utf8, batch: "b"))
+        let filter = FileFilter(query)
+        var first = FirstFiles(limit: 2)
+        for source in ["/müller/4", "/müller/1", "/müller/3", "/müller/3", "/n", "/müller/2", "/müller/5"] {
+            var line = Ocr_V1_JobLine()
+            (line.source, line.batch) = (Data(source.utf8), "b")
+            if filter.admits(line) { first.add(line) }
+        }
+        #expect(first.files.map { String(decoding: $0.line.source, as: UTF8.self) } == ["/müller/2", "/müller/3"])
+    }
+
+    @Test func `a count is unknown if one node that has such jobs does not give it`() {
+        var sum = ReportedSum()
+        sum.add(2)
+        #expect(sum.value == 2)
+        sum.add(nil)
+        sum.add(3)
+        #expect(sum.value == nil)
+    }
+
+    @Test func `pages per second cover the last minute, without the idle time before the work`() {
+        var rate = PageRate()
+        #expect(rate.perSecond(at: 1_000) == 0)
+        for second in stride(from: 1_002.0, through: 1_010, by: 2) { rate.note(pageCount: 4, taking: 2, at: second) }
+        #expect(rate.perSecond(at: 1_010) == 2)
+        #expect(rate.perSecond(at: 1_071) == 0)
+    }
+}
