@@ -16,6 +16,7 @@ import os
 import sys
 from pathlib import Path
 
+import api_requests
 import cluster_jobs
 import engine_jobs
 import exact_pages
@@ -206,7 +207,7 @@ def add_image_rows(settings: Settings, report: Report, parts: list[str]) -> None
 
 
 PARTS = ["images", "smallest", "exact", "engine", "cluster", "submit", "pages", "s3", "reuse", "outputs", "quality",
-         "export", "search", "web", "fleet"]
+         "export", "search", "web", "api", "fleet"]
 
 
 def main() -> int:
@@ -252,6 +253,8 @@ def main() -> int:
         search_jobs.add_rows(settings, report)
     if "web" in parts:
         web_pages.add_rows(settings, report)
+    if "api" in parts:
+        api_requests.add_rows(settings, report)
     if "fleet" in parts:
         fleet_jobs.add_rows(settings, report)
     report.publish(facts, "bench.md")
