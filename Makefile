@@ -12,11 +12,11 @@ endif
 
 # SwiftPM passes the traits of a package in the order of a set: in another order each time, it would build them again each time.
 # Swift 6.4 defaults to another build system, which builds no single test bundle and cannot link Foundation statically.
-BUILD = SWIFT_DETERMINISTIC_HASHING=1 $(SWIFT) build --build-system native
+# Line tables are all that a backtrace needs, and take much less time to compile and link than full debug information.
+BUILD = SWIFT_DETERMINISTIC_HASHING=1 $(SWIFT) build --build-system native -Xswiftc -gline-tables-only -Xcc -gline-tables-only
 # Products by name: without one Swift builds the tools of all packages as well, Google's protoc among them, twice the work.
 # The commit for --version enters at link time, so a new commit recompiles nothing.
-# Line tables are all that a backtrace needs, and take much less time than full debug information.
-RELEASE = $(BUILD) -c release -Xswiftc -gline-tables-only -Xcc -gline-tables-only -Xlinker "$$(scripts/commit-object.sh)" $(RELEASE_FLAGS)
+RELEASE = $(BUILD) -c release -Xlinker "$$(scripts/commit-object.sh)" $(RELEASE_FLAGS)
 # Tests and checks share one debug build: the same command, so that nothing is built twice. Every program that a test
 # starts comes with it.
 DEBUG = $(BUILD) --product ocr-clusterPackageTests

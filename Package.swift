@@ -61,10 +61,9 @@ func library(_ path: String, uses: String = "", settings: [SwiftSetting] = stric
         swiftSettings: settings)
 }
 
-/// lld comes with Swift, and unlike gold it can pack relocations (see the Makefile). The runtime finds its metadata by the
-/// bounds of sections, which must not be collected.
-let lld: LinkerSetting = .unsafeFlags(
-    ["-use-ld=lld", "-Xlinker", "-z", "-Xlinker", "nostart-stop-gc"], .when(configuration: .release))
+/// lld comes with Swift. It is faster than gold, and can pack relocations (see the Makefile). The runtime finds its metadata
+/// by the bounds of sections, which must not be collected.
+let lld: LinkerSetting = .unsafeFlags(["-use-ld=lld", "-Xlinker", "-z", "-Xlinker", "nostart-stop-gc"])
 
 func program(_ path: String, uses: String) -> Target {
     .executableTarget(
