@@ -56,15 +56,10 @@ extension API {
         if profile.outputs.contains(.pdf) {
             return [try await record(of: file, .pages(first: 1, last: pageCount), language, profile)]
         }
-        return try await withThrowingTaskGroup(of: ExportRecord.self) { group in
-            var records: [ExportRecord] = [first]
-            for (index, pages) in PageSplit.furtherParts(pageCount: pageCount).enumerated() {
-                if index >= Self.partConcurrency, let next = try await group.next() { records.append(next) }
-                group.addTask { try await record(of: file, pages, language, profile) }
+        return try await [first]
+            + PageSplit.furtherParts(pageCount: pageCount).concurrentMap(limit: Self.partConcurrency) {
+                try await record(of: file, $0, language, profile)
             }
-            for try await next in group { records.append(next) }
-            return records.sorted { $0.page ?? 1 < $1.page ?? 1 }
-        }
     }
 
     private func record(of file: IncomingFile, _ pages: PageRange, _ language: String, _ profile: Profile) async throws

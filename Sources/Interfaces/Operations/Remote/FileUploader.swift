@@ -27,15 +27,7 @@ struct FileUploader: SubmissionFilter {
     }
 
     func prepare(_ entries: [Ocr_V1_SubmitEntry], batch: String) async throws -> [Ocr_V1_SubmitEntry] {
-        try await withThrowingTaskGroup(of: (Int, Ocr_V1_SubmitEntry).self) { group in
-            var prepared: [Ocr_V1_SubmitEntry] = entries
-            for (index, entry) in entries.enumerated() {
-                if index >= Self.concurrency, let (place, done) = try await group.next() { prepared[place] = done }
-                group.addTask { (index, try await prepare(entry, batch: batch)) }
-            }
-            for try await (place, done) in group { prepared[place] = done }
-            return prepared
-        }
+        try await entries.concurrentMap(limit: Self.concurrency) { try await prepare($0, batch: batch) }
     }
 
     private func prepare(_ entry: Ocr_V1_SubmitEntry, batch: String) async throws -> Ocr_V1_SubmitEntry {

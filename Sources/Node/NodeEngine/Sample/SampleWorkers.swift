@@ -29,7 +29,7 @@ package final class SampleWorkers: Sendable {
         let end: End
         var isCancelled = false
 
-        func isOf(_ other: Assignment) -> Bool { assignment.key == other.key && assignment.attempt == other.attempt }
+        func isOf(_ other: Assignment) -> Bool { assignment.key == other.key && assignment.epoch == other.epoch }
     }
 
     private struct State {
@@ -101,7 +101,7 @@ package final class SampleWorkers: Sendable {
 
     /// Recognises an image as soon as a worker is free; its bytes are fetched while it waits. Returns at once.
     ///
-    /// - Parameter assignment: its key and attempt together are those of no other request that is under way.
+    /// - Parameter assignment: its key and epoch together are those of no other request that is under way.
     package func recognise(_ assignment: Assignment, then end: @escaping End) {
         prefetcher.expect(assignment)
         let isStopped = state.withLock { state in

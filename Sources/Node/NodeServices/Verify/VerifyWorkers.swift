@@ -76,10 +76,9 @@ package final class VerifyWorkers: Sendable {
     {
         let (workers, number) = try enter()
         defer { leave() }
-        // The number distinguishes this call from another for the same job. It is odd, because a worker treats an even
-        // attempt as the retry after a crash and uses the slower library engine.
-        let assignment = Assignment(
-            key: key, epoch: 0, attempt: number &* 2 &+ 1, specification: specification, profile: profile)
+        // The epoch distinguishes this call from another for the same job. Each is a first attempt: a retry would get the
+        // slower library engine.
+        let assignment = Assignment(key: key, epoch: number, attempt: 1, specification: specification, profile: profile)
         let outcome = await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
                 workers.recognise(assignment) { _, outcome in continuation.resume(returning: outcome) }
