@@ -157,9 +157,14 @@ let package = Package(
             ]),
         .target(
             name: "CPoppler", path: "Sources/Recognition/CPoppler",
-            linkerSettings: [.linkedLibrary("poppler-cpp"), .linkedLibrary("qpdf"), .linkedLibrary("z")]),
+            linkerSettings: [
+                .linkedLibrary("poppler-cpp"), .linkedLibrary("qpdf"), .linkedLibrary("lcms2"), .linkedLibrary("z"),
+            ]),
+        .target(name: "CArchive", path: "Sources/Recognition/CArchive", linkerSettings: [.linkedLibrary("archive")]),
         .target(name: "CWorkerSandbox", path: "Sources/Recognition/CWorkerSandbox"),
-        library("Sources/Recognition/OCR", uses: "CPoppler CTesseract ClusterModel Crypto", settings: optimised),
+        library(
+            "Sources/Recognition/OCR", uses: "CArchive CPoppler CTesseract ClusterModel Crypto",
+            settings: optimised),
         library(
             "Sources/Recognition/WorkerPool", uses: "CWorkerSandbox ClusterModel SystemPackage SystemSupport",
             settings: optimised),
@@ -177,7 +182,6 @@ let package = Package(
             }),
 
         // Data
-        .target(name: "CQpdf", path: "Sources/Data/CQpdf", linkerSettings: [.linkedLibrary("qpdf")]),
         library(
             "Sources/Data/Submission", uses: "CCompression CShims ClusterModel SystemPackage SystemSupport",
             settings: optimised),
@@ -188,7 +192,7 @@ let package = Package(
             "Sources/Data/Results",
             uses:
                 """
-                CCompression CQpdf CShims ClusterModel Crypto SQLite SearchWords SystemPackage SystemSupport Wire
+                CCompression CShims ClusterModel Crypto SQLite SearchWords SystemPackage SystemSupport Wire
                 """, settings: optimised),
         library("Sources/Data/Reports", uses: "ClusterModel Results Wire", settings: optimised),
 

@@ -6,7 +6,8 @@ set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 
 build=(libtesseract-dev libleptonica-dev libsqlite3-dev libtiff-dev libjpeg-dev libwebp-dev libpoppler-cpp-dev
-    zlib1g-dev libzstd-dev libqpdf-dev libutf8proc-dev libtomlplusplus-dev tesseract-ocr-eng tesseract-ocr-deu tesseract-ocr-fra
+    zlib1g-dev libzstd-dev libqpdf-dev libarchive-dev liblcms2-dev
+    libutf8proc-dev libtomlplusplus-dev tesseract-ocr-eng tesseract-ocr-deu tesseract-ocr-fra
     tesseract-ocr-osd)
 case "${1:-}" in
 build) wanted=("${build[@]}") ;;
@@ -14,11 +15,14 @@ check) wanted=(python3 python3-venv shellcheck) ;;
 test)
     wanted=("${build[@]}" chromium curl g++-aarch64-linux-gnu gzip iproute2 jq libxml2-utils nftables poppler-utils python3
         python3-venv python3-yaml qemu-user-static qpdf shellcheck sqlite3 systemd zstd)
+    # The optional formats: their libraries come with the programs that write the tests' inputs.
+    wanted+=(djvulibre-bin libavif-bin libheif-examples libjxl-tools tesseract-ocr)
     for language in spa frk ita nld lat heb ara hin jpn chi-sim por script-frak; do
         wanted+=("tesseract-ocr-$language")
     done
     ;;
-bench) wanted=("${build[@]}" chromium parallel tesseract-ocr postgresql python3 python3-tesserocr zstd) ;;
+bench) wanted=("${build[@]}" chromium img2pdf ocrmypdf parallel poppler-utils tesseract-ocr postgresql python3
+    python3-tesserocr zstd) ;;
 package) wanted=("${build[@]}" binutils dpkg-dev iproute2 lintian mmdebstrap procps python3 zstd) ;;
 bench-membership) wanted=("${build[@]}" iproute2 nftables python3) ;;
 samples)
@@ -88,14 +92,14 @@ give_up() {
 if ! command -v dpkg-query >/dev/null || ! command -v apt-get >/dev/null; then
     # Elsewhere the libraries may well be there under other names: only what the compiler would miss is an error.
     if command -v pkg-config >/dev/null && pkg-config --exists tesseract lept sqlite3 libtiff-4 libjpeg libwebp poppler-cpp \
-        zlib libzstd libqpdf libutf8proc tomlplusplus; then
+        zlib libzstd libqpdf libarchive lcms2 libutf8proc tomlplusplus; then
         echo "install-packages: not Debian or Ubuntu; all libraries were found" >&2
         finish
     fi
     cat >&2 <<END
 install-packages: this script knows apt-get only. Install what this system calls:
   ${wanted[*]} pkg-config
-  (headers of tesseract, leptonica, sqlite3, libtiff, libjpeg, libwebp, poppler-cpp, zlib, zstd, qpdf, utf8proc and toml++; language models of tesseract)
+  (headers of tesseract, leptonica, sqlite3, libtiff, libjpeg, libwebp, poppler-cpp, zlib, zstd, qpdf, libarchive, lcms2, utf8proc and toml++; language models of tesseract)
 END
     give_up
 fi

@@ -40,7 +40,7 @@ import Testing
                 == "v1;language=eng;psm=6;dpi=auto;outputs=text;quality=superb;word_list=a=b c")
     }
 
-    @Test(arguments: [[("", "1")], [("A", "1")], [("a=b", "1")], [("a", "1\npsm=6")], [("a", "1"), ("a", "2")]])
+    @Test(arguments: [[("", "1")], [("A", "1")], [("a=b", "1")], [("a", "1\u{1F}")], [("a", "1"), ("a", "2")]])
     func `pairs that could not be stored are malformed`(pairs: [(String, String)]) {
         #expect(Profile(pairs: pairs.map(OptionPair.init)) == nil)
     }
@@ -54,8 +54,20 @@ import Testing
         #expect(error?.code == code && error?.kind == .refused)
     }
 
+    @Test func `variables and word lists have one form, and those that touch files are refused`() throws {
+        let asked = ["variables": "b=1\na=2=3\nb=4", "user_words": "\u{FEFF}one\r\n\r\ntwo\r\n"]
+        let profile = try Profile.standard.applying(asked)
+        #expect(profile.variables == "a=2=3\nb=4" && profile.userWords == "one\ntwo")
+        #expect(Profile(pairs: profile.pairs) == profile)
+        for variable in [
+            "debug_file=/x", "user_words_file=/x", "tessedit_write_images=1", "tessedit_create_pdf=1", "a",
+        ] {
+            #expect(throws: OperationError.self) { try Profile.standard.applying(["variables": variable]) }
+        }
+    }
+
     @Test func `a text that is no value changes nothing`() {
-        for option in Profile.options where option.name != "reader" {
+        for option in Profile.options where option.name != "reader" && option.kind != .lines {
             var profile = unusual
             let isSet = option.set(&profile, "text,?")
             #expect(!isSet && profile == unusual, "\(option.name)")

@@ -7,6 +7,25 @@ import Testing
 
 @Suite("Replication")
 struct ReplicationTests {
+    @Test("A renewed signature reaches all replicas of the same job")
+    func renewal() throws {
+        let cluster = try MiniCluster(5)
+        try cluster.open(at: cluster.members[0])
+        // The second sorts before the first, so only its count of renewals can make it win.
+        for (member, signature) in zip(cluster.members, ["b", "a"]) {
+            var specification = MiniCluster.submission(1).specification
+            let url = SourceReference(bytes: Array("https://host/1.tif?sv=1&sig=\(signature)".utf8))
+            specification.signedURL = SignedURL(url)
+            let submission = Submission(key: MiniCluster.key(1), specification: specification)
+            try cluster.step(member, [.submit(cluster.request(), [submission])])
+            try cluster.settle()
+            let records = try cluster.members.compactMap { try cluster.record(1, at: $0) }
+            #expect(records.map(\.specification.signedURL?.url) == [url, url, url])
+        }
+        guard case .submitted(let admission)? = cluster.members[1].replies.last else { throw Unexpected("no reply") }
+        #expect(admission.new == 0)
+    }
+
     @Test("A submitted job is on all its replicas when the client is told, wherever it was submitted")
     func submissionIsReplicated() throws {
         let cluster = try MiniCluster(5)

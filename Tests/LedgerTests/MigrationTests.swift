@@ -170,7 +170,7 @@ struct MigrationTests {
             ALTER TABLE batches ADD COLUMN deskews INTEGER DEFAULT 1;
             ALTER TABLE batches DROP COLUMN creations; ALTER TABLE records DROP COLUMN cohorts;
             DROP TABLE holdings; DROP TABLE inventories; DROP TABLE inventory_versions; DROP TABLE parts;
-            PRAGMA user_version = 6
+            ALTER TABLE records DROP COLUMN signed_url; PRAGMA user_version = 6
             """)
         let ledger = try SQLiteLedger(directory: directory.path, layout: layout)
         #expect(ledger.opening == LedgerOpening(wasClosedCleanly: true, migratedFrom: 6))
@@ -179,7 +179,7 @@ struct MigrationTests {
         batch.profile.quality = .better
         batch.profile.shrinks = true
         batch.profile.reader = "paddle"
-        batch.profile = try #require(Profile(pairs: batch.profile.pairs + [OptionPair("word_list", "a=b")]))
+        batch.profile = try #require(Profile(pairs: batch.profile.pairs + [OptionPair("word_list", "a=b\nc")]))
         try ledger.begin()
         _ = try ledger.merge(batch)
         try ledger.commit()

@@ -127,7 +127,7 @@ struct SubmissionRecordTests {
                     return (String(name), row["outcome"] as? String ?? "")
                 })
         }
-        let broken = "language.tif,und,\ntpyo.tif,,\n\"quote\".tif,,\n"
+        let broken = "language.tif,qqq,\ntpyo.tif,,\n\"quote\".tif,,\n"
         let first = try submit(broken)
         #expect(first.exitCode == 1 && first.json["new"] as? Int == 2 && first.json["failed"] as? Int == 4)
         #expect(first.errors.contains("note: priority '#N/A' is not a whole number"))

@@ -169,11 +169,18 @@ struct UnusualImageTests {
         #expect(failure.code == .unsupportedFormat && failure.detail.contains("raw file (DNG)"))
     }
 
+    @Test("of 12 bits has its shades", arguments: [(1, UInt32(0x80_8080)), (0, 0x7F_7F7F)])
+    func packed(photometric: Int, shade: UInt32) throws {
+        let samples = Array(repeatElement([0x80, 0x88, 0x08] as [UInt8], count: 32).joined())
+        let page = TIFFBuilder.Page(width: 8, height: 8, bitsPerSample: 12, photometric: photometric, samples: samples)
+        #expect(try Sheet.decode(TIFFBuilder().file([page])).get().corner == shade)
+    }
+
     @Test("of oblong pixels gets square ones")
     func oblong() throws {
         let sheet = try Sheet.decode(try Samples.fixture("eng_harbour_fax_98.tif")).get()
-        // 204 by 98 dots an inch: rows twice as high, and both sides half as many pixels again.
-        #expect((sheet.width, sheet.height) == (2_592, 441), "\(sheet)")
+        // 204 by 98 dots an inch: rows twice as high, and both sides a quarter more pixels.
+        #expect((sheet.width, sheet.height) == (2_160, 368), "\(sheet)")
     }
 
     @Test("of bits and colours in any order gives the colours that it means", arguments: [false, true])

@@ -25,7 +25,7 @@ struct ImageFormatTests {
             ("%!PS-Adobe-3.0", "PostScript"), ("<!DOCTYPE html><p>", "an HTML page"),
             ("<?xml version='1.0'?><Error>", "XML"),
             ("/etc/passwd\n", "plain text"), ("P4ssw0rd", "plain text"), ("BMW is a car", "plain text"),
-            ("\u{0}\u{1}", "it begins with 00 01"), ("PK\u{3}\u{4}", "a ZIP"), ("....ftypheic", "HEIC"),
+            ("\u{0}\u{1}", "it begins with 00 01"),
         ])
     func unknown(text: String, appearance: String) throws {
         let failure = #expect(throws: Failure.self) {

@@ -32,6 +32,8 @@ struct ImageHeaderTests {
         case .jpeg2000:
             return [0xFF, 0x4F, 0xFF, 0x51] + big(47, 2) + big(0, 2) + big(width, 4) + big(height, 4) + big(0, 8)
                 + big(width, 4) + big(height, 4) + big(0, 8) + big(3, 2)
+        case .jpegXL, .heic, .avif, .djvu, .zip, .tar, .gzip:
+            return []
         case .tiff:
             return TIFFBuilder().file([TIFFBuilder.Page(width: width, height: height)])
         case .pdf:
@@ -40,6 +42,9 @@ struct ImageHeaderTests {
                 pageCount: 1, mediaBox: "0 0 \(Double(width) * 0.24) \(Double(height) * 0.24)")
         }
     }
+
+    /// Those whose headers we parse ourselves.
+    static let formats: [ImageFormat] = ImageFormat.allCases.filter { !header($0, 1, 1).isEmpty }
 
     private static func refusal(_ bytes: [UInt8], _ limits: RecognitionLimits) -> Failure? {
         bytes.withUnsafeBytes { bytes in
@@ -53,7 +58,7 @@ struct ImageHeaderTests {
         }
     }
 
-    @Test("on pixels hold before anything is decoded, in every format", arguments: ImageFormat.allCases)
+    @Test("on pixels hold before anything is decoded, in every format", arguments: formats)
     func pixels(format: ImageFormat) {
         let limits = RecognitionLimits(maximumPixels: 1_000)
         #expect(Self.refusal(Self.header(format, 40, 25), limits) == nil)
@@ -61,7 +66,7 @@ struct ImageHeaderTests {
         #expect(Self.refusal(Self.header(format, 1_001, 1), limits)?.code == .tooManyPixels)
     }
 
-    @Test("on a side hold before anything is decoded, in every format", arguments: ImageFormat.allCases)
+    @Test("on a side hold before anything is decoded, in every format", arguments: formats)
     func sides(format: ImageFormat) {
         let limits = RecognitionLimits()
         #expect(Self.refusal(Self.header(format, 32_767, 2), limits) == nil)

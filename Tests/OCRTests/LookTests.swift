@@ -129,18 +129,18 @@ struct LookTests {
         let profile = Profile(outputs: Self.all)
         let engine = try recogniser.engine(for: "eng", in: recogniser.tessdata)
         func read(certain: Float) throws -> (dropped: Int, words: Int, outputs: [OutputBody]) {
-            try image.withUnsafeBytes { bytes in
+            try image.withUnsafeBytes { (bytes: UnsafeRawBufferPointer) in
                 let page = try ImageDecoder(bytes, pages: .all, limits: RecognitionLimits()).decode(page: 1)
-                let outputs = try OutputCollector(profile.outputs, tessdata: recogniser.tessdata)
+                var outputs = OutputCollector(profile.outputs)
                 let look = ocr_look(
-                    page: page.image, page_resolution: 0, has_local_thresholds: false, is_fraktur: false,
-                    certain_confidence: certain, document_waits: false)
+                    page: page.image, has_local_thresholds: false, is_fraktur: false,
+                    certain_confidence: certain)
                 let reading = try engine.read(
                     ocr_image_prepared(page.image, 2), of: page, number: 1, profile: profile, remaining: .seconds(60),
-                    outputs: outputs.wanted, document: outputs.document, look: look, resolution: 600)
-                try outputs.take(reading.page)
+                    look: look, resolution: 600)
+                try outputs.take(PageOutputs(reading.page))
                 return (
-                    Int(reading.page.dropped_line_count), Int(reading.page.word_count), try outputs.finish()
+                    Int(reading.page.dropped_line_count), Int(reading.page.word_count), try outputs.finish { _ in [] }
                 )
             }
         }

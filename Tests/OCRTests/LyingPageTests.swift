@@ -37,8 +37,9 @@ struct LyingPageTests {
             #expect(page.findings?.script == "Latin")
             #expect(page.findings?.language == nil)
             #expect(try #require(page.findings?.orientationConfidence) > 8)
-            // Boxes and the PDF's image are those of the upright page.
-            #expect(recognition.outputs == expected.outputs, "\(turns) quarter turns")
+            // Boxes are those of the upright page. The other outputs also have the angle.
+            let boxes = recognition.outputs.filter { [.tsv, .words].contains($0.kind) }
+            #expect(boxes.count == 2 && boxes.allSatisfy(expected.outputs.contains), "\(turns) quarter turns")
             var upright = page
             upright.rotationDegrees = 0
             upright.findings = nil

@@ -51,7 +51,9 @@ struct OutputReader {
     }
 
     func altoPages() throws -> [[String]] {
-        try pages(altoFile, isPage: { name, _ in name == "Page" }, isWord: { name, _ in name == "String" }) {
+        try pages(
+            altoFile, isPage: { name, _ in name == "Page" }, isWord: { name, _ in name == "String" || name == "HYP" }
+        ) {
             attributes, _ in attributes["CONTENT"] ?? ""
         }
     }

@@ -62,7 +62,7 @@ struct OutputTests {
     private func bodies(_ recognition: Recognition) throws -> (
         recognition: Recognition, bodies: [Profile.Output: String]
     ) {
-        #expect(recognition.outputs.map(\.kind) == [.hocr, .alto, .tsv, .words, .pdf])
+        #expect(recognition.outputs.map(\.kind) == [.hocr, .alto, .tsv, .words, .pdf, .pdfLayer])
         let texts = recognition.outputs.filter { $0.kind != .pdf }.map { output in
             (output.kind, String(validating: output.bytes, as: UTF8.self) ?? "not UTF-8")
         }
@@ -124,7 +124,7 @@ struct OutputTests {
         #expect(bodies[.hocr]?.matches(of: #/id='page_(\d)'/#).map(\.1) == ["1", "2", "3"])
         #expect(bodies[.alto]?.matches(of: #/ID="page_(\d)"/#).map(\.1) == ["1", "2", "3"])
         #expect(try OutputReader(bodies).wordPages().count == 3)
-        let document = try #require(recognition.outputs.last?.bytes)
+        let document = try #require(recognition.outputs.first { $0.kind == .pdf }).bytes
         let again = try recognise(recogniser, Data(document)).get()
         #expect(again.pages.count == 3 && again.pages.allSatisfy(\.isEmpty))
     }
@@ -171,9 +171,8 @@ struct OutputTests {
         let other = Recogniser(tessdata: recogniser.tessdata)
         _ = try recognise(other, try Samples.fixture("eng_simple_rot90.jpg"), profile: Self.all).get()
         #expect(try recognise(other, data, profile: Self.all).get() == first)
-        let pdf = String(decoding: try #require(first.outputs.last).bytes, as: UTF8.self)
-        #expect(!pdf.contains("CreationDate"))
-        #expect(pdf.contains("/Producer (Tesseract"))
+        let pdf = String(decoding: try #require(first.outputs.first { $0.kind == .pdf }).bytes, as: UTF8.self)
+        #expect(pdf.hasPrefix("%PDF-") && !pdf.contains("CreationDate"))
     }
 
     @Test("are those that are wanted, each once, in one order")
@@ -184,7 +183,7 @@ struct OutputTests {
         #expect(try recognise(recogniser, image, profile: Profile(outputs: [])).get().outputs.isEmpty)
     }
 
-    @Test("as PDF need the font of the model directory, and say so before a page is recognised")
+    @Test("as PDF need nothing from the model directory but the model")
     func missingFont() throws {
         let directory = NSTemporaryDirectory() + "tessdata-" + String(UInt64.random(in: 0 ..< .max), radix: 36)
         try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
@@ -194,13 +193,7 @@ struct OutputTests {
             withDestinationPath: recogniser.tessdata + "/eng.traineddata")
         let recogniser = Recogniser(tessdata: directory)
         let image = try Samples.fixture("eng_simple.gif")
-        guard case .failure(let failure) = recognise(recogniser, image, profile: Profile(outputs: [.pdf])) else {
-            Issue.record("a PDF without its font")
-            return
-        }
-        #expect(failure.code == .languageUnavailable)
-        #expect(failure.detail.contains("pdf.ttf"))
-        #expect(recogniser.loadedLanguages == [])
-        #expect(throws: Never.self) { try recognise(recogniser, image, profile: Profile(outputs: [.hocr])).get() }
+        let result = try recognise(recogniser, image, profile: Profile(outputs: [.pdf])).get()
+        #expect(result.outputs.first?.bytes.starts(with: "%PDF-".utf8) == true)
     }
 }

@@ -194,7 +194,7 @@ struct PDFScanTests {
             let result = try recognise(recogniser, bytes, profile: Profile(outputs: [.text, .pdf])).get()
             let file = try #require(result.outputs.first).bytes
             let text = String(decoding: file, as: UTF8.self)
-            let box = try #require(text.firstMatch(of: #/MediaBox \[0 0 ([0-9.]+) /#))
+            let box = try #require(text.firstMatch(of: #/MediaBox \[ ?0 0 ([0-9.]+) /#))
             return (try #require(Double(box.output.1)), try Sheet.decode(file).get().corner)
         }
         // 2,480 pixels without a resolution: A4 at 300 dpi.

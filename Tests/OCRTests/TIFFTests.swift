@@ -43,7 +43,7 @@ struct TIFFTests {
         pages[1].subfileType = 1
         #expect(try Self.offsets(TIFFBuilder().file(pages)) == [10, 30])
         pages[0].subfileType = 1
-        #expect(try Self.offsets(TIFFBuilder().file(pages)) == [10, 30], "the first is a page whatever it says")
+        #expect(try Self.offsets(TIFFBuilder().file(pages)) == [10, 20, 30], "copies of masters that are elsewhere")
     }
 
     @Test("with more pages than allowed is refused")

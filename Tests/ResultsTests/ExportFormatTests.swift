@@ -249,8 +249,10 @@ import Wire
             try scratch.files(below: path) == [
                 "a.pdf.txt", "b.pdf.txt", "index.jsonl", "manifest.json", "failures.jsonl",
             ])
-        #expect(try scratch.text(path + Array("/a.pdf.txt".utf8)) == "part 0\u{0C}\u{0C}part 1\u{0C}")
-        #expect(try scratch.text(path + Array("/b.pdf.txt".utf8)) == "part 2\u{0C}\u{0C}part 3\u{0C}")
+        // Pages 3 and 4 have no result, and keep their places.
+        let gap = String(repeating: "\u{0C}", count: 4)
+        #expect(try scratch.text(path + Array("/a.pdf.txt".utf8)) == "part 0\(gap)part 1\u{0C}")
+        #expect(try scratch.text(path + Array("/b.pdf.txt".utf8)) == "part 2\(gap)part 3\u{0C}")
         let index = try scratch.text(path + Array("/index.jsonl".utf8)).split(separator: "\n")
         #expect(index.count == 4)
         #expect(index[1].contains(#""file":"a.pdf.txt","job":"1""#) && index[1].contains(#""page":5"#))

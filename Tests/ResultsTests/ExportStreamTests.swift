@@ -113,7 +113,8 @@ import Testing
     func `an export that goes on ends with the bytes of one that was not interrupted`(
         format: ExportFormat, compressed: Bool
     ) throws {
-        guard !compressed || format.tree == nil && format != .sqlite else { return }
+        // The parts of a PDF are joined by a worker process: Tests/API/test_documents_pdf.py.
+        guard format != .pdf, !compressed || format.tree == nil && format != .sqlite else { return }
         // Each has a checkpoint behind 8 MiB; trees behind 1,024 files, databases behind 4,096 rows as well.
         let isWide = format.tree == nil && format != .sqlite
         let count = isWide ? 1_200 : format == .sqlite ? 4_000 : 1_500

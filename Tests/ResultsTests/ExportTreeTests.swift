@@ -12,7 +12,7 @@ import Testing
     private var records: [ExportRecord] { Array(ExportSamples.records(7)) }
 
     @Test func `a text has its paragraphs in a line each, and whole words, where that is wanted`() throws {
-        var record = records[0]
+        var record = records[2]
         record.result?.pages[0].text = """
             Die Bäcke-
             rei von 1914-
@@ -82,28 +82,9 @@ import Testing
         #expect(page.contains("title='image \"/s/it&#39;s.png\"; bbox"), "\(page)")
     }
 
-    @Test func `the parts of a PDF are one PDF, its pages in their order`() throws {
-        let path = try scratch.export(.pdf, "pdf", records)
-        let pages = try scratch.output(
-            "python3 -c 'import re; print(re.findall(rb\"MediaBox \\[ ?0 0 (\\d+)\", open(\"pdf/000/1000000.tif.pdf\", \"rb\").read()))'"
-        )
-        #expect(pages == "[b'101', b'105']\n")
-        #expect(try scratch.bytes(path + Array("/001/1000001.tif.pdf".utf8)) == ExportSamples.pdf(pages: 1, marking: 1))
-        let again = try scratch.export(.pdf, "again", records)
-        let name = Array("/000/1000000.tif.pdf".utf8)
-        #expect(try scratch.bytes(path + name) == scratch.bytes(again + name))
-    }
-
-    @Test func `a PDF that is damaged is an error with its reason`() throws {
-        var damaged = records[1]
-        damaged.result?.outputs = [OutputBody(kind: .pdf, bytes: Array("no".utf8))]
-        let run = try scratch.run(.pdf, "pdf")
-        try run.write(records[0])
-        try run.write(damaged)
-        let error = #expect(throws: ExportError.self) { try run.finish() }
-        #expect(error?.message.contains("cannot be merged") ?? false, "\(String(describing: error))")
-        run.abandon()
-        #expect(try scratch.names() == [])
+    @Test func `the PDF of a single job is written as it is`() throws {
+        let path = try scratch.export(.pdf, "pdf", [records[2]])
+        #expect(try scratch.bytes(path + Array("/1000001.tif.pdf".utf8)) == ExportSamples.pdf(pages: 1, marking: 1))
     }
 
     @Test func `a result without the output is an error`() throws {

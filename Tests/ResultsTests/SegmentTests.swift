@@ -50,6 +50,7 @@ import Wire
         records[2].result?.pages[0].notes.care = PageCare(readings: 2)
         for index in 3...4 where records[index].result?.pages.count == 1 {
             records[index].result?.pages[0].isBlank = true
+            records[index].result?.pages[0].wordCount = 0
             records[index].result?.pages[0].notes = PageNotes(
                 damage: "a \"row\"", hasUnreadInk: true, care: PageCare(scale: 2, readings: 3, droppedLines: 1),
                 secondReading: SecondReading(reader: "qwen", isKept: true, costMicros: 2_500, milliseconds: 4_200))

@@ -30,16 +30,16 @@ import Testing
         #expect(SideFile.kind(inKey: Array("2024/scan_1.tif".utf8)) == nil)
     }
 
-    @Test func `a photo in HEIC is named as such`() throws {
+    @Test func `a photo in HEIC is submitted`() throws {
         let scratch = try ScratchFolder()
         scratch.folder("d")
         try scratch.file("d/IMG_1.HEIC", [0, 0, 0, 0x24] + Array("ftypheic".utf8) + [0, 0, 0, 0])
-        var reasons: [String] = []
+        var entryCount = 0
         _ = DirectoryWalk.walk(scratch.full("d")) { item in
-            if case .skipped(_, let reason) = item { reasons.append(reason) }
+            if case .entry = item { entryCount += 1 }
             return true
         }
-        #expect(reasons.count == 1 && reasons[0].contains("HEIC"))
+        #expect(entryCount == 1)
     }
 
     @Test func `a path on a file server is known by its export, one on a disk is not`() {

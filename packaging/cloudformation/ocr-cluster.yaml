@@ -48,7 +48,7 @@ Parameters:
     MaxLength: 63
   SubmitOptions:
     Type: String
-    Description: More flags for `ocr-node submit`, such as --outputs pdf --rotate-pages
+    Description: More flags for `ocr-node submit`, such as --outputs pdf-layer --rotate-pages
     Default: ""
     AllowedPattern: ^[A-Za-z0-9 ,.=_-]*$
   Cpus:

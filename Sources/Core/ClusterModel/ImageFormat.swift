@@ -12,17 +12,28 @@ package enum ImageFormat: String, Hashable, CaseIterable, Sendable {
     case webp = "WebP"
     case jpeg2000 = "JPEG 2000"
     case pdf = "PDF"
+    case jpegXL = "JPEG XL"
+    case heic = "HEIC"
+    case avif = "AVIF"
+    case djvu = "DjVu"
+    case zip = "ZIP"
+    case tar = "tar"
+    case gzip = "gzip"
+
+    /// Whether its pages are in other files inside of it.
+    package var isArchive: Bool { self == .zip || self == .tar || self == .gzip }
 
     private static let extensions: Set<String> = [
         "png", "jpg", "jpeg", "jpe", "jfif", "tif", "tiff", "gif", "bmp", "dib", "pnm", "pbm", "pgm", "ppm", "webp",
-        "jp2", "j2k", "jpf", "jpx", "j2c", "jpc", "pdf",
+        "jp2", "j2k", "jpf", "jpx", "j2c", "jpc", "pdf", "jph", "ptif", "ptiff", "btf", "tf8", "jxl", "heic", "heif",
+        "hif", "avif", "djvu", "djv", "zip", "cbz", "tar", "cbt",
     ]
 
     /// Whether a name ends like that of an image, in any case.
     package static func hasExtension(_ name: some BidirectionalCollection<UInt8>) -> Bool {
         guard let dot = name.lastIndex(of: UInt8(ascii: ".")), dot != name.startIndex else { return false }
         let ending = name[name.index(after: dot)...]
-        guard ending.count <= 4, !ending.isEmpty else { return false }
+        guard ending.count <= 5, !ending.isEmpty else { return false }
         return extensions.contains(String(decoding: ending, as: UTF8.self).lowercased())
     }
 
@@ -35,6 +46,13 @@ package enum ImageFormat: String, Hashable, CaseIterable, Sendable {
     /// The format that the first bytes announce, or nil. A match does not promise that the rest is sound.
     package static func sniff(_ bytes: UnsafeRawBufferPointer) -> ImageFormat? {
         func begins(_ mark: [UInt8], at offset: Int = 0) -> Bool { bytes.dropFirst(offset).starts(with: mark) }
+        // A tar begins with the name of a member, which may be anything.
+        if isTar(bytes) { return .tar }
+        if begins([0x50, 0x4B, 0x03, 0x04]) || begins([0x50, 0x4B, 0x05, 0x06]) { return .zip }
+        if begins([0x1F, 0x8B, 0x08]) { return .gzip }
+        if begins([0xFF, 0x0A]) || begins([0, 0, 0, 0x0C] + "JXL ".utf8) { return .jpegXL }
+        if begins(Array("AT&TFORM".utf8)) { return .djvu }
+        if begins(Array("ftyp".utf8), at: 4), let format = imageBrand(bytes) { return format }
         if begins([0x89, 0x50, 0x4E, 0x47, 0x0D, 0x0A, 0x1A, 0x0A]) { return .png }
         if begins([0xFF, 0xD8, 0xFF]) { return .jpeg }
         if begins([0x49, 0x49, 0x2A, 0x00]) || begins([0x4D, 0x4D, 0x00, 0x2A])
@@ -50,10 +68,40 @@ package enum ImageFormat: String, Hashable, CaseIterable, Sendable {
         }
         if isBitmap(bytes) { return .bmp }
         if isPortableMap(bytes) { return .pnm }
+        if otherContainer(bytes) != nil { return nil }
         let isDocument = (0..<min(documentSearchCount, bytes.count)).contains { start in
             bytes[start] == documentMark[0] && begins(documentMark, at: start)
         }
         return isDocument ? .pdf : nil
+    }
+
+    /// What a file is that holds others and is not read. A PDF near its beginning is only one of them.
+    package static func otherContainer(_ bytes: UnsafeRawBufferPointer) -> String? {
+        let marks: [(mark: String, name: String)] = [
+            ("WARC/", "a WARC archive"), ("filedesc://", "an ARC archive"), ("Rar!", "a RAR archive"),
+            ("7z", "a 7z archive"), ("!<arch>", "an ar archive"), ("07070", "a cpio archive"),
+            ("MSCF", "a CAB archive"),
+        ]
+        if bytes.starts(with: [0xC7, 0x71]) { return "a cpio archive" }
+        return marks.first { bytes.starts(with: $0.mark.utf8) }?.name
+    }
+
+    /// Old archives have no mark, but every header has the sum of its bytes.
+    private static func isTar(_ bytes: UnsafeRawBufferPointer) -> Bool {
+        let field: Range<Int> = 148..<156
+        guard bytes.count >= 512 else { return false }
+        let digits = bytes[field].drop { $0 == 0x20 }.prefix { $0 != 0 && $0 != 0x20 }
+        guard let stated = Int(String(decoding: digits, as: UTF8.self), radix: 8) else { return false }
+        return stated == (0..<512).reduce(0) { $0 + (field.contains($1) ? 0x20 : Int(bytes[$1])) }
+    }
+
+    /// By the brands of an ISO media file; nil for a video.
+    private static func imageBrand(_ bytes: UnsafeRawBufferPointer) -> ImageFormat? {
+        let brands: [String] = stride(from: 8, through: min(Int(bytes[3]), bytes.count) - 4, by: 4).map {
+            String(decoding: bytes[$0..<($0 + 4)], as: UTF8.self)
+        }
+        if brands.contains("avif") || brands.contains("avis") { return .avif }
+        return brands.contains(where: ["heic", "heix", "heim", "heis", "mif1"].contains) ? .heic : nil
     }
 
     /// "BM" begins many a text: a size of a header that exists must follow.

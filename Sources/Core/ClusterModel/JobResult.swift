@@ -80,7 +80,8 @@ package struct OutputBody: Hashable, Sendable {
     package var kind: Profile.Output
     /// Uncompressed. `hocr`, `alto`, `tsv`: the pages' parts one after the other, without what stands around them in a
     /// file (elements `div class='ocr_page'`, elements `Page`, lines), numbered as in the whole file, from 1. `words`: a
-    /// JSON array for each page, a line each. `pdf`: a whole file.
+    /// JSON array for each page, a line each. `pdf`: a whole file. `pdfLayer`: a line for each page, as `OCR.PageLayer`
+    /// writes it.
     package var bytes: [UInt8]
 
     package init(kind: Profile.Output, bytes: [UInt8]) {

@@ -11,7 +11,7 @@ package enum LanguageSpecification {
         specification == automatic || specification.hasPrefix(automatic + "+")
     }
 
-    /// The names in a specification, or nil when it is malformed: 1...16 names of letters, digits, `_`, `-` and `/`
+    /// The names in a specification, or nil when it is malformed: 1...16 names of letters, digits and `_-/.@()`
     /// (`script/Fraktur`), joined by `+`, no name twice, none that could leave the model directory, `auto` only as the first.
     package static func names(in specification: String) -> [String]? {
         guard specification.utf8.count <= Limits.languageByteCount else { return nil }
@@ -20,15 +20,21 @@ package enum LanguageSpecification {
             !names.dropFirst().contains(automatic)
         else { return nil }
         for name in names {
-            let isPlain = name.utf8.allSatisfy { byte in
-                (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte)
-                    || (UInt8(ascii: "A")...UInt8(ascii: "Z")).contains(byte)
-                    || (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte)
-                    || byte == UInt8(ascii: "_") || byte == UInt8(ascii: "-") || byte == UInt8(ascii: "/")
+            let isPlain = name.unicodeScalars.allSatisfy { scalar in
+                scalar.properties.isAlphabetic || scalar.properties.generalCategory == .nonspacingMark
+                    || ("0"..."9").contains(scalar) || "_-/.@()".unicodeScalars.contains(scalar)
             }
-            guard isPlain, !name.isEmpty, name.first != "/", name.last != "/", name.first != "-" else { return nil }
+            let folders = name.split(separator: "/", omittingEmptySubsequences: false)
+            guard isPlain, name.first != "-", folders.first?.isEmpty == false, folders.last?.isEmpty == false,
+                !folders.contains(where: { $0.hasPrefix(".") })
+            else { return nil }
         }
         return names
+    }
+
+    /// Whether release 0.1 takes every name: it has only ASCII letters, digits and `_-/`.
+    package static func hasFirstReleaseNames(_ specification: String) -> Bool {
+        specification.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "_-/+".contains($0)) }
     }
 
     /// What people write, in the form of a specification: "deu, eng" is "deu+eng". Words for languages ("de", "français") stay:
@@ -36,21 +42,11 @@ package enum LanguageSpecification {
     package static func written(_ text: String) -> String? {
         if names(in: text) != nil { return text }
         guard text.utf8.count <= Limits.languageByteCount else { return nil }
-        let words = text.split(omittingEmptySubsequences: false) { "+,;".contains($0) }.map { word in
+        let words = text.split(omittingEmptySubsequences: false) { "+,;|".contains($0) }.map { word in
             let start = word.drop(while: \.isWhitespace)
             return start.lastIndex { !$0.isWhitespace }.map { String(start[...$0]) } ?? ""
         }
-        guard words.count <= Limits.languageCount, Set(words).count == words.count,
-            !words.dropFirst().contains(automatic)
-        else { return nil }
-        let isForm = words.allSatisfy { word in
-            // Letters of other alphabets are letters, too.
-            let plain = word.unicodeScalars.map { scalar -> Unicode.Scalar in
-                let isLetter = scalar.properties.isAlphabetic || scalar.properties.generalCategory == .nonspacingMark
-                return !scalar.isASCII && isLetter ? "x" : scalar
-            }
-            return names(in: String(String.UnicodeScalarView(plain))) != nil
-        }
-        return isForm ? words.joined(separator: "+") : nil
+        let specification: String = words.joined(separator: "+")
+        return names(in: specification) == nil ? nil : specification
     }
 }

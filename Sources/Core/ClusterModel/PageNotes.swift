@@ -11,7 +11,7 @@ package struct PageNotes: Hashable, Sendable {
     package var damage: String?
     /// Whether the page could not be read, while others of its file were: it has no text and no figures, and `damage` says why.
     package var isUnread: Bool
-    /// Whether there is something on a page of which no word was read.
+    /// Whether there is something on a page of which no word was read, or much text outside of its words.
     package var hasUnreadInk: Bool
     /// What was done to read the page better; nil where it was read as it is.
     package var care: PageCare?
@@ -21,6 +21,22 @@ package struct PageNotes: Hashable, Sendable {
     package var otherReadings: [SecondReading]
     /// Set by a worker where the page is to be read again, and gone when that was done.
     package var doubt: PageDoubt?
+    /// Where its text comes from; nil where all of it was recognised.
+    package var textOrigin: TextOrigin?
+    /// Of a page in an archive, the name of its member.
+    package var member: String?
+    /// What else a user should know, although nothing is damaged.
+    package var remark: String?
+
+    /// Text that a PDF had already.
+    package enum TextOrigin: String, Hashable, Sendable {
+        /// Its visible text.
+        case extracted
+        /// An earlier OCR layer.
+        case kept
+        /// Visible text, and recognised text beside it.
+        case mixed
+    }
 
     package init(
         damage: String? = nil, isUnread: Bool = false, hasUnreadInk: Bool = false, care: PageCare? = nil,

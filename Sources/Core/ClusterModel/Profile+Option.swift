@@ -13,6 +13,10 @@ extension Profile {
             case list
             /// Empty for none.
             case text
+            /// Lines of NAME=VALUE; on a command line each is a flag of its own.
+            case assignments
+            /// Lines; a command line names a file that has them.
+            case lines
         }
 
         private typealias Property<Value> = any WritableKeyPath<Profile, Value> & Sendable
@@ -106,6 +110,13 @@ extension Profile {
                 value: { text -> String?? in text.isEmpty ? .some(nil) : isValid(text) ? .some(text) : nil })
         }
 
+        init(
+            _ name: String, flag: String? = nil, _ path: any WritableKeyPath<Profile, String> & Sendable, _ kind: Kind,
+            expected: String, help: String, value: @escaping @Sendable (String) -> String?
+        ) {
+            self.init(name, flag: flag, path, kind, expected: expected, help: help, text: { $0 }, value: value)
+        }
+
         /// Sets what `text` gave. Returns false, and changes nothing, for an invalid value.
         package func set(_ profile: inout Profile, _ text: String) -> Bool { setter(&profile, text) }
 
@@ -124,6 +135,12 @@ extension Profile {
                     "\(noun)-unknown",
                     "unknown \(noun) '\(text.split(separator: ",").first { !accepts(String($0)) } ?? "")'",
                     hint: "expected \(expected)")
+            case .assignments:
+                .refused(
+                    name,
+                    "'\(Suggestion.cut(String(text.split(separator: "\n").first { !accepts(String($0)) } ?? "…")))' "
+                        + "cannot be set", hint: "use \(expected)")
+            case .lines: .refused(name, "the list of \(name) cannot be used", hint: "use \(expected)")
             case .flag, .integer, .text: .refused(name, "\(text) is not a valid \(noun)", hint: "use \(expected)")
             }
         }

@@ -8,7 +8,7 @@ package struct OptionPair: Hashable, Sendable {
     /// Most pairs of a profile, and most bytes of a name and of a value.
     package static let countLimit: Int = 64
     private static let nameByteLimit: Int = 32
-    private static let valueByteLimit: Int = 4_096
+    private static let valueByteLimit: Int = WordList.byteLimit
 
     package init(_ name: String, _ value: String) {
         self.name = name
@@ -19,7 +19,7 @@ package struct OptionPair: Hashable, Sendable {
     var isWellFormed: Bool {
         (1...Self.nameByteLimit).contains(name.utf8.count) && value.utf8.count <= Self.valueByteLimit
             && name.allSatisfy { $0.isASCII && ($0.isLowercase || $0.isNumber || $0 == "_") }
-            && value.utf8.allSatisfy { $0 >= 0x20 }
+            && value.utf8.allSatisfy { $0 >= 0x20 || $0 == 0x0A || $0 == 0x0D }
     }
 }
 
@@ -36,7 +36,12 @@ extension Profile {
     package var pairs: [OptionPair] { pairs(of: Self.options) }
 
     /// Those of `pairs` that release 0.1 cannot express.
-    package var laterPairs: [OptionPair] { pairs(of: Self.laterOptions) }
+    package var laterPairs: [OptionPair] {
+        guard outputs.contains(.pdfLayer), let outputs = Self.option("outputs") else {
+            return pairs(of: Self.laterOptions)
+        }
+        return pairs(of: Self.laterOptions + [outputs])
+    }
 
     private static let laterOptions: [Option] = options.filter { !firstNames.contains($0.name) }
 

@@ -23,6 +23,18 @@ package struct Profile: Hashable, Sendable {
     package var shrinks: Bool
     /// The second reader, to which pages go that Tesseract doubts; nil: none does. See `Batch.jobProfile`.
     package var reader: String?
+    /// What becomes of the text that a PDF has already.
+    package var existingText: ExistingText = .replace
+    /// Whether the PDFs of images are PDF/A-2b.
+    package var isArchival: Bool = false
+    /// The picture whose pixels boxes count.
+    package var coordinates: Coordinates = .upright
+    /// Tesseract's variables as sorted lines of NAME=VALUE, and its user words and patterns, one per line.
+    package var variables: String = ""
+    package var userWords: String = ""
+    package var userPatterns: String = ""
+    /// Tesseract's engine mode. Only 1, LSTM, runs.
+    package var engineMode: Int = 1
 
     /// Options and values of a later release, by name. They are stored and passed on, and their jobs are left to other nodes.
     package internal(set) var unknownOptions: [String: String] = [:]
@@ -33,6 +45,24 @@ package struct Profile: Hashable, Sendable {
         case plain
         /// A doubtful page is prepared and read again, and the better reading is kept.
         case better
+    }
+
+    /// What becomes of the text in a PDF.
+    package enum ExistingText: String, Hashable, CaseIterable, Sendable {
+        /// Visible text is extracted, and hidden text is recognised again.
+        case replace
+        /// Both are extracted.
+        case keep
+        /// Everything is recognised.
+        case ignore
+    }
+
+    /// The picture whose pixels boxes count.
+    package enum Coordinates: String, Hashable, CaseIterable, Sendable {
+        /// The page after rotation and deskewing.
+        case upright
+        /// The file as it is stored.
+        case source
     }
 
     /// Two sets of models for the same languages, each in a directory of its own.
@@ -57,6 +87,8 @@ package struct Profile: Hashable, Sendable {
         case words
         /// The image with the text invisibly behind it.
         case pdf
+        /// That text alone, which is added to the original on delivery.
+        case pdfLayer = "pdf-layer"
 
         /// In the order of their names; nil when one is unknown.
         package static func all(named names: [String]) -> [Output]? {
@@ -91,6 +123,9 @@ package struct Profile: Hashable, Sendable {
     /// Whether Tesseract's detector of orientation may be needed for a page.
     package var needsDetector: Bool { rotatesPages || quality == .better }
 
+    /// Whether Tesseract runs with anything that the fast engine was not compared under.
+    package var changesEngine: Bool { !(variables.isEmpty && userWords.isEmpty && userPatterns.isEmpty) }
+
     /// The text that the digest of a profile covers; the language is that of the job.
     package func canonicalText(language: String) -> String {
         "v1;language=\(language);psm=\(pageSegmentationMode);dpi=\(dpi.map(String.init) ?? "auto");"
@@ -114,7 +149,9 @@ extension Profile {
             help: "Override the resolution stored in the image."),
         Option(
             "outputs", \.outputs,
-            help: "Outputs in addition to text: hocr, alto, tsv, words (JSON with boxes), pdf (searchable)."),
+            help:
+                "Outputs in addition to text: hocr, alto, tsv, words (JSON with boxes), pdf-layer (searchable PDF from the "
+                + "original), pdf (self-contained)."),
         Option(
             "models", flag: "model", \.models, noun: "set of models",
             help: "Model set: fast, or best (slower and more accurate)."),
@@ -127,5 +164,27 @@ extension Profile {
         Option(
             "reader", \.reader, isValid: ReaderName.isValid, expected: "the name of a reader (node readers)",
             help: "Fallback OCR engine for low-confidence pages (node readers); \"\" for none."),
+        Option(
+            "existing_text", \.existingText, noun: "treatment of existing text",
+            help:
+                "Text in PDFs. replace: extract visible text and recognise old OCR layers again; keep: keep those too; "
+                + "ignore: recognise everything."),
+        Option("pdfa", \.isArchival, help: "Write the PDFs of image files as PDF/A-2b."),
+        Option(
+            "coordinates", \.coordinates, noun: "coordinate system",
+            help: "Boxes are in the pixels of the rotated and deskewed page (upright) or of the file (source)."),
+        Option(
+            "variables", flag: "variable", \.variables, .assignments, expected: TesseractVariables.expected,
+            help: "Set a Tesseract variable, such as preserve_interword_spaces=1.", value: TesseractVariables.normalised
+        ),
+        Option(
+            "user_words", \.userWords, .lines, expected: WordList.expected,
+            help: "Words to add to Tesseract's dictionary, one per line.", value: WordList.normalised),
+        Option(
+            "user_patterns", \.userPatterns, .lines, expected: WordList.expected,
+            help: "Patterns to add to Tesseract's dictionary, one per line.", value: WordList.normalised),
+        Option(
+            "oem", \.engineMode, allowed: [1], expected: "1, the LSTM engine",
+            help: "Tesseract's engine mode; only 1 (LSTM) is supported."),
     ]
 }

@@ -18,10 +18,12 @@ package struct JobSpecification: Hashable, Sendable {
     package var fingerprint: SourceFingerprint?
     /// The node through which it was submitted: where a source that is a path is read from when the file is not here.
     package var origin: NodeID?
+    /// Where the file is fetched from, if the submitted URL had a secret. A later submission replaces it within the epoch.
+    package var signedURL: SignedURL?
 
     package init(
         batch: BatchID, source: SourceReference, pages: PageRange = .all, language: String, priority: Int = 0,
-        fingerprint: SourceFingerprint? = nil, origin: NodeID? = nil
+        fingerprint: SourceFingerprint? = nil, origin: NodeID? = nil, signedURL: SignedURL? = nil
     ) {
         self.batch = batch
         self.source = source
@@ -30,10 +32,15 @@ package struct JobSpecification: Hashable, Sendable {
         self.priority = priority
         self.fingerprint = fingerprint
         self.origin = origin
+        self.signedURL = signedURL
     }
 
     /// A total order, used only to choose between copies of one epoch that differ (two submissions raced).
     fileprivate static func precedes(_ left: JobSpecification, _ right: JobSpecification) -> Bool {
+        if left.signedURL != right.signedURL {
+            guard let first = left.signedURL, let second = right.signedURL else { return left.signedURL == nil }
+            return first < second
+        }
         if left.language != right.language { return left.language < right.language }
         if left.priority != right.priority { return left.priority < right.priority }
         switch (left.fingerprint, right.fingerprint) {

@@ -70,6 +70,7 @@ extension Record {
         }
         mix.add(specification.language)
         mix.add(UInt64(bitPattern: Int64(specification.priority)))
+        if let signed = specification.signedURL { mix.add(signed.stored) }
         if let fingerprint = specification.fingerprint {
             mix.add(UInt64(bitPattern: fingerprint.byteCount))
             mix.add(UInt64(bitPattern: fingerprint.modifiedNanoseconds))

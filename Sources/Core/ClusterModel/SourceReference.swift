@@ -16,6 +16,9 @@ package struct SourceReference: Hashable, Comparable, Sendable {
         return RemoteScheme.allCases.first { bytes.starts(with: $0.prefix.utf8) && bytes.count > $0.prefix.utf8.count }
     }
 
+    /// Whether this names an object or a prefix in a bucket.
+    package var isInBucket: Bool { remoteScheme?.isObjectStore ?? false }
+
     package static func < (left: SourceReference, right: SourceReference) -> Bool {
         left.bytes.lexicographicallyPrecedes(right.bytes)
     }
@@ -66,7 +69,10 @@ package struct SourceReference: Hashable, Comparable, Sendable {
 
 /// Where sources are that belong to no machine of the cluster.
 package enum RemoteScheme: String, Hashable, CaseIterable, Sendable {
-    case s3, http, https
+    case s3, gs, http, https
+
+    /// Whether it has buckets, and prefixes that can be listed.
+    package var isObjectStore: Bool { self == .s3 || self == .gs }
 
     /// "s3://". Schemes are written in lower case.
     package var prefix: String { rawValue + "://" }

@@ -207,12 +207,23 @@ extension Coordinator {
             let cell = InventoryCell(key: entry.key, pages: entry.specification.pages, layout: layout)
             choice.touched.insert(cell)
             if let existing {
+                let signed: SignedURL? = Self.signedURL(of: existing, after: entry)
+                record.specification.signedURL = signed
                 guard let epoch = Self.nextEpoch(of: existing, for: entry) else {
                     admission.known += 1
+                    let isRenewed: Bool = signed != existing.specification.signedURL
+                    if isRenewed {
+                        // A pending copy of the same epoch changes nothing but the specification.
+                        var renewed = Record(
+                            key: existing.key, specification: existing.specification, epoch: existing.epoch,
+                            cohorts: existing.cohorts)
+                        renewed.specification.signedURL = signed
+                        _ = try merge(renewed, result: nil, ledger: step.ledger)
+                    }
                     // Admitted a moment ago, here or by a primary that is gone, and the answer was lost: who has it is
                     // not known. What has ended was owed by whoever ended it, but a replica that has come lately
                     // may lack it.
-                    if existing.outcome == .pending {
+                    if existing.outcome == .pending || isRenewed {
                         for (peer, sequence) in try owe(entry.key, ledger: step.ledger) {
                             owed[peer, default: [:]][entry.key] = sequence
                         }
@@ -261,6 +272,13 @@ extension Coordinator {
         }
     }
 
+    /// The signature that a known job has after a submission: a new one replaces it, and none leaves it.
+    private static func signedURL(of existing: Record, after entry: Submission) -> SignedURL? {
+        let known: SignedURL? = existing.specification.signedURL
+        guard let url = entry.specification.signedURL?.url, url != known?.url else { return known }
+        return SignedURL(url, renewal: (known?.renewal ?? 0) &+ 1)
+    }
+
     /// The epoch in which a known job begins anew as it is submitted now; nil when it stays as it is.
     private static func nextEpoch(of existing: Record, for entry: Submission) -> UInt32? {
         if entry.isRestored { return entry.fileEpoch > existing.epoch ? entry.fileEpoch : nil }
@@ -270,6 +288,10 @@ extension Coordinator {
             return isSame ? nil : NextEpoch.changedFile(after: existing.epoch)
         }
         if entry.rejection != nil { return nil }
+        // The old signature may be why it failed.
+        if existing.outcome == .failed, signedURL(of: existing, after: entry) != existing.specification.signedURL {
+            return max(NextEpoch.changedFile(after: existing.epoch), entry.fileEpoch)
+        }
         if let before = existing.specification.fingerprint, let after = entry.specification.fingerprint,
             after.isOther(than: before)
         {

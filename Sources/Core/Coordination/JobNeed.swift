@@ -4,7 +4,7 @@ import ClusterModel
 
 /// Something that a node may lack while others have it: it leaves such jobs to them.
 package enum JobNeed: Hashable, Comparable, Sendable {
-    /// Models of a language as it is specified ("deu+eng"), of one of the two sets; or `orientationModel` or `documentFont`.
+    /// Models of a language as it is specified ("deu+eng"), of one of the two sets; or `orientationModel`.
     case language(String, Profile.ModelSet)
     /// A second reader, by its name.
     case reader(String)
@@ -14,7 +14,6 @@ package enum JobNeed: Hashable, Comparable, Sendable {
     case place(SourcePlace)
 
     package static let orientationModel: String = "osd"
-    package static let documentFont: String = "pdf.ttf"
 
     /// The files and options that jobs of a profile need besides the models of their language.
     package static func support(for profile: Profile) -> [JobNeed] {
@@ -23,7 +22,6 @@ package enum JobNeed: Hashable, Comparable, Sendable {
         if profile.pageSegmentationMode == 1 || profile.pageSegmentationMode == 12 {
             needs.append(.language(orientationModel, profile.models))
         }
-        if profile.outputs.contains(.pdf) { needs.append(.language(documentFont, .fast)) }
         return needs
     }
 

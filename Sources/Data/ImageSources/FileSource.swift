@@ -47,7 +47,7 @@ package final class OpenFile: Sendable {
     deinit { close(descriptor) }
 
     /// Whether the file still is what it was when it was opened.
-    var isUnchanged: Bool { FileFacts(of: descriptor) == facts }
+    package var isUnchanged: Bool { FileFacts(of: descriptor) == facts }
 
     /// Asks the kernel to have the bytes in memory when they are read.
     package func readAhead() { _ = posix_fadvise(descriptor, 0, 0, POSIX_FADV_WILLNEED) }

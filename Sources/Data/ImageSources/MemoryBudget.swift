@@ -9,9 +9,12 @@ internal import SystemSupport
 package final class FetchTicket: Sendable {
     /// Rises with the assignments.
     let order: UInt64
-    package let cancellation = SourceCancellation()
+    package let cancellation: SourceCancellation
 
-    init(order: UInt64) { self.order = order }
+    init(order: UInt64, cancellation: SourceCancellation = SourceCancellation()) {
+        self.order = order
+        self.cancellation = cancellation
+    }
 }
 
 /// Bytes of the budget, given back with the last reference.

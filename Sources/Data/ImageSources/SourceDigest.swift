@@ -1,6 +1,6 @@
 // What tells whether two files have the same bytes.
 
-internal import ClusterModel
+package import ClusterModel
 import Crypto
 import Glibc
 import Synchronization
@@ -21,7 +21,7 @@ package struct SourceDigest: Hashable, Sendable {
     fileprivate init(_ digest: SHA256.Digest) { bytes = Array(digest) }
 
     /// Reads the whole file, blocking. Throws `sourceChanged` when the file changed meanwhile.
-    static func compute(_ file: OpenFile, of source: SourceReference) throws(Failure) -> SourceDigest {
+    package static func compute(_ file: OpenFile, of source: SourceReference) throws(Failure) -> SourceDigest {
         var hash = SHA256()
         var buffer = [UInt8](repeating: 0, count: Limits.sourceChunkByteCount)
         var offset: Int64 = 0

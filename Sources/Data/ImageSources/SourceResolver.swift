@@ -26,7 +26,7 @@ package final class ResolvedSource: Sendable {
     }
 
     package let way: Way
-    private let file: OpenFile
+    package let file: OpenFile
     private let grant: MemoryGrant?
     /// Of bytes in memory, which do not change.
     private let knownDigest = Mutex<SourceDigest?>(nil)
@@ -44,7 +44,11 @@ package final class ResolvedSource: Sendable {
     package var memoryByteCount: Int { grant?.byteCount ?? 0 }
 
     /// SHA-256 of its bytes, blocking: about 1 ms a MB. Nil when they cannot be read or change meanwhile.
-    package func digest(of source: SourceReference) -> SourceDigest? {
+    ///
+    /// - Parameter cache: spares the parts of a long file from reading all of it again.
+    package func digest(of source: SourceReference, cache: DigestCache? = nil) -> SourceDigest? {
+        // The times of a small file are too coarse to trust, and reading it costs little.
+        if grant == nil, let cache, byteCount > Self.cachedByteCount { return try? cache.digest(file, of: source) }
         guard grant != nil else { return try? SourceDigest.compute(file, of: source) }
         return knownDigest.withLock { known in
             if known == nil { known = try? SourceDigest.compute(file, of: source) }
@@ -52,7 +56,11 @@ package final class ResolvedSource: Sendable {
         }
     }
 
-    func readAhead() { if memoryByteCount == 0 { file.readAhead() } }
+    /// Of a larger file a job reads only some pages.
+    private static let cachedByteCount: Int64 = 4 << 20
+    private static let readAheadByteCount: Int64 = 64 << 20
+
+    func readAhead() { if memoryByteCount == 0, byteCount <= Self.readAheadByteCount { file.readAhead() } }
 }
 
 package struct SourceResolver: Sendable {
@@ -84,6 +92,10 @@ package struct SourceResolver: Sendable {
     package let directories: SharedDirectories
     let digests: DigestCache
     let ownFiles = VanishedFolders()
+    /// Where fetched files go that are too large for memory; nil keeps them there all the same.
+    package var overflowFolder: String?
+    /// For files that are fetched outside of any job.
+    private let originals = MemoryBudget(limit: MemoryFile.byteLimit)
 
     /// Times that a file is asked for anew because it is larger than was said.
     private static let sizeAttemptCount = 3
@@ -105,6 +117,14 @@ package struct SourceResolver: Sendable {
 
     /// The label of a node, for reasons.
     package var neighbourhoodName: @Sendable (NodeID) -> String { neighbourhood.name }
+
+    /// Gives the file of a job that has ended, for its delivery. Blocks.
+    package func original(of key: JobKey, _ specification: JobSpecification, cancellation: SourceCancellation)
+        -> Result<ResolvedSource, Failure>
+    {
+        let ticket = FetchTicket(order: 0, cancellation: cancellation)
+        return resolve(key, specification, cancellation: cancellation) { originals.grant($0, to: ticket) { _, _ in } }
+    }
 
     /// Gives the bytes of a job's source, blocking.
     ///
@@ -252,7 +272,7 @@ package struct SourceResolver: Sendable {
             guard let memory = grant(expected) else { return .cancelled }
             let consumer: MemoryConsumer
             do throws(Failure) {
-                consumer = try MemoryConsumer(granted: expected, maximumBytes: maximumBytes)
+                consumer = try MemoryConsumer(granted: expected, maximumBytes: maximumBytes, overflow: overflowFolder)
             } catch {
                 return .failed(error)
             }
@@ -297,12 +317,13 @@ extension SourceResolver {
             guard let memory = grant(expected) else { return .failure(Self.cancelled) }
             let consumer: MemoryConsumer
             do throws(Failure) {
-                consumer = try MemoryConsumer(granted: expected, maximumBytes: maximumBytes)
+                consumer = try MemoryConsumer(granted: expected, maximumBytes: maximumBytes, overflow: overflowFolder)
             } catch {
                 return .failure(error)
             }
             let end = remotes.readRemote(
-                source, fingerprint: specification.fingerprint, cancellation: cancellation, into: consumer)
+                specification.signedURL?.url ?? source, fingerprint: specification.fingerprint,
+                cancellation: cancellation, into: consumer)
             if cancellation.isCancelled { return .failure(Self.cancelled) }
             var isComplete = false
             if case .success = end { isComplete = true }
@@ -363,10 +384,10 @@ private final class MemoryConsumer: SourceConsumer {
     private let granted: Int
     private let maximumBytes: Int
 
-    init(granted: Int, maximumBytes: Int) throws(Failure) {
+    init(granted: Int, maximumBytes: Int, overflow: String?) throws(Failure) {
         self.granted = granted
         self.maximumBytes = maximumBytes
-        state = Mutex(State(file: try MemoryFile()))
+        state = Mutex(State(file: try MemoryFile(onDiskIn: granted > MemoryFile.byteLimit ? overflow : nil)))
     }
 
     func begin(_ description: SourceDescription) -> Bool {

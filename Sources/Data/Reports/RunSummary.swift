@@ -114,7 +114,7 @@ package struct RunSummary: Sendable {
 
     /// `problems`, then the pages with the lowest confidence.
     package var notes: [String] {
-        var lines: [String] = problems
+        var lines: [String] = problems + [damage.existingTextNote].compactMap(\.self)
         if let note = PoorPages.note(poorPages, isListed: false) {
             lines.append("to review: \(note)")
             lines += worst.map { "  \(HumanText.printable($0.source)) page \($0.page): \(Int($0.confidence))" }

@@ -152,7 +152,7 @@ extension StatusReport {
                 }
                     && (found.wait.isBest || names.allSatisfy { node.languages.contains($0) })
             }
-            let isSupport = names == ["osd"] || names == ["pdf.ttf"]
+            let isSupport = names == ["osd"]
             let lackingCount = present.count { node in node.waits.contains { $0.what == found.wait.what } }
             // A broken model is a problem of its own, with another fix.
             guard !hasReader, !isSupport || lackingCount == present.count, Self.machineObstacle(on: present) == nil

@@ -24,6 +24,10 @@ package struct DamageTally: Sendable {
     private var unread = Group()
     private var readInPart = Group()
     private var wordless = Group()
+    private var partlyRead = Group()
+    private var remarks = Group()
+    private var extractedCount: Int = 0
+    private var keptCount: Int = 0
     private var cures: Set<String> = []
 
     package init() {}
@@ -33,9 +37,12 @@ package struct DamageTally: Sendable {
 
     package mutating func add(_ record: ExportRecord) {
         for (index, page) in (record.result?.pages ?? []).enumerated() {
+            if page.notes.textOrigin == .extracted { extractedCount += 1 }
+            if page.notes.textOrigin == .kept { keptCount += 1 }
+            if let remark = page.notes.remark { remarks.add("\(record.source.text): \(remark)") }
             guard page.notes.damage != nil || page.notes.hasUnreadInk else { continue }
             let name = "\(record.source.text) page \((record.page ?? 1) + index)"
-            if page.notes.hasUnreadInk { wordless.add(name) }
+            if page.notes.hasUnreadInk { if page.isBlank { wordless.add(name) } else { partlyRead.add(name) } }
             guard let damage = page.notes.damage else { continue }
             if page.notes.isUnread {
                 unread.add("\(name): \(damage.trimmingPrefix(PageNotes.unreadMark))")
@@ -51,13 +58,25 @@ package struct DamageTally: Sendable {
         let cure = cures.isEmpty ? "" : " → " + cures.sorted().joined(separator: "; ")
         return unread.lines("not read\(cure)") + readInPart.lines("damaged: text may be missing")
             + wordless.lines("with ink but no words (a picture? handwriting?)")
+            + partlyRead.lines("on which much ink gave no words → try --deskew --quality better")
+            + remarks.lines("with a remark")
+    }
+
+    /// Says how many pages were not recognised, because they had their text; nil if there are none.
+    package var existingTextNote: String? {
+        let parts: [String] = [
+            (extractedCount, "had visible text, which was extracted"), (keptCount, "kept an earlier OCR layer"),
+        ]
+        .filter { $0.0 > 0 }.map { "\(Self.pages($0.0)) \($0.1)" }
+        return parts.isEmpty ? nil : parts.joined(separator: "; ") + " (--existing-text)"
     }
 
     /// Members of a JSON document. As in the manifest of an export, unread pages are among the damaged ones.
     package var members: [(String, JSONValue)] {
         [
             ("damaged_pages", JSONValue(unread.count + readInPart.count)), ("unread_pages", JSONValue(unread.count)),
-            ("unread_ink_pages", JSONValue(wordless.count)),
+            ("unread_ink_pages", JSONValue(wordless.count + partlyRead.count)),
+            ("extracted_pages", JSONValue(extractedCount)), ("kept_pages", JSONValue(keptCount)),
         ]
     }
 

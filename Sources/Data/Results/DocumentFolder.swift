@@ -25,6 +25,7 @@ package final class DocumentFolder {
     private let path: [UInt8]
     private let kinds: [TreeKind]
     private let overwrites: Bool
+    private let isBare: Bool
     private let base: [[UInt8]]
     private let root: CInt
     private let work: [UInt8]
@@ -48,7 +49,11 @@ package final class DocumentFolder {
     ///   - kinds: which documents each source gets.
     ///   - base: the folder of the sources of which the tree is a copy; sources elsewhere keep their whole path.
     ///   - overwrites: whether a document may replace one that an earlier run wrote for another source.
-    package init(_ path: [UInt8], kinds: [TreeKind], base: [UInt8], overwrites: Bool = false) throws(ExportError) {
+    ///   - stripsExtension: whether documents are named without the extension of their source.
+    package init(
+        _ path: [UInt8], kinds: [TreeKind], base: [UInt8], overwrites: Bool = false, stripsExtension: Bool = false
+    ) throws(ExportError) {
+        isBare = stripsExtension
         let path = TreeWriter.withoutSlash(path)
         let name = SourceReference(bytes: path).text
         self.path = path
@@ -107,11 +112,23 @@ package final class DocumentFolder {
     /// Takes the next row of a pass, in the order of an export.
     package func write(_ record: ExportRecord) throws(ExportError) {
         try documents.add(record, place)
-        let source: UInt64 = InventoryHash.of(record.source.bytes)
+        let source: UInt64 = InventoryHash.of(record.document.bytes)
         guard standings[source] == nil else { return }
         standings[source] =
             record.outcome == "failed" && record.failureCode?.isOfTheFile == true ? .corrupt : .unavailable
     }
+
+    /// Whether the folder has the PDF of a document, made by this recipe.
+    ///
+    /// - Parameter job: that of the document's first row.
+    package func hasPDF(of source: SourceReference, job: String, recipe: UInt64) -> Bool {
+        let components = TreeName.place(of: source, below: base, .pdf, isBare: isBare, job: job)
+        let document = Array(components.joined(separator: [Self.slash]))
+        return written[Self.recipeKey(document)] == recipe && written[WrittenDocuments.key(document)] != nil
+            && origins.byDocument[document]?.source == source && FileStatus(path + [Self.slash] + document) != nil
+    }
+
+    private static func recipeKey(_ document: [UInt8]) -> UInt64 { WrittenDocuments.key(document + [0]) }
 
     /// Ends a pass: what it wrote is on disk.
     package func endPass() throws(ExportError) {
@@ -199,20 +216,26 @@ package final class DocumentFolder {
     }
 
     private func place(_ finished: SourceDocuments.Finished) throws(ExportError) {
-        let components = TreeName.place(of: finished.source, below: base, finished.kind, job: finished.job)
+        let components = TreeName.place(
+            of: finished.source, below: base, finished.kind, isBare: isBare, job: finished.job)
         let name = components.last ?? []
         let document = Array(components.joined(separator: [Self.slash]))
         let key = WrittenDocuments.key(document)
-        let digest = finished.digest.prefix
+        let isKept: Bool = finished.assembled.map { $0.path == nil } ?? false
+        let digest: UInt64 = isKept ? written[key] ?? 0 : finished.digest.prefix
         let origin = DocumentOrigins.Origin(source: finished.source, content: finished.content)
         let source: UInt64 = InventoryHash.of(finished.source.bytes)
         let folder = try open(Array(components.dropLast()))
         func accept() {
             if written[key] != digest { written.note(key, digest) }
+            if let recipe = finished.assembled?.recipe, written[Self.recipeKey(document)] != recipe {
+                written.note(Self.recipeKey(document), recipe)
+            }
             origins.note(origin, of: document)
             current.insert(key)
             standings[source] = .delivered(origin.content)
         }
+        if isKept { return accept() }
         if CPath.with(name, { faccessat(folder, $0, F_OK, AT_SYMLINK_NOFOLLOW) }) == 0 || errno != ENOENT {
             // Written before, and not changed by a result since. Whoever edited it keeps that.
             if written[key] == digest { return accept() }

@@ -21,6 +21,13 @@ package struct ExportRecord: Hashable, Sendable {
     /// Name of the node that recognised it.
     package var node: String?
     package var result: JobResult?
+    /// Set where the source is a part of a document that `--join` makes.
+    package var joined: JoinedPlace?
+    /// Set where the searchable PDF of its document was put together.
+    package var pdf: AssembledPDF?
+
+    /// What its document is named after.
+    package var document: SourceReference { joined?.document ?? source }
 
     package init(
         job: String, source: SourceReference, batch: String, page: Int? = nil, lastPage: Int? = nil, outcome: String,
@@ -96,12 +103,16 @@ package struct ExportRecord: Hashable, Sendable {
             ]
             return JSONValue.object(figures + Self.members(page.findings) + Self.members(page.notes))
         }
-        let notes = PageNotes(
+        var notes = PageNotes(
             damage: result.damage(firstPage: page ?? 1), isUnread: false,
             hasUnreadInk: result.pages.contains { $0.notes.hasUnreadInk },
             care: result.pages.count == 1 ? result.pages[0].notes.care : nil,
             secondReading: result.pages.count == 1 ? result.pages[0].notes.secondReading : nil,
             otherReadings: result.pages.count == 1 ? result.pages[0].notes.otherReadings : [])
+        notes.remark = result.pages.first?.notes.remark
+        if result.pages.count == 1 {
+            (notes.textOrigin, notes.member) = (result.pages[0].notes.textOrigin, result.pages[0].notes.member)
+        }
         return [reused, ("blank", .bool(result.isEmpty))] + Self.members(result.pages.first?.findings)
             + Self.members(notes) + (pages.count > 1 ? Self.spent(result.pages.flatMap(\.notes.readings)) : [])
             + (result.unreadPageCount > 0 ? [("unread_pages", JSONValue(result.unreadPageCount))] : [])
@@ -114,6 +125,9 @@ package struct ExportRecord: Hashable, Sendable {
         if let damage = notes.damage { members.append(("damage", .text(damage))) }
         if notes.isUnread { members.append(("unread", .bool(true))) }
         if notes.hasUnreadInk { members.append(("unread_ink", .bool(true))) }
+        if let origin = notes.textOrigin { members.append(("text_origin", .text(origin.rawValue))) }
+        if let member = notes.member { members.append(("member", .text(member))) }
+        if let remark = notes.remark { members.append(("remark", .text(remark))) }
         if let care = notes.care { members += Self.members(care) }
         return members + Self.readings(of: notes)
     }

@@ -57,11 +57,14 @@ package final class ExportRun {
             return LineWriter(try stream(), format: format, isResumed: resuming != nil)
         }
         if let kind = plan.format.tree {
-            if plan.isPacked { return try TarWriter(try stream(), kind: kind, hasParagraphs: plan.hasParagraphs) }
+            if plan.isPacked {
+                return try TarWriter(
+                    try stream(), kind: kind, hasParagraphs: plan.hasParagraphs, isBare: plan.stripsExtension)
+            }
             if let path = plan.path {
                 return try TreeWriter(
                     path: path, kind: kind, hasParagraphs: plan.hasParagraphs, overwrites: plan.overwrites,
-                    resuming: resuming)
+                    isBare: plan.stripsExtension, resuming: resuming)
             }
         } else if let path = plan.path {
             return try SQLiteWriter(path: path, resuming: resuming)
@@ -76,7 +79,7 @@ package final class ExportRun {
     /// Adds a row. May make a checkpoint before it.
     package func write(_ record: ExportRecord) throws(ExportError) {
         let isNew = record.source != source
-        if isNew, source != nil, writer.isCheckpointDue { try checkpoint() }
+        if isNew, source != nil, (record.joined?.offset ?? 0) == 0, writer.isCheckpointDue { try checkpoint() }
         try writer.write(record)
         try failures.add(record)
         state.tally.add(record, isNewSource: isNew)

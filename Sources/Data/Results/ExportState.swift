@@ -18,6 +18,8 @@ package struct ExportPlan: Sendable {
     package var hasParagraphs = false
     /// Whether a tree replaces an earlier export with other contents.
     package var overwrites = false
+    /// Whether documents are named without the extension of their source.
+    package var stripsExtension = false
     /// A tree as one tar.
     package var isPacked = false
     /// Where manifest and failures go of an export without a path; nil: nowhere.
@@ -61,6 +63,7 @@ package struct ExportIdentity: Codable, Hashable, Sendable {
     package var isForExcel: Bool?
     /// As `isForExcel`.
     var hasParagraphs: Bool?
+    var stripsExtension: Bool?
     package var facts: ExportFacts
 
     package init(_ plan: ExportPlan, _ facts: ExportFacts) {
@@ -70,6 +73,7 @@ package struct ExportIdentity: Codable, Hashable, Sendable {
         order = plan.isNatural ? "natural" : nil
         isForExcel = plan.isForExcel ? true : nil
         hasParagraphs = plan.hasParagraphs ? true : nil
+        stripsExtension = plan.stripsExtension ? true : nil
         self.facts = facts
     }
 }

@@ -45,8 +45,8 @@ final class LineWriter: ExportWriter {
 
     func write(_ record: ExportRecord) throws(ExportError) {
         try writeHead()
-        if record.source != source { try endSource() }
-        source = record.source
+        if record.document != source { try endSource() }
+        source = record.document
         let bytes = format.render(record)
         byteCount += bytes.count
         try output.write(bytes)
@@ -212,7 +212,7 @@ struct DolmaFormat: LineFormat {
         JSONValue.text(added).write(to: &bytes)
         bytes += Array(#","metadata":"#.utf8)
         JSONValue.object([
-            ("path", .text(open.record.source.text)), ("language", .text(open.language)),
+            ("path", .text(open.record.document.text)), ("language", .text(open.language)),
             ("pages", JSONValue(open.pages)), ("words", JSONValue(open.words)),
             ("missing_parts", JSONValue(open.missing)),
             ("sha256", .text(HexText.text(result.sourceSHA256))), ("engine", .text(result.engine)),

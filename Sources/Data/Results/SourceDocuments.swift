@@ -17,6 +17,8 @@ final class SourceDocuments {
         let kind: TreeKind
         let folder: CInt
         let digest: StreamDigest
+        /// Of a PDF that was put together; without a path, the file is empty and the document is there already.
+        let assembled: AssembledPDF?
     }
 
     private let parts: [(kind: TreeKind, folder: CInt, document: DocumentFile)]
@@ -56,7 +58,7 @@ final class SourceDocuments {
     func add(
         _ record: ExportRecord, _ deliver: (Finished) throws(ExportError) -> Void
     ) throws(ExportError) {
-        if let last = rows.last, last.source != record.source { try end(deliver) }
+        if let last = rows.last, last.document != record.document { try end(deliver) }
         if let result = record.result {
             for part in parts { try part.document.append(record, result) }
         }
@@ -66,7 +68,7 @@ final class SourceDocuments {
     /// Hands over the documents of the source whose rows came last.
     func end(_ deliver: (Finished) throws(ExportError) -> Void) throws(ExportError) {
         guard let first = rows.first else { return }
-        let isWhole = Self.isWhole(rows)
+        let isWhole = rows.areWhole
         let content: UInt64 = rows.lazy.compactMap(\.result).first?.sourceDigestPrefix ?? 0
         rows = []
         for part in parts where part.document.isOpen {
@@ -74,8 +76,8 @@ final class SourceDocuments {
             guard isWhole else { continue }
             try deliver(
                 Finished(
-                    source: first.source, job: first.job, content: content, kind: part.kind, folder: part.folder,
-                    digest: digest))
+                    source: first.document, job: first.job, content: content, kind: part.kind, folder: part.folder,
+                    digest: digest, assembled: part.document.assembled))
         }
     }
 
@@ -85,11 +87,16 @@ final class SourceDocuments {
         for part in parts { part.document.drop() }
     }
 
-    /// Whether every page of a file has ended. Rows are read while jobs end: the later parts of a file may be missing.
-    static func isWhole(_ rows: [ExportRecord]) -> Bool {
-        guard rows.allSatisfy({ ["done", "failed", "cancelled"].contains($0.outcome) }) else { return false }
-        guard let count = rows.compactMap({ $0.result?.filePageCount }).max() else { return true }
-        return rows.contains { ($0.lastPage ?? $0.result?.pages.count ?? 0) >= count }
+}
+
+extension [ExportRecord] {
+    /// Whether every page of a document has ended. Rows are read while jobs end: the later parts of a file may be missing.
+    package var areWhole: Bool {
+        guard allSatisfy({ ["done", "failed", "cancelled"].contains($0.outcome) }) else { return false }
+        return Dictionary(grouping: self, by: \.source).values.allSatisfy { rows in
+            guard let count = rows.compactMap({ $0.result?.filePageCount }).max() else { return true }
+            return rows.contains { ($0.lastPage ?? $0.result?.pages.count ?? 0) >= count }
+        }
     }
 }
 

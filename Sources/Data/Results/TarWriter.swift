@@ -15,8 +15,11 @@ final class TarWriter: ExportWriter {
     private let document: DocumentFile
     private var rows: [ExportRecord] = []
     private var files = TreeFiles()
+    /// Hashes of the names so far, where they lack the extension that would tell two sources apart.
+    private var bareNames: Set<UInt64>?
 
-    init(_ output: any ByteOutput, kind: TreeKind, hasParagraphs: Bool) throws(ExportError) {
+    init(_ output: any ByteOutput, kind: TreeKind, hasParagraphs: Bool, isBare: Bool = false) throws(ExportError) {
+        bareNames = isBare ? [] : nil
         self.output = output
         self.kind = kind
         scratch = try ScratchFolder()
@@ -36,7 +39,7 @@ final class TarWriter: ExportWriter {
     func checkpoint(_ state: inout ExportState) throws(ExportError) {}
 
     func write(_ record: ExportRecord) throws(ExportError) {
-        if let last = rows.last, last.source != record.source { try endSource() }
+        if let last = rows.last, last.document != record.document { try endSource() }
         if let result = record.result { try document.append(record, result) }
         rows.append(record.withoutBodies)
     }
@@ -46,7 +49,10 @@ final class TarWriter: ExportWriter {
         defer { rows = [] }
         guard document.isOpen else { return try index.add(rows, file: nil, nil) }
         let digest = try document.end()
-        let components = TreeName.path(of: first.source, kind, job: first.job)
+        var components = TreeName.path(of: first.document, kind, isBare: bareNames != nil, job: first.job)
+        if bareNames?.insert(InventoryHash.of(Array(components.joined(separator: [0])))).inserted == false {
+            components = TreeName.path(of: first.document, kind, job: first.job)
+        }
         try index.add(rows, file: components, digest)
         try add(DocumentFile.name, as: Array(components.joined(separator: [UInt8(ascii: "/")])), digest.byteCount)
         files.add(digest.byteCount)

@@ -20,6 +20,9 @@ package enum TreeKind: String, Sendable {
         }
     }
 
+    /// What is to be asked for, where the documents are written while their sources are still there.
+    package var preferredOutput: Profile.Output { self == .pdf ? .pdfLayer : output }
+
     /// The end of a file's name, with its dot.
     package var ending: String {
         switch self {
@@ -37,7 +40,35 @@ package enum TreeKind: String, Sendable {
         if self == .text { return Array(result.text.utf8) }
         guard var bytes = result.outputs.first(where: { $0.kind == output })?.bytes else { return nil }
         if self != .pdf, let last = bytes.last, last != 0x0A { bytes.append(0x0A) }
+        if let offset = record.joined?.offset, offset > 0 { bytes = renumbered(bytes, by: offset) }
         return self == .hocr ? Self.naming(record.source, in: bytes) : bytes
+    }
+
+    /// Pages with higher numbers, also in their ids. What a page says cannot look like a mark: its quotes are entities.
+    private func renumbered(_ pages: [UInt8], by offset: Int) -> [UInt8] {
+        let marks: [[UInt8]] =
+            switch self {
+            case .hocr: [" id='", "; ppageno "].map { Array($0.utf8) }
+            case .alto: [" ID=\"", " PHYSICAL_IMG_NR=\""].map { Array($0.utf8) }
+            // The second column.
+            case .tsv: (1...5).map { Array("\n\($0)\t".utf8) }
+            case .text, .words, .pdf: []
+            }
+        let digits: ClosedRange<UInt8> = UInt8(ascii: "0")...UInt8(ascii: "9")
+        var (bytes, rest) = ([UInt8](), ([0x0A] + pages)[...])
+        while let byte = rest.first {
+            guard let mark = marks.first(where: { $0[0] == byte && rest.starts(with: $0) }) else {
+                bytes.append(rest.removeFirst())
+                continue
+            }
+            let name = rest.dropFirst(mark.count).prefix { $0 > 0x40 }
+            let number = rest[name.endIndex...].prefix(while: digits.contains)
+            bytes += rest[..<name.endIndex]
+            bytes +=
+                Int(String(decoding: number, as: UTF8.self)).map { Array(String($0 + offset).utf8) } ?? Array(number)
+            rest = rest[number.endIndex...]
+        }
+        return Array(bytes.dropFirst())
     }
 
     /// Pages of hOCR with the name of their image, which a worker is not told. Quotes in their text are written otherwise.
@@ -62,11 +93,17 @@ package enum TreeKind: String, Sendable {
         return bytes + rest
     }
 
+    /// What keeps the place of pages that are missing, where pages are known by their place only.
+    func gap(of count: Int) -> [UInt8] {
+        let page: [UInt8] = self == .text ? [0x0C] : self == .words ? Array("[]\n".utf8) : []
+        return Array(repeatElement(page, count: max(count, 0)).joined())
+    }
+
     /// Between the parts of one source: of texts, what stands between pages.
     var separator: [UInt8] { self == .text ? [0x0C] : [] }
 
     func head(_ record: ExportRecord, _ result: JobResult) -> [UInt8] {
-        let source = XMLText.escape(record.source.text)
+        let source = XMLText.escape(record.document.text)
         switch self {
         case .text, .words, .pdf: return []
         case .tsv:
@@ -85,7 +122,7 @@ package enum TreeKind: String, Sendable {
                   <meta http-equiv="Content-Type" content="text/html;charset=utf-8"/>
                   <meta name="ocr-system" content="\(XMLText.escape(result.engine))"/>
                   <meta name="ocr-capabilities" content="ocr_page ocr_carea ocr_par ocr_line ocrx_word ocrp_wconf"/>
-                  <meta name="ocr-number-of-pages" content="\(result.filePageCount ?? result.pages.count)"/>
+                  <meta name="ocr-number-of-pages" content="\(record.joined?.pageCount ?? result.filePageCount ?? result.pages.count)"/>
                  </head>
                  <body>
 
@@ -158,8 +195,12 @@ final class DocumentFile {
     private let hasParagraphs: Bool
     private var descriptor: CInt = -1
     private var digest = StreamDigest()
-    /// Whole PDFs, one a part: they are made one at the end.
     private var partCount = 0
+    /// The page that follows those so far, and the pages of the document.
+    private var nextPage: Int = 1
+    private var pageCount: Int = 0
+    /// Of a PDF that was put together before.
+    private(set) var assembled: AssembledPDF?
 
     /// - Parameters:
     ///   - folder: an open directory.
@@ -176,6 +217,10 @@ final class DocumentFile {
 
     /// Adds what a done job has. Throws when it lacks what the tree is made of.
     func append(_ record: ExportRecord, _ result: JobResult) throws(ExportError) {
+        if kind == .pdf, let pdf = record.pdf {
+            if partCount == 0 { try take(pdf) }
+            return partCount += 1
+        }
         var result = result
         if hasParagraphs, kind == .text {
             for index in result.pages.indices {
@@ -187,15 +232,28 @@ final class DocumentFile {
                 "the result of job \(record.job) has no \(kind.output.rawValue)",
                 hint: "submit its source with --outputs text,\(kind.rawValue)")
         }
-        if kind == .pdf, partCount > 0 { try setPartAside() }
-        if kind == .pdf || partCount == 0 { try begin() }
+        guard kind != .pdf || partCount == 0 else { throw ExportError("the parts of a PDF were not put together") }
+        if partCount == 0 { try begin() }
+        let page: Int = (record.joined?.offset ?? 0) + (record.page ?? 1)
         try write(partCount == 0 ? kind.head(record, result) : kind.separator)
-        try write(body)
+        try write(kind.gap(of: page - nextPage) + body)
+        nextPage = page + result.pages.count
+        pageCount = max(pageCount, record.joined?.pageCount ?? result.filePageCount ?? 0)
         partCount += 1
     }
 
+    private func take(_ pdf: AssembledPDF) throws(ExportError) {
+        try begin()
+        assembled = pdf
+        guard let path = pdf.path else { return }
+        let source: CInt = CPath.with(path) { open($0, O_RDONLY | O_CLOEXEC) }
+        guard source >= 0 else { throw .system("a temporary PDF cannot be read") }
+        defer { Glibc.close(source) }
+        try FileDescriptor.readPieces(of: source, "a temporary PDF") { piece throws(ExportError) in try write(piece) }
+    }
+
     private func begin() throws(ExportError) {
-        digest = StreamDigest()
+        (digest, nextPage, pageCount, assembled) = (StreamDigest(), 1, 0, nil)
         descriptor = Self.name.withCString {
             openat(folder, $0, O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0o666)
         }
@@ -207,38 +265,12 @@ final class DocumentFile {
         try OutputFile.writeAll(bytes, to: descriptor, name: Array(label.utf8))
     }
 
-    private func partName(_ number: Int) -> String { "part-\(number).pdf" }
-
-    private func setPartAside() throws(ExportError) {
-        close()
-        let number = partCount - 1
-        guard
-            Self.name.withCString({ from in partName(number).withCString { renameat(folder, from, folder, $0) } }) == 0
-        else { throw .system("a part of \(label) cannot be written") }
-    }
-
     /// Completes the document. Returns its size and SHA-256, and leaves the file `document` in the folder.
     func end() throws(ExportError) -> StreamDigest {
-        if kind == .pdf, partCount > 1 {
-            try setPartAside()
-            try merge()
-        } else {
-            try write(kind.foot)
-            close()
-        }
+        try write(kind.gap(of: pageCount + 1 - nextPage) + kind.foot)
+        close()
         partCount = 0
         return digest
-    }
-
-    private func merge() throws(ExportError) {
-        let parts = (0..<partCount).map { "/proc/self/fd/\(folder)/\(partName($0))" }
-        try PDFMerge.merge(parts, into: "/proc/self/fd/\(folder)/\(Self.name)")
-        for number in 0..<partCount { partName(number).withCString { _ = unlinkat(folder, $0, 0) } }
-        digest = StreamDigest()
-        let merged = Self.name.withCString { openat(folder, $0, O_RDONLY | O_CLOEXEC) }
-        guard merged >= 0 else { throw .system("\(label) cannot be read") }
-        defer { Glibc.close(merged) }
-        digest = try FileDigest.of(merged)
     }
 
     /// Forgets what was begun.

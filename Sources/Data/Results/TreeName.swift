@@ -21,9 +21,15 @@ enum TreeName {
     }
 
     /// "scan.png.txt"; a name that would be too long is cut and gets a hash of the whole.
-    static func file(_ name: [UInt8], _ kind: TreeKind, distinguishedBy mark: String? = nil) -> [UInt8] {
-        let ending = Array((mark.map { "~\($0)" } ?? "").utf8) + Array(kind.ending.utf8)
-        return shortened(name, reserving: ending.count) + ending
+    ///
+    /// - Parameter isBare: "scan.txt", and "scan.xml" for ALTO, as programs want it that pair files by their names.
+    static func file(_ name: [UInt8], _ kind: TreeKind, isBare: Bool = false, distinguishedBy mark: String? = nil)
+        -> [UInt8]
+    {
+        let ending =
+            Array((mark.map { "~\($0)" } ?? "").utf8) + Array((isBare && kind == .alto ? ".xml" : kind.ending).utf8)
+        let dot: Int? = isBare && ImageFormat.hasExtension(name) ? name.lastIndex(of: UInt8(ascii: ".")) : nil
+        return shortened(Array(name[..<(dot ?? name.endIndex)]), reserving: ending.count) + ending
     }
 
     /// A folder is called as it is. One that ends like a document could meet a file of that name, and some names are those
@@ -38,20 +44,14 @@ enum TreeName {
 
     /// The whole path of a source's document, as components, where nobody can be asked whether it is free: what was altered
     /// on the way from the source's own path has the job in its name.
-    static func path(of source: SourceReference, _ kind: TreeKind, job: String) -> [[UInt8]] {
-        let parts = components(of: source)
-        let folders = parts.dropLast().map { folder($0, kind) }
-        let name = parts.last ?? []
-        let plain = file(name, kind)
-        let whole = Array((folders + [plain]).joined(separator: [UInt8(ascii: "/")]))
-        let own = Array(source.bytes.drop { $0 == UInt8(ascii: "/") }) + Array(kind.ending.utf8)
-        return folders + [whole == own ? plain : file(name, kind, distinguishedBy: job)]
+    static func path(of source: SourceReference, _ kind: TreeKind, isBare: Bool = false, job: String) -> [[UInt8]] {
+        place(of: source, below: [], kind, isBare: isBare, job: job)
     }
 
     /// The path of a source's document in a folder that is a copy of the tree below `base`; elsewhere it has the source's
     /// whole path. As in `path`, what had to be altered has the job in its name.
     static func place(
-        of source: SourceReference, below base: [[UInt8]], _ kind: TreeKind, job: String
+        of source: SourceReference, below base: [[UInt8]], _ kind: TreeKind, isBare: Bool = false, job: String
     ) -> [[UInt8]] {
         let parts = components(of: source)
         let isBelow = parts.count > base.count && parts.starts(with: base)
@@ -64,7 +64,7 @@ enum TreeName {
             plain == name + Array(kind.ending.utf8) && folders.elementsEqual(rest.dropLast())
             && source.bytes.split(separator: UInt8(ascii: "/")).elementsEqual(parts, by: { $0.elementsEqual($1) })
             && slashes <= parts.count
-        return folders + [isSame ? plain : file(name, kind, distinguishedBy: job)]
+        return folders + [file(name, kind, isBare: isBare, distinguishedBy: isSame ? nil : job)]
     }
 
     /// What an export puts beside the documents.
@@ -87,4 +87,9 @@ enum TreeName {
     private static func hash(_ bytes: [UInt8]) -> UInt64 {
         bytes.reduce(0xCBF2_9CE4_8422_2325) { ($0 ^ UInt64($1)) &* 0x0000_0100_0000_01B3 }
     }
+}
+
+extension SourceReference {
+    /// The path of this source's PDF below a folder, by its whole name.
+    package func pdfPath(job: String) -> [[UInt8]] { TreeName.path(of: self, .pdf, job: job) }
 }

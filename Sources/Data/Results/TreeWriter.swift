@@ -14,6 +14,7 @@ final class TreeWriter: ExportWriter {
     private let path: [UInt8]
     private let kind: TreeKind
     private let overwrites: Bool
+    private let isBare: Bool
     private let temporary: [UInt8]
     private var root: CInt = -1
     private let index: TreeIndex
@@ -30,9 +31,11 @@ final class TreeWriter: ExportWriter {
 
     /// - Parameter overwrites: whether an earlier export with other contents is replaced.
     init(
-        path: [UInt8], kind: TreeKind, hasParagraphs: Bool, overwrites: Bool, resuming: ExportState? = nil
+        path: [UInt8], kind: TreeKind, hasParagraphs: Bool, overwrites: Bool, isBare: Bool = false,
+        resuming: ExportState? = nil
     ) throws(ExportError) {
         self.overwrites = overwrites
+        self.isBare = isBare
         self.path = Self.withoutSlash(path)
         self.kind = kind
         temporary = OutputFile.partialName(for: self.path)
@@ -111,8 +114,8 @@ final class TreeWriter: ExportWriter {
     }
 
     func write(_ record: ExportRecord) throws(ExportError) {
-        if let last = rows.last, last.source != record.source { try endSource() }
-        let folder = Array(TreeName.components(of: record.source).dropLast())
+        if let last = rows.last, last.document != record.document { try endSource() }
+        let folder = Array(TreeName.components(of: record.document).dropLast())
         if !record.isRejected { common = common.map { TreeName.commonPrefix($0, folder) } ?? folder }
         if let result = record.result { try document.append(record, result) }
         rows.append(record.withoutBodies)
@@ -124,7 +127,7 @@ final class TreeWriter: ExportWriter {
         defer { rows = [] }
         guard document.isOpen else { return try index.add(rows, file: nil, nil) }
         let digest = try document.end()
-        let parts = TreeName.components(of: first.source)
+        let parts = TreeName.components(of: first.document)
         let placed = try open(Array(parts.dropLast()))
         let name = try freeName(parts.last ?? [], for: first, in: placed.descriptor)
         try index.add(rows, file: placed.components + [name], digest)
@@ -141,9 +144,8 @@ final class TreeWriter: ExportWriter {
         _ name: [UInt8], for record: ExportRecord, in folder: CInt
     ) throws(ExportError) -> [UInt8] {
         let candidates = [
-            TreeName.file(name, kind), TreeName.file(name, kind, distinguishedBy: String(record.job.prefix(16))),
-            TreeName.file(name, kind, distinguishedBy: record.job),
-        ]
+            nil, String(record.job.prefix(16)), record.job,
+        ].map { TreeName.file(name, kind, isBare: isBare, distinguishedBy: $0) }
         for candidate in candidates {
             if CPath.with(candidate, { faccessat(folder, $0, F_OK, AT_SYMLINK_NOFOLLOW) }) != 0 {
                 if errno == ENOENT { return candidate }
@@ -269,7 +271,7 @@ package struct TreeFiles: Codable, Hashable, Sendable {
 
 extension ExportRecord {
     /// The figures alone. The index needs no text: a file of many parts has many rows.
-    var withoutBodies: ExportRecord {
+    package var withoutBodies: ExportRecord {
         var record = self
         guard var result else { return record }
         result.outputs = []

@@ -125,9 +125,8 @@ package struct DirectoryWalk {
                 let hasOtherExtension = RawPath.name(of: name).contains(RawPath.dot)
                 return hasOtherExtension ? skip(FileSystem.reason(code)) : fail(code: code)
             }
-            guard start.withUnsafeBytes(ImageFormat.sniff) != nil else {
-                return skip(UnreadFormat.reason(start) ?? LeftOut.noImage)
-            }
+            // Office documents and much else are ZIP files inside.
+            guard start.withUnsafeBytes(ImageFormat.sniff)?.isArchive == false else { return skip(LeftOut.noImage) }
         }
         return found(.file(path: full, fingerprint: facts.fingerprint))
     }

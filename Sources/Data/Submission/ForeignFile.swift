@@ -18,7 +18,9 @@ enum ForeignFile {
             ([0x1F, 0x8B], Kind(name: "compressed", cure: "unpack it first: gunzip")),
         ]
         if let found = kinds.first(where: { bytes.starts(with: $0.magic) }) { return found.kind }
-        guard bytes.withUnsafeBytes(ImageFormat.sniff) != nil else { return nil }
-        return Kind(name: "an image", cure: "pass images and folders as SOURCE, without --manifest")
+        guard let format = bytes.withUnsafeBytes(ImageFormat.sniff) else { return nil }
+        return Kind(
+            name: format.isArchive ? "an archive" : "an image",
+            cure: "pass images and folders as SOURCE, without --manifest")
     }
 }

@@ -18,7 +18,7 @@ enum ListColumn: String, CaseIterable {
                 "datei",
                 "dateien", "dateiname", "dateipfad", "pfad", "fichier", "fichiers", "nomdefichier", "nomdufichier",
                 "chemin",
-                "archivo", "archivos", "fichero", "ruta", "nomefile", "percorso", "bestand", "bestandsnaam", "arquivo",
+                "archivo", "archivos", "fichero", "ruta", "nomefile", "percorso", "bestandsnaam", "arquivo",
             ]
         case .language:
             [
@@ -36,6 +36,12 @@ enum ListColumn: String, CaseIterable {
             ]
         }
     }
+
+    /// Names of the source that count only without a better one: in German archives "Bestand" is the collection, and a URL
+    /// may be that of a catalogue entry.
+    private static let weakSourceNames: [Set<String>] = [
+        ["bestand"], ["imageurl", "fileurl", "downloadurl", "scanurl"], ["url", "urls", "uri", "link"],
+    ]
 
     /// Longest name that is looked at.
     private static let nameByteLimit = 100
@@ -59,21 +65,23 @@ enum ListColumn: String, CaseIterable {
         var places = Places()
         for column in allCases {
             // A misspelt name comes last, and never for the column without which nothing is read.
-            let ways: [(String) -> Bool] = [
+            var ways: [(String) -> Bool] = [
                 { $0 == column.rawValue }, { column.names.contains($0) },
                 { column != .source && Suggestion.nearest(to: $0, among: [column.rawValue]) != nil },
             ]
+            if column == .source { ways += weakSourceNames.map { $0.contains } }
             let found = ways.lazy.map { way in known.indices.filter { way(known[$0]) } }.first { !$0.isEmpty } ?? []
             if let first = found.first, found.count == 1 || known[first] == column.rawValue {
                 places.found[column] = first
             } else if !found.isEmpty {
                 places.rivals[column] = found
             }
-            guard column != .source else { continue }
             let unread = names.indices.filter { index in
                 let words = names[index].prefix(nameByteLimit).split { !$0.isLetter }.map { $0.lowercased() }
+                // Many columns have "file" in their names, such as its size.
                 return places.found[column] != index
-                    && (column.names.contains(known[index]) || !column.names.isDisjoint(with: words))
+                    && (column.names.contains(known[index])
+                        || column != .source && !column.names.isDisjoint(with: words))
             }
             if places.rivals[column] == nil, !unread.isEmpty { places.unread[column] = unread }
         }

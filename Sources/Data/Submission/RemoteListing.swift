@@ -6,8 +6,11 @@ package import ClusterModel
 package struct RemoteObject: Hashable, Sendable {
     package let source: SourceReference
     package let fingerprint: SourceFingerprint
+    /// Whether it is in an archive storage class, such as Glacier.
+    package let isArchived: Bool
 
-    package init(source: SourceReference, fingerprint: SourceFingerprint) {
+    package init(source: SourceReference, fingerprint: SourceFingerprint, isArchived: Bool = false) {
+        self.isArchived = isArchived
         self.source = source
         self.fingerprint = fingerprint
     }

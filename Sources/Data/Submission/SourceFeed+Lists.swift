@@ -13,15 +13,17 @@ extension SourceFeed {
     /// Gives out what a manifest names.
     func readManifest(_ manifest: [UInt8], _ body: (FeedItem) -> Bool) throws(SubmissionError) {
         let isRemote = Self.isRemote(manifest)
-        let location = isRemote ? manifest : RawPath.absolute(manifest, base: base)
+        let location =
+            isRemote ? SourceReference(bytes: manifest).withoutSecrets.bytes : RawPath.absolute(manifest, base: base)
         // What is relative in a manifest begins where the manifest is.
-        let folder =
-            isRemote ? Array(manifest[..<(manifest.lastIndex(of: RawPath.slash) ?? 0)]) : RawPath.folder(of: location)
+        let isWeb: Bool = isRemote && !SourceReference(bytes: manifest).isInBucket
+        let path: ArraySlice<UInt8> = manifest.prefix { !isWeb || $0 != UInt8(ascii: "?") }
+        let folder = isRemote ? Array(path[..<(path.lastIndex(of: RawPath.slash) ?? 0)]) : RawPath.folder(of: location)
         try withManifest(manifest) { (source, name) throws(SubmissionError) in
             if let inventory = try Manifest.inventory(&source, name: name) {
                 return try read(inventory, body)
             }
-            try Manifest.read(source, name: name) { entry in
+            func take(_ entry: ManifestEntry) -> Bool {
                 switch entry {
                 case .broken(let line, let reason):
                     let row = SourceReference(bytes: location + " line \(line)".utf8)
@@ -29,6 +31,11 @@ extension SourceFeed {
                 case .entry(let listed):
                     return give(row: listed, of: name, in: folder, isRemote: isRemote, body)
                 }
+            }
+            if let pages = try BookManifest.pages(&source, name: name) {
+                _ = pages.allSatisfy(take)
+            } else {
+                try Manifest.read(source, name: name, body: take)
             }
         }
     }
@@ -66,7 +73,7 @@ extension SourceFeed {
     func withManifest(
         _ path: [UInt8], _ body: (inout ByteSource, String) throws(SubmissionError) -> Void
     ) throws(SubmissionError) {
-        let name = SourceReference(bytes: path).text
+        let name = SourceReference(bytes: path).withoutSecrets.text
         if Self.isRemote(path) {
             var source = try remotes.bytes(of: SourceReference(bytes: path)).text()
             return try body(&source, name)

@@ -6,19 +6,34 @@ extension SourceFeed {
     /// Why a URL cannot be submitted, nil when it can.
     static func complaint(aboutURL source: SourceReference) -> String? {
         switch source.remoteScheme {
-        case .s3:
+        case .s3, .gs:
             let rest = source.bytes.dropFirst(RemoteScheme.s3.prefix.utf8.count)
             return rest.first == RawPath.slash ? "no bucket: expected s3://bucket/prefix" : nil
         case .http, .https:
             let rest = source.bytes.dropFirst(source.remoteScheme?.prefix.utf8.count ?? 0)
             return rest.first == RawPath.slash ? "no host: expected http://host/path" : nil
-        case nil: return nil
+        case nil:
+            let scheme: ArraySlice<UInt8> = source.bytes.prefix { $0 != UInt8(ascii: ":") }
+            guard source.bytes[scheme.endIndex...].starts(with: "://".utf8) else { return nil }
+            let name: String = String(decoding: scheme, as: UTF8.self).lowercased()
+            return foreignSchemes[name].map { "\(name):// is not supported; \($0)" }
         }
     }
 
+    /// What to do about the URLs that other programs take.
+    private static let foreignSchemes: [String: String] = {
+        let azure: String = "list the blobs as https:// URLs with a SAS token, and pass the list with --manifest"
+        let mount: String = "mount or download the files"
+        return [
+            "s3a": "write s3://", "s3n": "write s3://", "gcs": "write gs://", "az": azure, "azure": azure,
+            "abfs": azure, "abfss": azure, "wasb": azure, "wasbs": azure, "ftp": mount, "sftp": mount, "smb": mount,
+            "hdfs": mount, "nfs": mount,
+        ]
+    }()
+
     /// A URL of a web server as it is written: one of a list in Latin-1 has bytes that are no text, and would be shown as a file.
     static func written(_ source: SourceReference) -> SourceReference {
-        guard source.remoteScheme != .s3, String(validating: source.bytes, as: UTF8.self) == nil else { return source }
+        guard !source.isInBucket, String(validating: source.bytes, as: UTF8.self) == nil else { return source }
         let digits = Array("0123456789ABCDEF".utf8)
         return SourceReference(
             bytes: source.bytes.flatMap { byte in
@@ -31,13 +46,15 @@ extension SourceFeed {
         _ given: SourceReference, language: String?, priority: Int?, _ body: (FeedItem) -> Bool
     ) -> Bool {
         let source = Self.written(given)
-        func fail(_ reason: String) -> Bool { body(.failed(source: source, Failure(.objectMissing, reason))) }
+        func fail(_ reason: String) -> Bool {
+            body(.failed(source: source.withoutSecrets, Failure(.objectMissing, reason)))
+        }
         if let complaint = Self.complaint(aboutURL: source) { return fail(complaint) }
         guard source.bytes.count <= Limits.sourceByteCount else {
             return fail("longer than \(Limits.sourceByteCount) bytes")
         }
         if source.bytes.contains(0) { return fail("a name cannot contain a NUL byte") }
-        if source.remoteScheme == .s3 {
+        if source.isInBucket {
             let key = source.bytes.dropFirst(RemoteScheme.s3.prefix.utf8.count).drop { $0 != RawPath.slash }.dropFirst()
             if key.isEmpty || key.last == RawPath.slash {
                 return fail("has no object key; pass the prefix as a SOURCE to submit everything under it")
@@ -52,13 +69,29 @@ extension SourceFeed {
     func list(_ prefixes: [SourceReference], _ body: (FeedItem) -> Bool) throws(SubmissionError) -> Bool {
         var goesOn = true
         var hasObjects = prefixes.map { _ in false }
+        var (archivedCount, hasNeighbours) = (0, prefixes.map { _ in false })
         try remotes.list(prefixes) { object, index in
             hasObjects[index] = true
-            guard let item = Self.item(for: object, below: prefixes[index], rules: rules) else { return true }
+            let prefix: SourceReference = prefixes[index]
+            guard let item = Self.item(for: object, below: prefix, rules: rules, filter: filter) else { return true }
+            if case .entry = item {
+                if object.isArchived { archivedCount += 1 }
+                let rest: ArraySlice<UInt8> = object.source.bytes.dropFirst(prefix.bytes.count)
+                if prefix.bytes.last != RawPath.slash, rest.first != RawPath.slash, rest.contains(RawPath.slash) {
+                    hasNeighbours[index] = true
+                }
+            }
             goesOn = body(item)
             return goesOn
         }
         guard goesOn else { return false }
+        var notes: [String] = zip(prefixes, hasNeighbours).filter(\.1).map { prefix, _ in
+            "\(prefix.text) also takes other folders that begin so; end it with / for that folder alone"
+        }
+        if archivedCount > 0 {
+            notes.append("objects in Glacier or Deep Archive: \(archivedCount); they fail unless they were restored")
+        }
+        guard notes.allSatisfy({ body(.note($0)) }) else { return false }
         for (prefix, found) in zip(prefixes, hasObjects) where !found {
             guard body(Self.item(forEmptyPrefix: prefix)) else { return false }
         }
@@ -67,7 +100,8 @@ extension SourceFeed {
 
     /// What a listed object is to a submission of `prefix`; nil for the marker that consoles create for a folder.
     package static func item(
-        for object: RemoteObject, below prefix: SourceReference, rules: LanguageRules
+        for object: RemoteObject, below prefix: SourceReference, rules: LanguageRules,
+        filter: SourceFilter = SourceFilter()
     ) -> FeedItem? {
         let bytes = object.source.bytes
         if bytes.last == RawPath.slash { return nil }
@@ -78,19 +112,19 @@ extension SourceFeed {
             {
                 return .skipped(source: object.source, reason: LeftOut.sideFile)
             }
-            guard ImageFormat.hasExtension(RawPath.name(of: bytes)) else {
+            guard ImageFormat.hasExtension(RawPath.name(of: bytes)) || filter.names(object.source) else {
                 return .skipped(source: object.source, reason: LeftOut.noImageName)
             }
         }
-        return .entry(
-            SourceEntry(
-                source: object.source, language: rules.language(for: bytes), priority: nil,
-                fingerprint: object.fingerprint))
+        let entry = SourceEntry(
+            source: object.source, language: rules.language(for: bytes), priority: nil, fingerprint: object.fingerprint)
+        return filter.applied(to: .entry(entry))
     }
 
     /// The failure of a prefix whose listing has no objects.
     package static func item(forEmptyPrefix prefix: SourceReference) -> FeedItem {
-        .failed(source: prefix, Failure(.objectMissing, "no object has this prefix"))
+        let hint: String = prefix.bytes.contains(UInt8(ascii: "*")) ? "; patterns belong in --include" : ""
+        return .failed(source: prefix, Failure(.objectMissing, "no object has this prefix" + hint))
     }
 
     /// Gives out the objects of an inventory, data file by data file.
@@ -106,7 +140,7 @@ extension SourceFeed {
                 case .skipped(let row, let reason):
                     return body(.failed(source: row, Failure(.sourceUnreadable, reason)))
                 case .object(let source, let fingerprint):
-                    guard ImageFormat.hasExtension(RawPath.name(of: source.bytes)) else {
+                    guard ImageFormat.hasExtension(RawPath.name(of: source.bytes)) || filter.names(source) else {
                         return body(.skipped(source: source, reason: LeftOut.noImageName))
                     }
                     guard source.bytes.count <= Limits.sourceByteCount, !source.bytes.contains(0) else {

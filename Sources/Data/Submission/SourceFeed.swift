@@ -40,6 +40,7 @@ package struct SourceFeed: Sendable {
     /// Whether names on standard input end with NUL rather than with a line end.
     package var isNullSeparated: Bool
     package var rules: LanguageRules
+    package var filter = SourceFilter()
     let remotes: any RemoteListing
     /// Absolute folder that relative sources start from.
     let base: [UInt8]
@@ -63,7 +64,7 @@ package struct SourceFeed: Sendable {
         for source in sources {
             if source.isEmpty { throw SubmissionError("an empty SOURCE") }
             if let complaint = Self.complaint(aboutURL: SourceReference(bytes: source)) {
-                throw SubmissionError("\(SourceReference(bytes: source).text): \(complaint)")
+                throw SubmissionError("\(SourceReference(bytes: source).withoutSecrets.text): \(complaint)")
             }
         }
     }
@@ -80,6 +81,7 @@ package struct SourceFeed: Sendable {
         var notes: [String] = []
         try withManifest(manifest) { (source, name) throws(SubmissionError) in
             if try Manifest.inventory(&source, name: name) != nil { return }
+            if try BookManifest.pages(&source, name: name) != nil { return }
             try Manifest.read(source, name: name, note: { notes.append($0) }) { _ in false }
         }
         return notes
@@ -99,10 +101,14 @@ package struct SourceFeed: Sendable {
 
     /// Calls `body` with everything that is found, in order; it returns false to end.
     package func read(_ body: (FeedItem) -> Bool) throws(SubmissionError) {
+        try readAll { body(filter.applied(to: $0)) }
+    }
+
+    private func readAll(_ body: (FeedItem) -> Bool) throws(SubmissionError) {
         var rest = sources[...]
         while let source = rest.first {
             let goesOn: Bool
-            let prefixes = rest.prefix { SourceReference(bytes: $0).remoteScheme == .s3 }
+            let prefixes = rest.prefix { SourceReference(bytes: $0).isInBucket }
             if !prefixes.isEmpty {
                 rest = rest.dropFirst(prefixes.count)
                 if try !list(prefixes.map { SourceReference(bytes: $0) }, body) { return }
@@ -132,6 +138,9 @@ package struct SourceFeed: Sendable {
         }
         if Self.isRemote(given) {
             return giveRemote(SourceReference(bytes: given), language: language, priority: priority, body)
+        }
+        if let complaint = Self.complaint(aboutURL: SourceReference(bytes: given)) {
+            return fail(Array(given.prefix { $0 != UInt8(ascii: "?") }), .sourceUnreadable, complaint)
         }
         // The text form of a name that is not UTF-8, as every command prints it.
         let isTextForm = given.starts(with: Array("file:///".utf8))

@@ -72,8 +72,13 @@ enum LegacyText {
     /// What bytes say in the code page in which spreadsheets save "CSV" on a western Windows; nil for UTF-8.
     static func reading(_ bytes: [UInt8]) -> String? {
         guard String(validating: bytes, as: UTF8.self) == nil else { return nil }
-        return String(bytes: bytes, encoding: .windowsCP1252)
+        // FoundationEssentials has no such encoding. Outside of 0x80...0x9F it is Latin-1.
+        let scalars = bytes.map { (0x80...0x9F).contains($0) ? windowsScalars[Int($0) - 0x80] : Unicode.Scalar($0) }
+        return scalars.contains("\u{FFFD}") ? nil : String(String.UnicodeScalarView(scalars))
     }
+
+    private static let windowsScalars: [Unicode.Scalar] = Array(
+        "€\u{FFFD}‚ƒ„…†‡ˆ‰Š‹Œ\u{FFFD}Ž\u{FFFD}\u{FFFD}‘’“”•–—˜™š›œ\u{FFFD}žŸ".unicodeScalars)
 
     /// A value that is no name: a language, a column.
     static func text(_ bytes: some Collection<UInt8>) -> String {

@@ -221,7 +221,10 @@ struct AdminAnswers: Answers {
             var answer = try PageAnswer(job, page: question.isOfFile ? nil : question.page)
             // Without a result a job knows its own pages only.
             let others = answer.pageCount == nil ? await parts(of: job) : FileParts()
-            let batch = try await pictures.batch(job.line.batch)
+            let named: Batch = try await pictures.batch(job.line.batch)
+            let batch: BatchID = named.id
+            // Such boxes belong to the picture as the file has it.
+            if named.profile.coordinates == .source { (answer.rotation, answer.skew) = (0, 0) }
             answer.findNeighbours(of: job, in: batch, others: others)
             guard question.isOfFile, let wanted = question.page, wanted != answer.page else { return answer }
             guard let place = answer.place(of: wanted, from: job, in: batch, others: others) else {

@@ -13,11 +13,11 @@ import WorkerPool
 struct PictureSource: Sendable {
     private let workers: VerifyWorkers
     /// The present batch of a name.
-    let batch: @Sendable (String) async throws -> BatchID
+    let batch: @Sendable (String) async throws -> Batch
 
     init(
         beside workers: WorkerPoolConfiguration, node: NodeID, resolver: SourceResolver,
-        batch: @escaping @Sendable (String) async throws -> BatchID
+        batch: @escaping @Sendable (String) async throws -> Batch
     ) {
         self.batch = batch
         self.workers = VerifyWorkers(beside: workers, node: node, resolver: resolver, product: .pictures)
@@ -29,7 +29,7 @@ struct PictureSource: Sendable {
     /// - Parameter page: as in the whole file, from 1; nil: the first of the job.
     /// - Throws: `OperationError` where the file is gone or cannot be shown, `OperationError` where nobody makes pictures now.
     func picture(of job: Ocr_V1_JobDetail, page: Int?) async throws -> Picture {
-        var specification = JobSpecification(job, batch: try await batch(job.line.batch))
+        var specification = JobSpecification(job, batch: try await batch(job.line.batch).id)
         if let page { specification.pages = .pages(first: page, last: page) }
         // Other nodes give files of jobs, and of parts of them, by this key.
         let key = JobKeys.key(

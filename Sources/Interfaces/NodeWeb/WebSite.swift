@@ -47,7 +47,7 @@ package struct WebSite: FrontEnd {
         let (engine, own) = (node.engine, node.service.own)
         let pictures = PictureSource(
             beside: node.options.workers, node: engine.facts.id, resolver: engine.sources.resolver,
-            batch: { try await own.batch(named: $0).id })
+            batch: { try await own.batch(named: $0) })
         let service = MethodConfig(
             names: [MethodConfig.Name(service: Ocr_V1_Admin.descriptor.fullyQualifiedService)], waitForReady: true,
             maxResponseMessageBytes: NodeClient.messageByteLimit)

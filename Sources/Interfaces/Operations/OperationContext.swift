@@ -76,9 +76,10 @@ package struct OperationContext: Sendable {
 
     /// A feed of the sources, after a check of its manifest.
     func feed(_ list: SourceList) throws -> SourceFeed {
-        let feed = try SourceFeed(
+        var feed = try SourceFeed(
             sources: list.sources, manifest: list.manifest, isNullSeparated: list.isNullSeparated, rules: list.rules,
             remotes: ConfiguredListing(context: self))
+        feed.filter = list.filter
         for note in try feed.checkManifest() { report(.note(HumanText.printable(note))) }
         return feed
     }
@@ -91,6 +92,7 @@ package struct SourceList: Sendable {
     package var manifest: [UInt8]?
     var isNullSeparated: Bool
     var rules: LanguageRules
+    package var filter = SourceFilter()
 
     static let standardInput: [UInt8] = [UInt8(ascii: "-")]
 

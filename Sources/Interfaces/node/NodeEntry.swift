@@ -25,8 +25,11 @@ struct NodeEntry {
         await RootCommand.runNamed()
     }
 
-    /// `node worker NODE-ID [pictures]`: not for people.
+    /// `node worker NODE-ID [pictures]` and `node worker pdf`: not for people.
     private static func runWorker(nodeID: String, _ rest: [String]) -> Never {
+        if nodeID == AssemblyProcess.argument {
+            WorkerProcess.run(prepare: { _ in PictureWorker.prepare() }) { _ in AssemblyWorker() }
+        }
         if rest == [PictureWorker.argument] {
             WorkerProcess.run(prepare: { _ in PictureWorker.prepare() }) { _ in PictureWorker() }
         }
@@ -35,7 +38,9 @@ struct NodeEntry {
             exit(64)
         }
         var fastEngineOff: String?
-        WorkerProcess.run(prepare: { fastEngineOff = RecognitionWorker.prepare($0) }) {
+        WorkerProcess.run(
+            prepare: { fastEngineOff = RecognitionWorker.prepare($0) }, readable: RecognitionWorker.linkedModels
+        ) {
             RecognitionWorker($0, node: NodeID(bits), fastEngineOff: fastEngineOff)
         }
     }

@@ -23,7 +23,7 @@ package struct AllowedPlaces: Sendable {
                 folders.append(place.bytes)
             } else if let location = S3Location(place), Self.isPlain(location.key) {
                 let prefix: [UInt8] = location.key.isEmpty ? [] : Self.asFolder(location.key)
-                prefixes.append(S3Location(bucket: location.bucket, key: prefix))
+                prefixes.append(location.with(key: prefix))
             } else if let url = WebURL(place), url.target == "/" {
                 origins.insert(url.base.origin)
             } else {
@@ -39,10 +39,10 @@ package struct AllowedPlaces: Sendable {
     package func allows(_ place: SourceReference) -> Bool {
         guard !place.bytes.contains(0) else { return false }
         switch place.remoteScheme {
-        case .s3:
+        case .s3, .gs:
             guard let location = S3Location(place), Self.isPlain(location.key) else { return false }
-            return prefixes.contains { $0.bucket == location.bucket && location.key.starts(with: $0.key) }
-        case .http, .https: return WebURL(place).map(allows) ?? false
+            return prefixes.contains { $0.with(key: []) == location.with(key: []) && location.key.starts(with: $0.key) }
+        case .http, .https: return WebURL(WebURL.splittingAccount(place).url).map(allows) ?? false
         case nil:
             guard place.isPath, Self.isPlain(place.bytes), !folders.isEmpty, let path = Self.resolved(place.bytes)
             else { return false }

@@ -10,11 +10,11 @@ package struct RemoteStores: Sendable {
     /// - Parameter ownRegion: as in `S3Client`.
     package init(
         _ client: StoreClient, addressing: S3Addressing, credentials: any CredentialProvider,
-        ownRegion: OwnRegion? = nil
+        ownRegion: OwnRegion? = nil, google: GoogleStorage = GoogleStorage()
     ) {
         self.client = client
         self.credentials = credentials
-        s3 = S3Client(client, addressing: addressing, credentials: credentials, ownRegion: ownRegion)
+        s3 = S3Client(client, addressing: addressing, credentials: credentials, ownRegion: ownRegion, google: google)
     }
 
     /// The object that a source names, to be opened and read.
@@ -24,7 +24,7 @@ package struct RemoteStores: Sendable {
         _ source: SourceReference, expected: SourceFingerprint?, isConfined: Bool = false
     ) throws(StoreError) -> ObjectTransfer {
         switch source.remoteScheme {
-        case .s3:
+        case .s3, .gs:
             guard let location = S3Location(source), !location.key.isEmpty else {
                 throw StoreError(.unusable, "\(source.text) has no object key (s3://bucket/key)")
             }

@@ -14,7 +14,8 @@ package enum ContentKeys {
     package static func key(
         sourceSHA256: [UInt8], pages: PageRange, language: String, profileDigest: String, engine: String, models: String
     ) -> ContentKey {
-        var digest = CanonicalDigest(domain: "content/1")
+        // Release 0.1 gives other results for PDFs with text, archives and ALTO: they are not reused.
+        var digest = CanonicalDigest(domain: "content/2")
         digest.update(sourceSHA256)
         digest.update(pages)
         digest.update(language)

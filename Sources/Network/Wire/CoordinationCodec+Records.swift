@@ -19,6 +19,7 @@ extension CoordinationCodec {
         message.priority = Int32(clamping: specification.priority)
         if let fingerprint = specification.fingerprint { message.fingerprint = encode(fingerprint) }
         if let origin = specification.origin { message.origin = Data(origin.bits.bytes) }
+        if let signed = specification.signedURL { message.signedURL = Data(signed.stored) }
         return message
     }
 
@@ -115,7 +116,7 @@ extension CoordinationCodec {
                 last: message.hasLastPage ? message.lastPage : nil),
             language: try language(message.language), priority: priority,
             fingerprint: message.hasFingerprint ? try decode(message.fingerprint) : nil,
-            origin: try optionalNode(message.origin))
+            origin: try optionalNode(message.origin), signedURL: SignedURL(stored: message.signedURL))
     }
 
     package static func decode(_ message: Ocr_V1_FingerprintMessage) throws(PacketError) -> SourceFingerprint {

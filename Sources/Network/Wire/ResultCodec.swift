@@ -236,6 +236,9 @@ package enum ResultCodec {
             message.notes.damage = page.notes.damage ?? ""
             message.notes.unreadInk = page.notes.hasUnreadInk
             message.notes.unread = page.notes.isUnread
+            message.notes.textOrigin = page.notes.textOrigin?.rawValue ?? ""
+            message.notes.member = page.notes.member ?? ""
+            message.notes.remark = page.notes.remark ?? ""
             if let care = page.notes.care {
                 message.notes.care.scale = care.scale
                 message.notes.care.readings = UInt32(clamping: care.readings)
@@ -253,7 +256,7 @@ package enum ResultCodec {
         guard rotations.contains(Int(message.rotationDegrees)), confidence.map(isConfidence) ?? true else {
             throw ResultCodecError("a page with a figure out of range")
         }
-        return PageResult(
+        var page = PageResult(
             text: message.text, confidence: confidence, wordCount: Int(message.wordCount), width: Int(message.width),
             height: Int(message.height), dpi: Int(message.dpi), rotationDegrees: Int(message.rotationDegrees),
             isBlank: message.isBlank, findings: message.hasFindings ? try decode(message.findings) : nil,
@@ -264,6 +267,10 @@ package enum ResultCodec {
                 secondReading: message.notes.hasSecondReading ? decode(message.notes.secondReading) : nil,
                 otherReadings: message.notes.otherReadings.prefix(Limits.pageReadingCount).map(decode),
                 doubt: message.notes.hasDoubt ? PageDoubt(certainWords: message.notes.doubt.certainWords) : nil))
+        page.notes.textOrigin = PageNotes.TextOrigin(rawValue: message.notes.textOrigin)
+        page.notes.member = message.notes.member.isEmpty ? nil : message.notes.member
+        page.notes.remark = message.notes.remark.isEmpty ? nil : message.notes.remark
+        return page
     }
 
     private static func encode(_ reading: SecondReading) -> Ocr_V1_SecondReadingMessage {

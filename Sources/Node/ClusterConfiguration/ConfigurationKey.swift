@@ -98,6 +98,9 @@ package struct ConfigurationKey: Sendable {
         case .flag: return text
         case .integer: return text.isEmpty ? "0" : text
         case .choice, .list, .text: return "\"\(text)\""
+        case .assignments, .lines:
+            let escapes: [Character: String] = ["\\": "\\\\", "\"": "\\\"", "\n": "\\n"]
+            return "\"" + text.map { escapes[$0] ?? String($0) }.joined() + "\""
         }
     }
 

@@ -105,7 +105,8 @@ struct ConfigurationReader {
             func written(_ number: Int) -> String { isOptional && number == 0 ? "" : String(number) }
             text = written(
                 try integer(value, key, (isOptional ? "0 or " : "") + option.expected) { option.accepts(written($0)) })
-        case .choice, .list, .text: text = try converted(value, key, option.expected) { option.accepts($0) ? $0 : nil }
+        case .choice, .list, .text, .assignments, .lines:
+            text = try converted(value, key, option.expected) { option.accepts($0) ? $0 : nil }
         }
         configuration.ocr.profile =
             (try? configuration.ocr.profile.applying([option.name: text])) ?? configuration.ocr.profile

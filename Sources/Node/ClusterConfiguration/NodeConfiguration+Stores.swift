@@ -12,6 +12,8 @@ extension NodeConfiguration {
         package var isAnonymous = false
         /// Requests to one endpoint at the same time.
         package var connectionCount = 64
+        /// The endpoint for gs://; empty takes Google's.
+        package var googleEndpoint = ""
     }
 
     /// How files are fetched from web servers, and what holds for stores as well; how this node's own page is served.
@@ -23,6 +25,8 @@ extension NodeConfiguration {
         package var maxRedirects = 5
         /// Requests for one object without a byte between them.
         package var attempts = 5
+        /// Passwords and headers for web servers; empty for none.
+        package var credentialsFile = ""
         /// "ADDR:PORT" of the node's web page; empty serves none.
         package var listen = ""
         /// Names that lead to the page besides those of the machine.
@@ -52,6 +56,8 @@ extension ConfigurationKey {
         ConfigurationKey(
             "s3", "max_connections", .integer(\.s3.connectionCount, 1...1_024),
             "maximum concurrent requests per endpoint"),
+        ConfigurationKey(
+            "s3", "gs_endpoint", .text(\.s3.googleEndpoint, .storeURL), "endpoint for gs:// in place of Google's"),
 
         ConfigurationKey(
             "http", "per_host", .integer(\.http.perHostCount, 1...256), "maximum concurrent requests per web server"),
@@ -66,6 +72,9 @@ extension ConfigurationKey {
         ConfigurationKey(
             "http", "attempts", .integer(\.http.attempts, 1...20),
             "maximum consecutive attempts for an object without progress"),
+        ConfigurationKey(
+            "http", "credentials_file", .text(\.http.credentialsFile, .path(mayBeEmpty: true)),
+            "file containing passwords and headers for web servers"),
         ConfigurationKey("http", "listen", .text(\.http.listen, .address), "address of this node's dashboard"),
         ConfigurationKey(
             "http", "names",

@@ -83,7 +83,7 @@ package struct NodeConfiguration: Hashable, Sendable {
         /// Width times height of one page.
         package var maxPixels = 100_000_000
         /// Size of one file.
-        package var maxByteCount = 256 << 20
+        package var maxByteCount = 2 << 30
         /// Pages of one file.
         package var maxPages = 2_000
         /// Time for one page; the worker is killed when it is over.

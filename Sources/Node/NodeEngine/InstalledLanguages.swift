@@ -83,3 +83,8 @@ package struct InstalledLanguages: LanguageCatalogue {
         )
     }
 }
+
+extension InstalledLanguages {
+    /// The first of a profile's variables that the installed Tesseract does not take.
+    package static func invalidVariable(in profile: Profile) -> String? { Recogniser.invalidVariable(in: profile) }
+}

@@ -25,6 +25,14 @@ package enum LanguageWords {
     package static func models(for word: String, installed: [String]) -> [String] {
         let plain = word.folded
         if let own = installed.first(where: { $0.folded == plain }) { return [own] }
+        // Debian installs the models of scripts beside those of languages, and Tesseract's repository in a folder.
+        if let own = installed.first(where: { "script/" + $0.folded == plain || $0.folded == "script/" + plain }),
+            plain.hasPrefix("script/") || LanguageNames.names[plain] == nil
+        {
+            return [own]
+        }
+        // A custom model is not to be taken for the language that its name begins with.
+        guard !word.contains(".") else { return [] }
         let parts = plain.split { $0 == "_" || $0 == "-" }.map(String.init)
         guard let first = parts.first else { return [] }
         if let code = catalogueCodes[first] ?? LanguageNames.codes[first] {
@@ -37,6 +45,11 @@ package enum LanguageWords {
             return special[code] ?? [code]
         }
         return LanguageNames.names[plain].map { special[$0] ?? [$0] } ?? []
+    }
+
+    /// Whether a catalogue says with this code that it does not know the language.
+    package static func isUndetermined(_ word: String) -> Bool {
+        ["und", "mul", "mis", "zxx"].contains(word.lowercased())
     }
 
     /// Whether a name has the form that models of languages have: whether advising a package of that name makes sense.

@@ -80,7 +80,6 @@ final class ModelFiles: Sendable {
         if listing.readable.contains(JobNeed.orientationModel) {
             listing.readable.insert(LanguageSpecification.automatic)
         }
-        if ModelDirectory.hasDocumentFont(in: directory) { listing.readable.insert(JobNeed.documentFont) }
         return listing
     }
 }

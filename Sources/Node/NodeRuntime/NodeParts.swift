@@ -71,6 +71,7 @@ struct NodeParts: Sendable {
         let waiting = WaitingMeter()
         let sinks = SinkWriter(
             facts: facts, loop: loop, reader: reader, stores: options.stores, departure: ending.departure,
+            documents: SinkDocuments(workers: options.workers, resolver: engine.sources.resolver, logger: logger),
             logger: logger, nodeName: { $0 == facts.id ? facts.name : reference.name(of: $0) })
         let watches = WatchSupervisor(node: facts.id, loop: loop, stores: options.stores, logger: logger)
         let verifyWorkers = VerifyWorkers(beside: options.workers, node: facts.id, resolver: engine.sources.resolver)
@@ -92,7 +93,7 @@ struct NodeParts: Sendable {
         let service = AdminService(
             questions: ClusterQuestions(own: answers), drainControl: drainControl, stores: options.stores,
             sinkIndexes: SinkIndexes(dataDirectory: options.dataDirectory, logger: logger),
-            mayRead: { engine.secondReaders.mayRead($0, by: $1) })
+            resolver: engine.sources.resolver, mayRead: { engine.secondReaders.mayRead($0, by: $1) })
 
         // Ports and certificates; from here on others reach this node. A port that is taken ends the start.
         let reception = PeerReception()

@@ -17,6 +17,8 @@
 using pdf::Box;
 using pdf::Findings;
 using pdf::Image;
+using pdf::follow;
+using pdf::page_turns;
 
 namespace {
 
@@ -24,6 +26,8 @@ namespace {
 constexpr size_t operator_byte_limit = 4 << 20;
 constexpr int form_limit = 64;
 constexpr int depth_limit = 6;
+// What is not looked into may hold any number of letters.
+constexpr int inline_image_strokes = 1000, unknown_form_strokes = 1000;
 
 Box box_of(const QPDFMatrix &place, double x0, double y0, double x1, double y1) {
     Box box{1e30, 1e30, -1e30, -1e30};
@@ -61,13 +65,15 @@ struct State {
     // Anything but a rectangle, transparency or a blend: what is drawn is not what is seen.
     bool is_special = false;
     bool has_hidden_text = false;
+    bool is_transparent = false;
 };
 
 // Follows the operators of a page or of a form on it.
 class Follower : public QPDFObjectHandle::ParserCallbacks {
   public:
-    Follower(QPDF &document, Findings &findings, QPDFObjectHandle resources, State state, int depth)
-        : document(document), findings(findings), resources(resources), state(state), depth(depth) {}
+    // `scratch` takes the unpacked operators: a new object in the document itself would make qpdf read all of its others.
+    Follower(QPDF &scratch, Findings &findings, QPDFObjectHandle form, QPDFObjectHandle resources, State state, int depth)
+        : scratch(scratch), findings(findings), form(form), resources(resources), state(state), depth(depth) {}
 
     // Unpacks operators, which `pipe` gives, and follows them. False where there are too many.
     template <typename Pipe> bool follow_all(const Pipe &pipe) {
@@ -76,13 +82,14 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
         pipe(collector);
         findings.operator_bytes += operators.size();
         if (collector.is_full) return false;
-        QPDFObjectHandle::newStream(&document, operators).parseAsContents(this);
+        QPDFObjectHandle::newStream(&scratch, operators).parseAsContents(this);
         return true;
     }
 
     void handleObject(QPDFObjectHandle object) override {
         if (object.isInlineImage()) {
             findings.has_other = true;
+            findings.stroke_count += inline_image_strokes;
             return;
         }
         if (!object.isOperator()) {
@@ -119,6 +126,7 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
             path = box;
         } else if (name == "m" || name == "l" || name == "c" || name == "v" || name == "y") {
             path_count += 2;
+            findings.stroke_count += 1;
         } else if (name == "W" || name == "W*") {
             if (path_count == 1) {
                 state.clip = state.clip.common(path);
@@ -132,8 +140,10 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
             findings.has_other = true;
         } else if (name == "Tr") {
             state.has_hidden_text = number(0) == 3;
-        } else if (name == "Tj" || name == "TJ" || name == "'" || name == "\"") {
-            if (!state.has_hidden_text) findings.has_other = true;
+        } else if (pdf::shows_text(name)) {
+            const bool is_hidden = state.has_hidden_text || state.is_transparent;
+            findings.texts.push_back({form, text_count++, is_hidden});
+            if (!is_hidden) findings.has_other = true;
         } else if (name == "gs") {
             check(resource("/ExtGState"));
         } else if (name == "BDC" || name == "DP") {
@@ -152,6 +162,7 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
     void check(QPDFObjectHandle graphics) {
         if (!graphics.isDictionary()) return;
         auto mask = graphics.getKey("/SMask"), blend = graphics.getKey("/BM"), alpha = graphics.getKey("/ca");
+        if (alpha.isNumber()) state.is_transparent = alpha.getNumericValue() == 0;
         if ((!mask.isNull() && !mask.isNameAndEquals("/None")) || (alpha.isNumber() && alpha.getNumericValue() != 1)
             || (!blend.isNull() && !blend.isNameAndEquals("/Normal") && !blend.isNameAndEquals("/Compatible"))) {
             state.is_special = true;
@@ -172,6 +183,7 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
                 && turns_of(state.place) >= 0 && is_opaque(object)) {
                 // What is beneath it is not seen.
                 findings.images.clear();
+                for (pdf::Text &text : findings.texts) text.is_hidden = true;
                 findings.has_other = false;
                 findings.missing_count = 0;
                 findings.missing_area = 0;
@@ -185,6 +197,7 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
         if (!dictionary.getKey("/Subtype").isNameAndEquals("/Form")) return;
         if (depth >= depth_limit || findings.form_count++ >= form_limit || !dictionary.getKey("/OC").isNull()) {
             findings.has_other = true;
+            findings.stroke_count += unknown_form_strokes;
             return;
         }
         State inner = state;
@@ -195,14 +208,16 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
             inner.clip = inner.clip.common(box_of(inner.place, box.llx, box.lly, box.urx, box.ury));
         }
         auto own = dictionary.getKey("/Resources");
-        Follower follower(document, findings, own.isDictionary() ? own : resources, inner, depth + 1);
+        Follower follower(scratch, findings, object, own.isDictionary() ? own : resources, inner, depth + 1);
         const bool is_followed = follower.follow_all(
             [&](Pipeline &pipe) { object.pipeStreamData(&pipe, nullptr, 0, qpdf_dl_specialized, true, false); });
         findings.has_other = findings.has_other || !is_followed;
+        if (!is_followed) findings.stroke_count += unknown_form_strokes;
     }
 
-    QPDF &document;
+    QPDF &scratch;
     Findings &findings;
+    QPDFObjectHandle form;
     QPDFObjectHandle resources;
     State state;
     const int depth;
@@ -210,6 +225,7 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
     std::vector<QPDFObjectHandle> operands;
     Box path;
     int path_count = 0;
+    int text_count = 0;
 };
 
 bool has_visible_annotation(QPDFObjectHandle page) {
@@ -237,28 +253,6 @@ double density_of(const Image &image) {
     return std::max(across, up);
 }
 
-// Follows a page, or remembers what was found; false where it has too many operators. Throws what qpdf throws.
-bool follow(pdf_contents &contents, int index) {
-    if (contents.page_index == index) return true;
-    contents.page_index = -1;
-    auto page = contents.pages[static_cast<size_t>(index)];
-    QPDFPageObjectHelper helper(page);
-    auto crop = helper.getCropBox();
-    if (!crop.isRectangle()) return false;
-    Findings &findings = contents.findings;
-    findings = Findings();
-    auto box = crop.getArrayAsRectangle();
-    findings.sheet = {std::min(box.llx, box.urx), std::min(box.lly, box.ury), std::max(box.llx, box.urx),
-                      std::max(box.lly, box.ury)};
-    State state;
-    state.clip = findings.sheet;
-    Follower follower(contents.document, findings, helper.getAttribute("/Resources", false), state, 0);
-    if (!follower.follow_all([&](Pipeline &pipe) { helper.pipeContents(&pipe); })) return false;
-    findings.has_other = findings.has_other || has_visible_annotation(page);
-    contents.page_index = index;
-    return true;
-}
-
 // The resolution of a page's images, in pixels per point: the greatest that a fiftieth of the page has. Logos and rules do not
 // tell what a page was scanned at; strips of a scan do together.
 double density_of(const Findings &findings) {
@@ -275,19 +269,72 @@ double density_of(const Findings &findings) {
     return 0;
 }
 
-int page_turns(QPDFObjectHandle page) {
-    auto rotation = QPDFPageObjectHelper(page).getAttribute("/Rotate", false);
-    if (!rotation.isInteger()) return 0;
-    return static_cast<int>(((rotation.getIntValue() / 90) % 4 + 4) % 4);
-}
-
 double unit_of(QPDFObjectHandle page) {
     auto unit = page.getKey("/UserUnit");
     const double value = unit.isNumber() ? unit.getNumericValue() : 1;
     return value > 0 && value <= 1000 ? value : 1;
 }
 
+Box box_of(QPDFObjectHandle rectangle) {
+    const auto box = rectangle.getArrayAsRectangle();
+    return box_of(QPDFMatrix(), box.llx, box.lly, box.urx, box.ury);
+}
+
+// Where a box of a page is in its layer, in shares of the sides.
+Box in_layer(QPDFObjectHandle page, const Box &box) {
+    const QPDFMatrix m = pdf::layer_matrix(page);
+    const double scale = 1 / (m.a * m.d - m.b * m.c) / static_cast<double>(PDF_LAYER_SIDE);
+    const QPDFMatrix back(
+        m.d * scale, -m.b * scale, -m.c * scale, m.a * scale, (m.c * m.f - m.d * m.e) * scale, (m.b * m.e - m.a * m.f) * scale);
+    return box_of(back, box.left, box.bottom, box.right, box.top);
+}
+
 } // namespace
+
+int pdf::page_turns(QPDFObjectHandle page) {
+    auto rotation = QPDFPageObjectHelper(page).getAttribute("/Rotate", false);
+    if (!rotation.isInteger()) return 0;
+    return static_cast<int>(((rotation.getIntValue() / 90) % 4 + 4) % 4);
+}
+
+Box pdf::shown_box(QPDFObjectHandle page) {
+    QPDFPageObjectHelper helper(page);
+    auto media = helper.getMediaBox(), crop = helper.getCropBox();
+    // Readers take a page without a size for US Letter.
+    const Box whole = media.isRectangle() ? box_of(media) : Box{0, 0, 612, 792};
+    return crop.isRectangle() && box_of(crop).common(whole).area() > 0 ? box_of(crop).common(whole) : whole;
+}
+
+QPDFMatrix pdf::layer_matrix(QPDFObjectHandle page) {
+    const Box box = shown_box(page);
+    const double side = PDF_LAYER_SIDE, width = box.width() / side, height = box.height() / side;
+    switch (page_turns(page)) {
+    case 1: return {0, height, width, 0, box.left, box.bottom};
+    case 2: return {-width, 0, 0, height, box.right, box.bottom};
+    case 3: return {0, -height, -width, 0, box.right, box.top};
+    default: return {width, 0, 0, -height, box.left, box.top};
+    }
+}
+
+bool pdf::follow(pdf_contents &contents, int index) {
+    if (contents.page_index == index) return true;
+    contents.page_index = -1;
+    auto page = contents.pages[static_cast<size_t>(index)];
+    QPDFPageObjectHelper helper(page);
+    Findings &findings = contents.findings;
+    findings = Findings();
+    findings.sheet = shown_box(page);
+    State state;
+    state.clip = findings.sheet;
+    QPDF scratch;
+    scratch.setSuppressWarnings(true);
+    scratch.emptyPDF();
+    Follower follower(scratch, findings, QPDFObjectHandle::newNull(), helper.getAttribute("/Resources", false), state, 0);
+    if (!follower.follow_all([&](Pipeline &pipe) { helper.pipeContents(&pipe); })) return false;
+    findings.has_other = findings.has_other || has_visible_annotation(page);
+    contents.page_index = index;
+    return true;
+}
 
 pdf_contents *pdf_contents_open(const uint8_t *bytes, size_t byte_count) {
     try {
@@ -295,6 +342,7 @@ pdf_contents *pdf_contents_open(const uint8_t *bytes, size_t byte_count) {
         contents->document.setSuppressWarnings(true);
         contents->document.processMemoryFile("image", reinterpret_cast<const char *>(bytes), byte_count);
         contents->pages = contents->document.getAllPages();
+        contents->is_damaged = contents->document.anyWarnings();
         return contents.release();
     } catch (...) {
         return nullptr;
@@ -327,6 +375,8 @@ bool pdf_contents_look(pdf_contents *contents, int index, pdf_look *look) {
         look->missing_count = findings.missing_count;
         look->missing_share = std::min(findings.missing_area / findings.sheet.area(), 1.0);
         look->has_other = findings.has_other;
+        look->stroke_count = findings.stroke_count;
+        for (const pdf::Text &text : findings.texts) (text.is_hidden ? look->has_hidden_text : look->has_visible_text) = true;
         look->is_one_image = findings.images.size() == 1 && findings.missing_count == 0 && !findings.has_other
                              && !findings.is_special && covered >= 0.5 && is_opaque(findings.images[0].object)
                              && turns_of(findings.images[0].place) >= 0;
@@ -335,6 +385,12 @@ bool pdf_contents_look(pdf_contents *contents, int index, pdf_look *look) {
             const auto [across, up] = densities_of(findings.images[0]);
             look->row_dpi = 72 * across / look->user_unit;
             look->column_dpi = 72 * up / look->user_unit;
+            // There y counts downward.
+            const Box shown = in_layer(page, findings.images[0].box);
+            look->image_left = shown.left;
+            look->image_top = shown.bottom;
+            look->image_right = shown.right;
+            look->image_bottom = shown.top;
         }
         return true;
     } catch (...) {

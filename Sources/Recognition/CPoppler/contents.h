@@ -1,4 +1,4 @@
-// What qpdf knows of a document. For contents.cpp and picture.cpp.
+// What qpdf knows of a document. For the other files of this target.
 
 #ifndef C_POPPLER_CONTENTS_H
 #define C_POPPLER_CONTENTS_H
@@ -11,6 +11,7 @@
 #include <qpdf/QPDFObjectHandle.hh>
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -39,10 +40,20 @@ struct Image {
     Box box;
 };
 
+// An operator that shows text: the how-manieth, from 0, of the page's own contents or of a form.
+struct Text {
+    // Null for the page.
+    QPDFObjectHandle form;
+    int index = 0;
+    bool is_hidden = false;
+};
+
 // What the operators of a page draw.
 struct Findings {
     Box sheet;
     std::vector<Image> images;
+    std::vector<Text> texts;
+    int stroke_count = 0;
     int missing_count = 0;
     // Area where they would be.
     double missing_area = 0;
@@ -66,6 +77,21 @@ bool is_doubtful(QPDFObjectHandle image);
 
 // Whether the bytes of an image are a JPEG file.
 bool is_jpeg(QPDFObjectHandle image);
+
+// Follows a page, from 0, into `contents.findings`, or remembers what was found; false where it has too many operators.
+// Throws what qpdf throws.
+bool follow(pdf_contents &contents, int index);
+
+// Clockwise quarter turns of a page, 0...3.
+int page_turns(QPDFObjectHandle page);
+
+// What is shown of a page: its crop box within its media box.
+Box shown_box(QPDFObjectHandle page);
+
+// From the square of `PDF_LAYER_SIDE` to the coordinates of a page.
+QPDFMatrix layer_matrix(QPDFObjectHandle page);
+
+inline bool shows_text(const std::string &name) { return name == "Tj" || name == "TJ" || name == "'" || name == "\""; }
 
 // Keeps the first bytes of a stream, and what was unpacked before an error: qpdf's own buffer gives all or nothing.
 class Collector : public Pipeline {
@@ -96,6 +122,11 @@ struct pdf_contents {
     pdf::Findings findings;
     // The image file that was asked for last.
     std::string file;
+    // Whether qpdf had to repair the file's structure.
+    bool is_damaged = false;
+    // The objects that layers have changed or added, and the font among them.
+    std::map<QPDFObjGen, QPDFObjectHandle> changes;
+    QPDFObjectHandle font;
 };
 
 #endif

@@ -7,6 +7,8 @@
 #include <poppler/cpp/poppler-page.h>
 #include <poppler/cpp/poppler-version.h>
 
+#include <iconv.h>
+
 #include <algorithm>
 #include <climits>
 #include <cstdio>
@@ -14,11 +16,15 @@
 #include <memory>
 #include <new>
 #include <string>
+#include <vector>
 
 #include "CPoppler.h"
 
 struct pdf_document {
     std::unique_ptr<poppler::document> document;
+    // Of the page whose text was asked for last.
+    std::vector<std::string> word_texts;
+    std::vector<pdf_word> words;
 };
 
 namespace {
@@ -45,11 +51,27 @@ std::unique_ptr<poppler::page> page_of(pdf_document *document, int index) {
     return std::unique_ptr<poppler::page>(document->document->create_page(index));
 }
 
+// Not valid if the page cannot be rendered.
+poppler::image rendered(pdf_document *document, int index, const pdf_region &region, poppler::image::format_enum format) {
+    begin();
+    const auto page = page_of(document, index);
+    if (page == nullptr || region.width <= 0 || region.height <= 0) return {};
+    poppler::page_renderer renderer;
+    renderer.set_image_format(format);
+    renderer.set_paper_color(0xFFFFFFFF);
+    renderer.set_render_hint(poppler::page_renderer::antialiasing, true);
+    renderer.set_render_hint(poppler::page_renderer::text_antialiasing, true);
+    const poppler::image image =
+        renderer.render_page(page.get(), region.dpi, region.dpi, region.left, region.top, region.width, region.height);
+    return image.format() == format ? image : poppler::image();
+}
+
 } // namespace
 
 pdf_document *pdf_open(const uint8_t *bytes, size_t byte_count, int *status) {
     begin();
     *status = PDF_DAMAGED;
+    if (byte_count > INT_MAX) *status = PDF_TOO_LARGE;
     if (byte_count == 0 || byte_count > INT_MAX) return nullptr;
     try {
         std::unique_ptr<poppler::document> document(
@@ -59,7 +81,7 @@ pdf_document *pdf_open(const uint8_t *bytes, size_t byte_count, int *status) {
             *status = PDF_LOCKED;
             return nullptr;
         }
-        auto *opened = new pdf_document{std::move(document)};
+        auto *opened = new pdf_document{std::move(document), {}, {}};
         *status = PDF_OPENED;
         return opened;
     } catch (const std::bad_alloc &) {
@@ -90,19 +112,11 @@ bool pdf_page_size(pdf_document *document, int index, double *width, double *hei
     }
 }
 
-bool pdf_render_grey(
-    pdf_document *document, int index, double dpi, int width, int height, uint8_t *pixels, size_t row_byte_count) {
-    begin();
+bool pdf_render_grey(pdf_document *document, int index, pdf_region region, uint8_t *pixels, size_t row_byte_count) {
     try {
-        const auto page = page_of(document, index);
-        if (page == nullptr || width <= 0 || height <= 0 || row_byte_count < static_cast<size_t>(width)) return false;
-        poppler::page_renderer renderer;
-        renderer.set_image_format(poppler::image::format_gray8);
-        renderer.set_paper_color(0xFFFFFFFF);
-        renderer.set_render_hint(poppler::page_renderer::antialiasing, true);
-        renderer.set_render_hint(poppler::page_renderer::text_antialiasing, true);
-        const poppler::image image = renderer.render_page(page.get(), dpi, dpi, 0, 0, width, height);
-        if (!image.is_valid() || image.format() != poppler::image::format_gray8) return false;
+        const int width = region.width, height = region.height;
+        const poppler::image image = rendered(document, index, region, poppler::image::format_gray8);
+        if (!image.is_valid() || row_byte_count < static_cast<size_t>(width)) return false;
         const int rows = std::min(height, image.height());
         const size_t count = static_cast<size_t>(std::min(width, image.width()));
         for (int row = 0; row < height; row++) {
@@ -114,6 +128,54 @@ bool pdf_render_grey(
         return true;
     } catch (...) {
         return false;
+    }
+}
+
+bool pdf_render_colour(pdf_document *document, int index, pdf_region region, uint32_t *pixels) {
+    try {
+        const poppler::image image = rendered(document, index, region, poppler::image::format_argb32);
+        if (!image.is_valid()) return false;
+        for (int row = 0; row < region.height; row++) {
+            for (int column = 0; column < region.width; column++) {
+                uint32_t pixel = 0xFFFFFF;
+                const ptrdiff_t offset = static_cast<ptrdiff_t>(image.bytes_per_row()) * row + 4 * column;
+                if (row < image.height() && column < image.width()) std::memcpy(&pixel, image.const_data() + offset, 4);
+                *pixels++ = pixel << 8;
+            }
+        }
+        return true;
+    } catch (...) {
+        return false;
+    }
+}
+
+void pdf_prepare(void) {
+    // Never closed, so that the C library keeps its module for UTF-16.
+    (void)iconv_open("UTF-16LE", "UTF-8");
+    (void)iconv_open("UTF-8", "UTF-16LE");
+}
+
+size_t pdf_page_words(pdf_document *document, int index, const pdf_word **words) {
+    try {
+        const auto page = page_of(document, index);
+        if (page == nullptr) return 0;
+        const std::vector<poppler::text_box> boxes = page->text_list();
+        document->word_texts.clear();
+        document->words.clear();
+        for (const poppler::text_box &box : boxes) {
+            const poppler::byte_array bytes = box.text().to_utf8();
+            document->word_texts.emplace_back(bytes.begin(), bytes.end());
+        }
+        for (size_t place = 0; place < boxes.size(); place++) {
+            const poppler::rectf at = boxes[place].bbox();
+            document->words.push_back(
+                {document->word_texts[place].c_str(), at.left(), at.top(), at.right(), at.bottom(), boxes[place].rotation(),
+                 boxes[place].has_space_after()});
+        }
+        *words = document->words.data();
+        return document->words.size();
+    } catch (...) {
+        return 0;
     }
 }
 

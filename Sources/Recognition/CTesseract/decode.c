@@ -60,9 +60,14 @@ ocr_image *ocr_image_on_white(ocr_image *image, bool is_multiplied) {
     if (pixGetDepth(pix) != 32 || pixGetSpp(pix) != 4) return image;
     l_uint32 *pixels = pixGetData(pix);
     const size_t count = (size_t)pixGetWidth(pix) * (size_t)pixGetHeight(pix);
-    bool is_opaque = true;
-    for (size_t index = 0; index < count && is_opaque; index++) is_opaque = (pixels[index] & 0xFF) == 0xFF;
+    bool is_opaque = true, is_unused = true;
+    for (size_t index = 0; index < count && (is_opaque || is_unused); index++) {
+        is_opaque = is_opaque && (pixels[index] & 0xFF) == 0xFF;
+        is_unused = is_unused && (pixels[index] & 0xFF) == 0;
+    }
     if (is_opaque) return image;
+    // A fourth channel of zeros is padding, not an invisible page.
+    if (is_unused && !is_multiplied) return pixSetSpp(pix, 3), image;
     for (size_t index = 0; index < count; index++) {
         const l_uint32 pixel = pixels[index], alpha = pixel & 0xFF;
         l_uint32 result = 0;
@@ -139,8 +144,8 @@ void ocr_image_squaring(const ocr_image *image, float *x, float *y) {
     *y = across > down ? scale : 1;
     // Of print as coarse as a fax more is read when it is enlarged a little.
     if (across <= 220 && down <= 220) {
-        *x *= 1.5f;
-        *y *= 1.5f;
+        *x *= 1.25f;
+        *y *= 1.25f;
     }
 }
 

@@ -22,6 +22,7 @@
 #include "engine.h"
 #include "letters.h"
 #include "outputs.h"
+#include "settings.h"
 
 namespace {
 
@@ -146,8 +147,6 @@ void read_cleaned(
     if (second.text != nullptr && second.word_count > 0 && second.confidence_sum >= credible * second.word_count) {
         std::free(page.text);
         page = second;
-        // The page's picture in a PDF stays that of the scan.
-        api.SetInputImage(pixClone(original.get()));
         return;
     }
     std::free(second.text);
@@ -236,12 +235,14 @@ extern "C" {
 
 const char *ocr_tesseract_version(void) { return tesseract::TessBaseAPI::Version(); }
 
-ocr_engine *ocr_engine_create(const char *directory, const char *languages, char *error, size_t capacity) {
+ocr_engine *ocr_engine_create(
+    const char *directory, const char *languages, const char *words, const char *patterns, char *error, size_t capacity) {
     try {
         auto engine = std::make_unique<ocr_engine>();
         // Given as a variable of Init, or the messages of loading would still be printed.
-        const std::vector<std::string> names = {"debug_file"};
-        const std::vector<std::string> values = {"/dev/null"};
+        std::vector<std::string> names = {"debug_file"};
+        std::vector<std::string> values = {"/dev/null"};
+        const ocr::WordLists lists(words, patterns, names, values);
         engine->api.SetVariable("debug_file", "/dev/null");
         if (engine->api.Init(directory, languages, tesseract::OEM_LSTM_ONLY, nullptr, 0, &names, &values, false) != 0) {
             copy_text("Tesseract cannot load the models", error, capacity);
@@ -296,47 +297,48 @@ void ocr_engine_languages(const ocr_engine *engine, char *buffer, size_t capacit
 }
 
 void ocr_engine_recognise(
-    ocr_engine *engine, ocr_image *image, int mode, int resolution, int deadline_milliseconds, int number,
-    unsigned outputs, ocr_document *document, ocr_picture picture, const ocr_look *look, ocr_page *page) {
+    ocr_engine *engine, ocr_image *image, const ocr_request *request, const ocr_look *look, ocr_page *page) {
     *page = ocr_page{};
     page->status = OCR_STATUS_FAILED;
     Pix *pix = reinterpret_cast<Pix *>(image);
     try {
         tesseract::TessBaseAPI &api = engine->api;
-        prepare(
-            api, resolution, static_cast<tesseract::PageSegMode>(mode), look != nullptr && look->has_local_thresholds);
+        const auto mode = static_cast<tesseract::PageSegMode>(request->mode);
+        prepare(api, request->resolution, mode, look != nullptr && look->has_local_thresholds);
+        const ocr::Variables variables(api, request->variables);
         const bool is_copied = look != nullptr && look->page != nullptr;
         Pix *original = is_copied ? reinterpret_cast<Pix *>(const_cast<ocr_image *>(look->page)) : pix;
-        ocr::Corrections corrections;
-        corrections.frame = {pixGetWidth(original), pixGetHeight(original), pixGetWidth(pix), pixGetHeight(pix)};
-        const int page_resolution = is_copied ? look->page_resolution : resolution;
-        ocr::Sheet sheet(document != nullptr ? original : nullptr, picture, page_resolution, is_copied);
+        const double scale_x = static_cast<double>(pixGetWidth(original)) / pixGetWidth(pix);
+        const double scale_y = static_cast<double>(pixGetHeight(original)) / pixGetHeight(pix);
+        const ocr::Corrections corrections{{request->boxes, scale_x, scale_y}, look != nullptr && look->is_fraktur};
         // Copies the pixels: ours are not needed any longer.
         api.SetImage(pix);
         pixDestroy(&pix);
         ProcessorMonitor monitor;
-        monitor.set_deadline_msecs(deadline_milliseconds > 0 ? deadline_milliseconds : 1);
+        monitor.set_deadline_msecs(request->deadline_milliseconds > 0 ? request->deadline_milliseconds : 1);
         if (api.Recognize(&monitor) == 0) {
             if (look != nullptr) judge(api, *look, *page);
-            corrections.mends_fraktur = look != nullptr && look->is_fraktur;
             collect(api, corrections.mends_fraktur, *page);
             if (page->dropped_line_count > 0 && page->word_count == 0) {
                 page->has_ink = true;
             } else if (page->status == OCR_STATUS_DONE && page->word_count == 0) {
-                read_cleaned(api, monitor, outputs != 0 || document != nullptr, corrections.mends_fraktur, *page);
+                read_cleaned(api, monitor, request->outputs != 0, corrections.mends_fraktur, *page);
                 if (look != nullptr && page->word_count > 0) measure(api, *look, *page);
                 // That a blank page has no text is certain.
                 if (page->word_count == 0 && !page->has_ink) page->is_doubtful = false;
+            } else if (page->status == OCR_STATUS_DONE) {
+                page->has_ink = ocr::has_unread_letters(api);
             }
-            collect_outputs(api, number, outputs, corrections, *page);
-            const bool joins = document != nullptr && !(page->is_doubtful && look->document_waits);
-            if (joins) ocr::add_page(api, *document, sheet, corrections.frame);
+            collect_outputs(api, request->number, request->outputs, corrections, *page);
+            if (request->outputs & OCR_OUTPUT_LAYER) {
+                page->layer = kept(ocr::layer(api, {{request->file, scale_x, scale_y}, corrections.mends_fraktur}), *page);
+            }
         } else if (monitor.deadline_exceeded()) {
             page->status = OCR_STATUS_TIMEOUT;
         } else {
             copy_text("Tesseract gave up on the page", page->error, sizeof page->error);
         }
-        page->resolution = static_cast<int>(std::lround(corrections.frame.length(api.GetSourceYResolution())));
+        page->resolution = static_cast<int>(std::lround(scale_y * api.GetSourceYResolution()));
         api.Clear();
     } catch (const std::bad_alloc &) {
         page->status = OCR_STATUS_OUT_OF_MEMORY;
@@ -378,7 +380,7 @@ ocr_status ocr_engine_read_line(
 }
 
 void ocr_page_free(ocr_page *page) {
-    for (char **text : {&page->text, &page->hocr, &page->alto, &page->tsv, &page->words}) {
+    for (char **text : {&page->text, &page->hocr, &page->alto, &page->tsv, &page->words, &page->layer}) {
         std::free(*text);
         *text = nullptr;
     }

@@ -4,17 +4,14 @@
 #include "frame.h"
 
 #include <algorithm>
-#include <array>
 #include <cmath>
-#include <cstdlib>
+#include <cstring>
+#include <vector>
+
+using ocr::Point;
+using ocr::Rectangle;
 
 namespace {
-
-int placed(int pixels, int whole, int copy) {
-    if (copy <= 0) return pixels;
-    const long long result = (2LL * pixels * whole + copy) / (2LL * copy);
-    return static_cast<int>(std::clamp<long long>(result, 0, whole));
-}
 
 // A number as it stands in a text, whatever the locale: sign, digits and decimals.
 struct Number {
@@ -49,8 +46,53 @@ Number number_at(const std::string &text, size_t place) {
     return number;
 }
 
-// With at most three decimals.
-std::string written(double value) {
+// The numbers from a place on, separated by one byte each.
+std::vector<double> numbers_at(const std::string &text, size_t place) {
+    std::vector<double> values;
+    for (Number number; (number = number_at(text, place)).is_known; place = number.end + 1) values.push_back(number.value);
+    return values;
+}
+
+bool begins(const std::string &text, const char *word) { return text.rfind(word, 0) == 0; }
+
+Point mapped(const ocr_map &map, Point point) {
+    return {map.a * point.x + map.c * point.y + map.x, map.b * point.x + map.d * point.y + map.y};
+}
+
+Rectangle rectangle(const std::vector<double> &sides) {
+    return {static_cast<int>(sides[0]), static_cast<int>(sides[1]), static_cast<int>(sides[2]), static_cast<int>(sides[3])};
+}
+
+// From 0 up to 360.
+double normalised(double degrees) { return degrees - 360 * std::floor(degrees / 360); }
+
+// A text with each of its tags replaced.
+template <typename Change> std::string with_tags(const std::string &text, const Change &change) {
+    std::string result;
+    result.reserve(text.size() + text.size() / 16);
+    size_t place = 0;
+    for (size_t begin, end; (begin = text.find('<', place)) != std::string::npos
+                            && (end = text.find('>', begin)) != std::string::npos; place = end + 1) {
+        result.append(text, place, begin - place);
+        result += change(text.substr(begin, end + 1 - begin));
+    }
+    return result.append(text, place, std::string::npos);
+}
+
+// Where the value of an attribute of ALTO begins; npos if the tag lacks it.
+size_t value_of(const std::string &tag, const std::string &name) {
+    const size_t found = tag.find(" " + name + "=\"");
+    return found == std::string::npos ? found : found + name.size() + 3;
+}
+
+void set_value(std::string &tag, const std::string &name, int value) {
+    const size_t place = value_of(tag, name);
+    if (place != std::string::npos) tag.replace(place, number_at(tag, place).end - place, std::to_string(value));
+}
+
+}  // namespace
+
+std::string ocr::written(double value) {
     const long long thousandths = std::llround(std::fabs(value) * 1000);
     std::string text = (value < 0 && thousandths > 0 ? "-" : "") + std::to_string(thousandths / 1000);
     if (thousandths % 1000 == 0) return text;
@@ -59,128 +101,145 @@ std::string written(double value) {
     return text + "." + decimals;
 }
 
-bool begins(const std::string &text, size_t place, const char *word) {
-    return text.compare(place, std::char_traits<char>::length(word), word) == 0;
+bool ocr::Frame::is_right(Point point) const {
+    return mapped(placement.side, {point.x * scale_x, point.y * scale_y}).x >= 0;
 }
 
-}  // namespace
+double ocr::Frame::degrees_at(Point point) const {
+    return is_right(point) ? placement.right_degrees : placement.left_degrees;
+}
 
-int ocr::Frame::x(int pixels) const { return placed(pixels, width, copy_width); }
-int ocr::Frame::y(int pixels) const { return placed(pixels, height, copy_height); }
+bool ocr::Frame::is_turned() const {
+    const auto turns = [](const ocr_map &map) { return map.b != 0 || map.c != 0 || map.a < 0 || map.d < 0; };
+    return turns(placement.left) || turns(placement.right);
+}
 
-std::string ocr::Frame::hocr(const std::string &text) const {
-    // How many numbers follow a word, and what each is.
-    enum class Kind { x, y, length, ratio };
-    struct Property {
-        const char *word;
-        std::array<Kind, 4> kinds;
-        int count;
-    };
-    static const Property properties[] = {
-        {"bbox ", {Kind::x, Kind::y, Kind::x, Kind::y}, 4},
-        // A slope, and how far the line lies above the lower edge of its box.
-        {"baseline ", {Kind::ratio, Kind::length}, 2},
-        {"x_size ", {Kind::length}, 1},
-        {"x_descenders ", {Kind::length}, 1},
-        {"x_ascenders ", {Kind::length}, 1},
-        {"scan_res ", {Kind::length, Kind::length}, 2},
-    };
-    std::string result;
-    result.reserve(text.size());
-    bool is_in_tag = false;
-    for (size_t place = 0; place < text.size();) {
-        const char byte = text[place];
-        if (byte == '<') is_in_tag = true;
-        if (byte == '>') is_in_tag = false;
-        const bool may_begin = is_in_tag && place > 0 && (text[place - 1] == ' ' || text[place - 1] == '"' || text[place - 1] == '\'');
-        const auto *property = may_begin ? std::find_if(
-            std::begin(properties), std::end(properties),
-            [&](const Property &property) { return begins(text, place, property.word); }) : std::end(properties);
-        if (property == std::end(properties)) {
-            result += byte;
-            place += 1;
-            continue;
-        }
-        result += property->word;
-        place += std::char_traits<char>::length(property->word);
-        for (int index = 0; index < property->count; index++) {
-            const Number number = number_at(text, place);
-            if (!number.is_known) break;
-            switch (property->kinds[static_cast<size_t>(index)]) {
-            case Kind::x: result += std::to_string(x(static_cast<int>(number.value))); break;
-            case Kind::y: result += std::to_string(y(static_cast<int>(number.value))); break;
-            case Kind::length: result += written(std::round(length(number.value) * 100) / 100); break;
-            case Kind::ratio: result.append(text, place, number.end - place); break;
-            }
-            place = number.end;
-            if (index + 1 < property->count && place < text.size() && text[place] == ' ') {
-                result += ' ';
-                place += 1;
-            }
+bool ocr::Frame::changes_nothing() const {
+    const ocr_map map = map_at({});
+    return !is_turned() && map.a == 1 && map.d == 1 && placement.left_degrees == 0 && placement.right_degrees == 0;
+}
+
+ocr_map ocr::Frame::map_at(Point point) const {
+    const ocr_map &map = is_right(point) ? placement.right : placement.left;
+    return {map.a * scale_x, map.b * scale_x, map.c * scale_y, map.d * scale_y, map.x, map.y};
+}
+
+Rectangle ocr::Frame::box(const Rectangle &found) const {
+    const ocr_map map = map_at(found.middle());
+    Point least{1e30, 1e30}, most{-1e30, -1e30};
+    for (const int x : {found.left, found.right}) {
+        for (const int y : {found.top, found.bottom}) {
+            const Point corner = mapped(map, {static_cast<double>(x), static_cast<double>(y)});
+            least = {std::min(least.x, corner.x), std::min(least.y, corner.y)};
+            most = {std::max(most.x, corner.x), std::max(most.y, corner.y)};
         }
     }
-    return result;
+    const auto within = [](double pixels, int side) {
+        return static_cast<int>(std::clamp<double>(std::floor(pixels + 0.5), 0, side));
+    };
+    return {within(least.x, placement.width), within(least.y, placement.height), within(most.x, placement.width),
+            within(most.y, placement.height)};
+}
+
+std::string ocr::Frame::hocr_title(const std::string &title, bool is_page, bool is_line) const {
+    const ocr_map map = map_at({});
+    const double across = std::hypot(map.a, map.b), down = std::hypot(map.c, map.d);
+    const auto rounded = [](double value) { return written(std::round(value * 100) / 100); };
+    std::string result;
+    double degrees = is_page ? placement.left_degrees : 0;
+    for (size_t place = 0, end; place < title.size(); place = end + 2) {
+        end = std::min(title.find("; ", place), title.size());
+        std::string property = title.substr(place, end - place);
+        const std::string name = property.substr(0, property.find(' '));
+        const std::vector<double> values = numbers_at(property, name.size() + 1);
+        if ((name == "bbox" || name == "x_bboxes") && values.size() == 4) {
+            const Rectangle found = rectangle(values);
+            const Rectangle at = is_page ? Rectangle{0, 0, placement.width, placement.height} : box(found);
+            if (is_line && is_turned()) degrees += degrees_at(found.middle());
+            property = name;
+            for (const int side : {at.left, at.top, at.right, at.bottom}) property += " " + std::to_string(side);
+        } else if (name == "baseline" && values.size() == 2) {
+            // It counts from the lower edge of an upright line's box. Tesseract, too, writes the angle in its place.
+            if (is_turned()) continue;
+            property = name + " " + written(values[0] * down / across) + " " + rounded(values[1] * down);
+        } else if (name == "textangle" && values.size() == 1) {
+            degrees += values[0];
+            continue;
+        } else if (name == "scan_res" && values.size() == 2) {
+            const bool is_sideways = std::fabs(map.b) > std::fabs(map.a);
+            property = name + " " + std::to_string(std::lround(values[0] * (is_sideways ? down : across))) + " "
+                       + std::to_string(std::lround(values[1] * (is_sideways ? across : down)));
+        } else if ((name == "x_size" || name == "x_descenders" || name == "x_ascenders") && values.size() == 1) {
+            property = name + " " + rounded(values[0] * down);
+        }
+        result += (result.empty() ? "" : "; ") + property;
+    }
+    return normalised(degrees) == 0 ? result : result + "; textangle " + rounded(normalised(degrees));
+}
+
+std::string ocr::Frame::hocr(const std::string &text) const {
+    if (changes_nothing()) return text;
+    return with_tags(text, [&](std::string tag) {
+        const size_t mark = tag.find(" title=");
+        if (mark == std::string::npos) return tag;
+        const size_t begin = mark + std::strlen(" title='"), end = tag.find(tag[begin - 1], begin);
+        if (end == std::string::npos) return tag;
+        const bool is_page = tag.find("'ocr_page'") != std::string::npos;
+        const bool is_line = tag.find(" id='line_") != std::string::npos;
+        return tag.replace(begin, end - begin, hocr_title(tag.substr(begin, end - begin), is_page, is_line));
+    });
+}
+
+std::string ocr::Frame::alto_tag(std::string tag) const {
+    double degrees = begins(tag, "<Page ") ? placement.left_degrees : 0;
+    Rectangle at{0, 0, placement.width, placement.height};
+    if (!begins(tag, "<Page ") && !begins(tag, "<PrintSpace ")) {
+        std::vector<double> values;
+        for (const char *name : {"HPOS", "VPOS", "WIDTH", "HEIGHT"}) {
+            const size_t place = value_of(tag, name);
+            // Spaces have no height. They follow from their neighbours later.
+            if (place == std::string::npos) return tag;
+            values.push_back(number_at(tag, place).value);
+        }
+        const Rectangle found = rectangle({values[0], values[1], values[0] + values[2], values[1] + values[3]});
+        at = box(found);
+        if (begins(tag, "<TextBlock ") && is_turned()) degrees = degrees_at(found.middle());
+    }
+    set_value(tag, "HPOS", at.left);
+    set_value(tag, "VPOS", at.top);
+    set_value(tag, "WIDTH", at.right - at.left);
+    set_value(tag, "HEIGHT", at.bottom - at.top);
+    if (normalised(degrees) != 0) tag.insert(tag.size() - 1, " ROTATION=\"" + written(normalised(degrees)) + "\"");
+    return tag;
 }
 
 std::string ocr::Frame::alto(const std::string &text) const {
-    std::string result;
-    result.reserve(text.size());
-    // Of the element that is being read: sizes are what lies between edges that were each rounded.
-    int left = 0, top = 0;
-    for (size_t place = 0; place < text.size();) {
-        if (text[place] == '<') left = top = 0;
-        // In content a quotation mark is an entity, so that these stand nowhere but at attributes.
-        static const char *const attributes[] = {" HPOS=\"", " VPOS=\"", " WIDTH=\"", " HEIGHT=\""};
-        const auto *attribute = text[place] != ' ' ? std::end(attributes) : std::find_if(
-            std::begin(attributes), std::end(attributes), [&](const char *word) { return begins(text, place, word); });
-        const size_t begin = attribute == std::end(attributes)
-            ? place : place + std::char_traits<char>::length(*attribute);
-        const Number number = attribute == std::end(attributes) ? Number{} : number_at(text, begin);
-        if (!number.is_known) {
-            result += text[place];
-            place += 1;
-            continue;
-        }
-        result += *attribute;
-        const int value = static_cast<int>(number.value);
-        switch (attribute - std::begin(attributes)) {
-        case 0: left = value; result += std::to_string(x(value)); break;
-        case 1: top = value; result += std::to_string(y(value)); break;
-        case 2: result += std::to_string(x(left + value) - x(left)); break;
-        default: result += std::to_string(y(top + value) - y(top)); break;
-        }
-        place = number.end;
-    }
-    return result;
+    return changes_nothing() ? text : with_tags(text, [&](const std::string &tag) { return alto_tag(tag); });
 }
 
 std::string ocr::Frame::tsv(const std::string &text) const {
+    if (changes_nothing()) return text;
     // level, page_num, block_num, par_num, line_num, word_num; left, top, width, height; conf, text.
-    const int first_column = 6, last_column = 9;
+    const size_t first_column = 6, column_count = 10;
     std::string result;
     result.reserve(text.size());
-    int column = 0, left = 0, top = 0;
-    for (size_t place = 0; place < text.size();) {
-        const Number number = column >= first_column && column <= last_column ? number_at(text, place) : Number{};
-        if (number.is_known) {
-            const int value = static_cast<int>(number.value);
-            switch (column - first_column) {
-            case 0: left = value; result += std::to_string(x(value)); break;
-            case 1: top = value; result += std::to_string(y(value)); break;
-            case 2: result += std::to_string(x(left + value) - x(left)); break;
-            default: result += std::to_string(y(top + value) - y(top)); break;
-            }
-            place = number.end;
+    for (size_t place = 0, end; place < text.size(); place = end) {
+        end = std::min(text.find('\n', place), text.size() - 1) + 1;
+        std::vector<double> values;
+        for (Number number; values.size() < column_count && (number = number_at(text, place)).is_known;) {
+            values.push_back(number.value);
+            place = number.end + 1;
         }
-        // Up to the next column or line.
-        while (place < text.size()) {
-            const char byte = text[place];
-            result += byte;
-            place += 1;
-            if (byte == '\t') column += 1;
-            if (byte == '\n') column = 0;
-            if (byte == '\t' || byte == '\n') break;
+        if (values.size() == column_count) {
+            const double *found = &values[first_column];
+            const Rectangle at = values[0] == 1
+                ? Rectangle{0, 0, placement.width, placement.height}
+                : box(rectangle({found[0], found[1], found[0] + found[2], found[1] + found[3]}));
+            values.resize(first_column);
+            for (const int value : {at.left, at.top, at.right - at.left, at.bottom - at.top}) values.push_back(value);
         }
+        for (const double value : values) result += written(value) + "\t";
+        if (place < end) result.append(text, place, end - place);
     }
     return result;
 }

@@ -1,28 +1,54 @@
-// Brings boxes that Tesseract found on a scaled copy of a page back to the page as it was scanned. Throws std::bad_alloc.
+// Brings boxes that Tesseract found on a scaled, turned or straightened copy of a page to the picture in which they are
+// wanted. Throws std::bad_alloc.
 
 #ifndef OCR_FRAME_H
 #define OCR_FRAME_H
 
 #include <string>
 
+#include "CTesseract.h"
+
 namespace ocr {
 
-// The page as it was scanned, and its copy that was recognised.
-struct Frame {
-    int width = 0, height = 0;
-    int copy_width = 0, copy_height = 0;
+struct Point {
+    double x = 0, y = 0;
+};
 
-    bool is_scaled() const { return width != copy_width || height != copy_height; }
-    // Pixels of the copy as those of the page.
-    int x(int pixels) const;
-    int y(int pixels) const;
-    // A length on the copy, of letters or between lines; pixels per inch.
-    double length(double pixels) const { return pixels * height / copy_height; }
+struct Rectangle {
+    int left = 0, top = 0, right = 0, bottom = 0;
 
-    // What Tesseract's renderers write of the copy, with the boxes that it has on the page.
+    Point middle() const { return {(left + right) / 2.0, (top + bottom) / 2.0}; }
+};
+
+// A number with at most three decimals, whatever the locale.
+std::string written(double value);
+
+class Frame {
+  public:
+    // `scale_x` and `scale_y` are the pixels of the page for one of the copy that was recognised.
+    Frame(const ocr_placement &placement, double scale_x, double scale_y)
+        : placement(placement), scale_x(scale_x), scale_y(scale_y) {}
+
+    // The map from the copy that holds around one of its points.
+    ocr_map map_at(Point point) const;
+    // The smallest upright box around a box of the copy.
+    Rectangle box(const Rectangle &found) const;
+
+    // What Tesseract's renderers write of the copy, with these boxes and with the angle of the text.
     std::string hocr(const std::string &text) const;
     std::string alto(const std::string &text) const;
     std::string tsv(const std::string &text) const;
+
+  private:
+    bool is_right(Point point) const;
+    double degrees_at(Point point) const;
+    bool is_turned() const;
+    bool changes_nothing() const;
+    std::string hocr_title(const std::string &title, bool is_page, bool is_line) const;
+    std::string alto_tag(std::string tag) const;
+
+    ocr_placement placement;
+    double scale_x, scale_y;
 };
 
 }  // namespace ocr

@@ -76,20 +76,20 @@ std::string ocr::hocr(tesseract::TessBaseAPI &api, int number, const Corrections
     // Counts from 0, and writes from 1.
     std::string text = taken(api.GetHOCRText(number - 1), "hOCR");
     if (corrections.mends_fraktur) text = mended_fraktur(text, "&lt;", "&gt;");
-    return corrections.frame.is_scaled() ? corrections.frame.hocr(text) : text;
+    return corrections.frame.hocr(text);
 }
 
 std::string ocr::alto(tesseract::TessBaseAPI &api, int number, const Corrections &corrections) {
     // Writes the number as it is given.
     std::string text = with_ids_of_page(taken(api.GetAltoText(number), "ALTO"), number);
     if (corrections.mends_fraktur) text = mended_fraktur(text, "&lt;", "&gt;");
-    return corrections.frame.is_scaled() ? corrections.frame.alto(text) : text;
+    return corrections.frame.alto(text);
 }
 
 std::string ocr::tsv(tesseract::TessBaseAPI &api, int number, const Corrections &corrections) {
     std::string text = taken(api.GetTSVText(number - 1), "TSV");
     if (corrections.mends_fraktur) text = mended_fraktur(text, "<", ">");
-    return corrections.frame.is_scaled() ? corrections.frame.tsv(text) : text;
+    return corrections.frame.tsv(text);
 }
 
 std::string ocr::words(tesseract::TessBaseAPI &api, const Corrections &corrections) {
@@ -110,15 +110,9 @@ std::string ocr::words(tesseract::TessBaseAPI &api, const Corrections &correctio
             json += json.size() > 1 ? ",{\"text\":" : "{\"text\":";
             append_json(json, corrections.mends_fraktur ? mended_fraktur(text.get(), "<", ">").c_str() : text.get());
             json += ",\"confidence\":" + confidence_text(place->Confidence(tesseract::RIL_WORD));
-            const Frame &frame = corrections.frame;
-            if (frame.is_scaled()) {
-                left = frame.x(left);
-                top = frame.y(top);
-                right = frame.x(right);
-                bottom = frame.y(bottom);
-            }
-            json += ",\"box\":[" + std::to_string(left) + "," + std::to_string(top) + "," + std::to_string(right) + ","
-                    + std::to_string(bottom) + "]";
+            const Rectangle box = corrections.frame.box({left, top, right, bottom});
+            json += ",\"box\":[" + std::to_string(box.left) + "," + std::to_string(box.top) + ","
+                    + std::to_string(box.right) + "," + std::to_string(box.bottom) + "]";
             json += ",\"line\":" + std::to_string(line) + ",\"block\":" + std::to_string(block) + "}";
         } while (place->Next(tesseract::RIL_WORD));
     }

@@ -28,26 +28,11 @@ std::string alto(tesseract::TessBaseAPI &api, int number, const Corrections &cor
 std::string tsv(tesseract::TessBaseAPI &api, int number, const Corrections &corrections);
 std::string words(tesseract::TessBaseAPI &api, const Corrections &corrections);
 
-// How a page looks in a document, found out from its image before Tesseract takes it.
-class Sheet {
-  public:
-    // `image` may be null: then there is no document. `resolution` is the profile's, 0 if it has none. `is_copied`: Tesseract reads
-    // a copy of another size or in other colours.
-    Sheet(Pix *image, const ocr_picture &picture, int resolution, bool is_copied);
-    ~Sheet();
-    Sheet(const Sheet &) = delete;
-    Sheet &operator=(const Sheet &) = delete;
+// The words as PDF operators for invisible text, in the pixels that the frame leads to.
+std::string layer(tesseract::TessBaseAPI &api, const Corrections &corrections);
 
-    // In place of the pixels that Tesseract reads; null where those can be shown.
-    Pix *image = nullptr;
-    // Pixels per inch that give the page the size of a sheet; 0 where Tesseract's own do.
-    int resolution = 0;
-    // Whether `image` is shown in the place of the copy that Tesseract reads, whatever the size of that.
-    bool is_copied = false;
-};
-
-// Appends the page to a document.
-void add_page(tesseract::TessBaseAPI &api, ocr_document &document, Sheet &sheet, const Frame &frame);
+// Whether much on the page that looks like letters lies outside of its words.
+bool has_unread_letters(tesseract::TessBaseAPI &api);
 
 }  // namespace ocr
 

@@ -1,17 +1,40 @@
-// Pages as pictures: for browsers as people look at them, for other readers than Tesseract as they are.
+// Pages as pictures: for browsers and PDFs as people look at them, for other readers than Tesseract as they are.
 
 #include <leptonica/allheaders.h>
 
 #include <algorithm>
 
-#include "outputs.h"
+#include "CTesseract.h"
 
 namespace {
 
+// 8 bits of grey from samples of 16, of which scanners use 12 or 10 and do not always say so.
+Pix *grey_of_16_bits(Pix *image, int greatest) {
+    const int width = pixGetWidth(image), height = pixGetHeight(image);
+    l_uint32 most = 0;
+    for (int row = 0; row < height; row++) {
+        const l_uint32 *line = pixGetData(image) + static_cast<size_t>(row) * pixGetWpl(image);
+        for (int column = 0; column < width; column++) most = std::max<l_uint32>(most, GET_DATA_TWO_BYTES(line, column));
+    }
+    const l_uint32 told = greatest > 0 ? static_cast<l_uint32>(greatest) : 0;
+    const l_uint32 full = told >= most && told > 0 ? told : most < 1024 ? 1023 : most < 4096 ? 4095 : 65535;
+    Pix *grey = pixCreate(width, height, 8);
+    for (int row = 0; grey != nullptr && row < height; row++) {
+        const l_uint32 *line = pixGetData(image) + static_cast<size_t>(row) * pixGetWpl(image);
+        l_uint32 *to = pixGetData(grey) + static_cast<size_t>(row) * pixGetWpl(grey);
+        for (int column = 0; column < width; column++) {
+            SET_DATA_BYTE(to, column, GET_DATA_TWO_BYTES(line, column) * 255 / full);
+        }
+    }
+    return grey;
+}
+
 // With the samples that can be written, at most `side` pixels long; null if out of memory.
 Pix *shown(Pix *original, const ocr_picture &picture, int side) {
-    const ocr::Sheet sheet(original, picture, 0, false);
-    Pix *plain = pixRemoveColormap(sheet.image != nullptr ? sheet.image : original, REMOVE_CMAP_BASED_ON_SRC);
+    Pix *plain = pixGetDepth(original) == 16 ? grey_of_16_bits(original, picture.greatest_sample)
+                 : picture.is_negative       ? pixConvertTo8(original, 0)
+                                             : pixRemoveColormap(original, REMOVE_CMAP_BASED_ON_SRC);
+    if (plain != nullptr && picture.is_negative) pixInvert(plain, plain);
     if (plain != nullptr && pixGetDepth(plain) != 1) {
         Pix *even = pixConvertTo8Or32(plain, L_CLONE, 0);
         pixDestroy(&plain);
@@ -39,6 +62,26 @@ uint8_t *ocr_picture_encoded(const ocr_image *image, ocr_picture picture, int si
     l_uint8 *bytes = nullptr;
     const int quality = 80;
     const l_ok failed = pixGetDepth(pix) == 1 ? pixWriteMemPng(&bytes, byte_count, pix, 0)
+                                              : pixWriteMemJpeg(&bytes, byte_count, pix, quality, 0);
+    pixDestroy(&pix);
+    if (failed == 0) return bytes;
+    lept_free(bytes);
+    return nullptr;
+}
+
+uint8_t *ocr_picture_for_document(const ocr_image *image, ocr_picture picture, int side, int quality, size_t *byte_count) {
+    *byte_count = 0;
+    Pix *pix = shown(reinterpret_cast<Pix *>(const_cast<ocr_image *>(image)), picture, side);
+    if (pix != nullptr && pixGetDepth(pix) == 32 && pixGetSpp(pix) == 4) {
+        Pix *opaque = pixAlphaBlendUniform(pix, 0xFFFFFF00);
+        pixDestroy(&pix);
+        pix = opaque;
+        if (pix != nullptr) pixSetSpp(pix, 3);
+    }
+    if (pix == nullptr) return nullptr;
+    l_uint8 *bytes = nullptr;
+    const l_ok failed = pixGetDepth(pix) == 1 ? pixWriteMemTiff(&bytes, byte_count, pix, IFF_TIFF_G4)
+                        : quality == 0        ? pixWriteMemPng(&bytes, byte_count, pix, 0)
                                               : pixWriteMemJpeg(&bytes, byte_count, pix, quality, 0);
     pixDestroy(&pix);
     if (failed == 0) return bytes;

@@ -112,7 +112,7 @@ ocr_image *ocr_image_prepared(const ocr_image *image, float scale) {
         pixDestroy(&whole);
     }
     pixDestroy(&page);
-    // The PDF's renderer would show a PNG as it is, and is to show the page in its place.
+    // Tesseract treats what was a PNG differently.
     if (result != NULL) pixSetInputFormat(result, IFF_UNKNOWN);
     return (ocr_image *)result;
 }

@@ -184,3 +184,32 @@ int ocr_sketch_lines(
     pixDestroy(&turned);
     return count;
 }
+
+int ocr_sketch_gutter(const ocr_sketch *sketch) {
+    const int width = pixGetWidth(sketch->pix), height = pixGetHeight(sketch->pix), reach = width / 100 + 1;
+    // How often ink begins down each column: rarely in a margin, and rarely in the solid shadow of a binding.
+    int *starts = calloc((size_t)width, sizeof *starts);
+    if (starts == NULL) return 0;
+    long long sum = 0;
+    for (int y = 1; y < height; y++) {
+        const l_uint32 *row = pixGetData(sketch->pix) + (size_t)y * pixGetWpl(sketch->pix);
+        for (int x = 0; x < width; x++) {
+            if (!GET_DATA_BIT(row, x) || GET_DATA_BIT(row - pixGetWpl(sketch->pix), x)) continue;
+            starts[x] += 1;
+            sum += 1;
+        }
+    }
+    int best = 0;
+    long long least = -1;
+    for (int x = width * 35 / 100 + reach; x + reach < width * 65 / 100; x++) {
+        long long count = 0;
+        for (int near = x - reach; near <= x + reach; near++) count += starts[near];
+        if (least < 0 || count < least || (count == least && abs(2 * x - width) < abs(2 * best - width))) {
+            best = x;
+            least = count;
+        }
+    }
+    free(starts);
+    // At most a fifth of what an average column has.
+    return least >= 0 && 5 * least * width <= sum * (2 * reach + 1) ? best * sketch->reduction : 0;
+}

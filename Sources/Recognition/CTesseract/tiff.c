@@ -190,6 +190,49 @@ ocr_image *ocr_image_decode_tiff_rgba(
     return (ocr_image *)pix;
 }
 
+// The sample with this index in a row, scaled to 8 bits.
+static uint32_t packed_sample(const uint8_t *row, size_t index, unsigned depth) {
+    const uint8_t *start = row + index * depth / 8;
+    const uint32_t window = (uint32_t)start[0] << 16 | (uint32_t)start[1] << 8 | start[2], white = (1u << depth) - 1;
+    return (window >> (24 - index * depth % 8 - depth) & white) * 255 / white;
+}
+
+ocr_image *ocr_image_decode_tiff_packed(const uint8_t *bytes, size_t byte_count, uint64_t directory_offset) {
+    struct memory_file file = {bytes, byte_count, 0};
+    TIFF *tiff = open_directory(&file, directory_offset);
+    if (tiff == NULL) return NULL;
+    uint32_t width = 0, height = 0;
+    uint16_t depth = 0, samples = 0, photometric = 0;
+    TIFFGetField(tiff, TIFFTAG_IMAGEWIDTH, &width);
+    TIFFGetField(tiff, TIFFTAG_IMAGELENGTH, &height);
+    TIFFGetField(tiff, TIFFTAG_PHOTOMETRIC, &photometric);
+    TIFFGetFieldDefaulted(tiff, TIFFTAG_BITSPERSAMPLE, &depth);
+    TIFFGetFieldDefaulted(tiff, TIFFTAG_SAMPLESPERPIXEL, &samples);
+    const uint64_t size = ((uint64_t)width * samples * depth + 7) / 8;
+    // Separate planes have shorter rows.
+    const bool fits = depth > 0 && depth < 16 && (samples == 1 || samples == 3) && size == TIFFScanlineSize64(tiff);
+    uint8_t *row = fits ? calloc(size + 2, 1) : NULL;
+    PIX *pix = row != NULL ? pixCreate((l_int32)width, (l_int32)height, samples == 1 ? 8 : 32) : NULL;
+    for (uint32_t y = 0; pix != NULL && y < height; y++) {
+        if (TIFFReadScanline(tiff, row, y, 0) < 0) pixDestroy(&pix);
+        for (uint32_t x = 0; pix != NULL && x < width; x++) {
+            uint32_t pixel = 0;
+            for (size_t index = 0; index < samples; index++) {
+                pixel = pixel << 8 | packed_sample(row, (size_t)x * samples + index, depth);
+            }
+            if (photometric == PHOTOMETRIC_MINISWHITE) pixel = 255 - pixel;
+            pixSetPixel(pix, (l_int32)x, (l_int32)y, samples == 1 ? pixel : pixel << 8);
+        }
+    }
+    if (pix != NULL) {
+        pixSetInputFormat(pix, IFF_TIFF);
+        pixSetResolution(pix, resolution_of(tiff), resolution_of(tiff));
+    }
+    free(row);
+    TIFFClose(tiff);
+    return (ocr_image *)pix;
+}
+
 // MARK: Damage
 
 static void lose(ocr_damage *damage, uint64_t first, uint64_t end) {

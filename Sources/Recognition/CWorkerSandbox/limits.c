@@ -58,6 +58,15 @@ int worker_limit_resources(uint64_t address_space_bytes, uint64_t descriptor_cou
     return first;
 }
 
+int worker_change_address_space(int64_t byte_count) {
+    struct rlimit limits;
+    if (getrlimit(RLIMIT_AS, &limits) != 0) return -errno;
+    if (limits.rlim_cur == RLIM_INFINITY) return 0;
+    if (byte_count < 0 && (rlim_t)-byte_count >= limits.rlim_cur) return -EINVAL;
+    limits.rlim_cur += (rlim_t)byte_count;
+    return setrlimit(RLIMIT_AS, &limits) == 0 ? 0 : -errno;
+}
+
 int worker_limit_cpu_from_now(uint64_t seconds) {
     struct rlimit limits;
     if (getrlimit(RLIMIT_CPU, &limits) != 0) return -errno;

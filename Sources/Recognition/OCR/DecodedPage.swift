@@ -15,11 +15,18 @@ struct DecodedPage: ~Copyable {
     var damage: String?
     /// What is to be done to its samples for a picture that people look at; Tesseract reads them as they are.
     var picture = ocr_picture()
+    /// Where its pixels are in the file as that is stored. Of a PDF's page, in the picture that was made of it.
+    private(set) var inFile: ocr_placement
+    /// From those pixels to shares of the sides of the page as a viewer shows it.
+    private(set) var shown: PageMap
+    /// By how much it was scaled along and across its present rows, to make its pixels square.
+    private var squaring: (x: Double, y: Double) = (1, 1)
 
     /// Takes `image` over and turns it.
     ///
     /// - Throws: `outOfMemory`.
     init(image: OpaquePointer, orientation: Orientation) throws(Failure) {
+        let stored = (width: Int(ocr_image_width(image)), height: Int(ocr_image_height(image)))
         guard let turned = ocr_image_turned(image, Int32(orientation.quarterTurns), orientation.isMirrored) else {
             throw Self.noMemory
         }
@@ -28,6 +35,10 @@ struct DecodedPage: ~Copyable {
         height = Int(ocr_image_height(turned))
         rotationDegrees = 90 * orientation.quarterTurns
         isMirrored = orientation.isMirrored
+        let turn = PageMap.turn(orientation, width: Double(stored.width), height: Double(stored.height))
+        inFile = ocr_placement(
+            width: stored.width, height: stored.height, turn.inverse, degrees: Double(rotationDegrees))
+        shown = turn.then(.scale(1 / Double(width), 1 / Double(height)))
         // Tesseract falls back in the same way by itself, after a complaint about the value.
         if !ImageDecoder.credibleResolutions.contains(Int(ocr_image_resolution(turned))) {
             ocr_image_set_resolution(turned, 0, 0)
@@ -53,11 +64,28 @@ struct DecodedPage: ~Copyable {
 
     /// Turns an image as the page shows it that it is on: that is no turn of the page.
     ///
+    /// - Parameter area: where it is on that page, in shares of the page's sides.
     /// - Throws: `outOfMemory`.
-    mutating func turnAsDrawn(quarterTurns: Int) throws(Failure) {
-        guard quarterTurns % 4 != 0 else { return }
-        try replace { ocr_image_turned($0, Int32(quarterTurns % 4), false) }
+    mutating func place(in area: PageBox, quarterTurns: Int = 0) throws(Failure) {
+        if quarterTurns % 4 != 0 { try replace { ocr_image_turned($0, Int32(quarterTurns % 4), false) } }
+        inFile = ocr_placement(width: width, height: height, .identity)
+        shown = PageMap.scale(area.width / Double(width), area.height / Double(height)).then(
+            .shift(area.left, area.top))
+        squaring = (1, 1)
     }
+
+    /// The picture in whose pixels boxes are given.
+    func placement(_ coordinates: Profile.Coordinates) -> ocr_placement {
+        guard coordinates == .upright else { return inFile }
+        let size = (width: (Double(width) / squaring.x).rounded(), height: (Double(height) / squaring.y).rounded())
+        var upright = ocr_placement(
+            width: Int(size.width), height: Int(size.height), .scale(1 / squaring.x, 1 / squaring.y))
+        (upright.left_degrees, upright.right_degrees) = (inFile.left_degrees, inFile.right_degrees)
+        return upright
+    }
+
+    /// Pixels per inch; 0 where the page does not say.
+    var resolution: Int { image.map { Int(ocr_image_resolution($0)) } ?? 0 }
 
     /// Makes pixels square that are not, as those of faxes; where the page would become too large they stay as they are.
     ///
@@ -73,7 +101,10 @@ struct DecodedPage: ~Copyable {
         } catch {
             return
         }
+        let before = (width: Double(width), height: Double(height))
         try replace { ocr_image_scaled($0, scale.x, scale.y) }
+        squaring = (Double(width) / before.width, Double(height) / before.height)
+        inFile.follow(.scale(squaring.x, squaring.y))
     }
 
     /// The Pix; the caller owns it now.
@@ -90,6 +121,9 @@ struct DecodedPage: ~Copyable {
     /// - Throws: `outOfMemory`.
     mutating func turn(quarterTurns: Int) throws(Failure) {
         guard quarterTurns != 0 else { return }
+        let turn = Orientation(quarterTurns: quarterTurns, isMirrored: false)
+        inFile.follow(.turn(turn, width: Double(width), height: Double(height)), degrees: Double(90 * quarterTurns))
+        if quarterTurns % 2 == 1 { squaring = (squaring.y, squaring.x) }
         try replace { ocr_image_turned($0, Int32(quarterTurns), false) }
         // A mirror between two turns makes the second one a turn back, as seen from the file.
         let turns = rotationDegrees / 90 + (isMirrored ? 4 - quarterTurns : quarterTurns)
@@ -100,7 +134,49 @@ struct DecodedPage: ~Copyable {
     ///
     /// - Throws: `outOfMemory`.
     mutating func straighten(degrees: Float) throws(Failure) {
+        let middle = PageMap.shift(-Double(width) / 2, -Double(height) / 2)
         try replace { ocr_image_straightened($0, degrees) }
+        let turn: PageMap = middle.then(.rotation(degrees: Double(degrees)))
+        inFile.follow(turn.then(.shift(Double(width) / 2, Double(height) / 2)), degrees: Double(degrees))
+    }
+
+    /// Some columns of the page, as a page of their own.
+    ///
+    /// - Throws: `outOfMemory`.
+    func columns(_ range: Range<Int>) throws(Failure) -> DecodedPage {
+        guard let part = ocr_image_columns(image, Int32(range.lowerBound), Int32(range.upperBound)) else {
+            throw Self.noMemory
+        }
+        var page = try DecodedPage(image: part, orientation: .upright)
+        page.inFile = inFile
+        page.inFile.follow(.shift(-Double(range.lowerBound), 0))
+        return page
+    }
+
+    /// Replaces the page by two of its `columns`, side by side.
+    ///
+    /// - Throws: `outOfMemory`.
+    mutating func replace(byLeft left: borrowing DecodedPage, right: borrowing DecodedPage) throws(Failure) {
+        guard let whole = ocr_image_side_by_side(left.image, right.image) else { throw Self.noMemory }
+        try replace { old in
+            ocr_image_free(old)
+            return whole
+        }
+        var halves = (left: left.inFile, right: right.inFile)
+        halves.left.follow(.shift(0, Double((height - left.height) / 2)))
+        halves.right.follow(.shift(Double(left.width), Double((height - right.height) / 2)))
+        (inFile.left, inFile.left_degrees) = (halves.left.left, halves.left.left_degrees)
+        (inFile.right, inFile.right_degrees) = (halves.right.right, halves.right.right_degrees)
+        inFile.side = .shift(-Double(left.width), 0)
+    }
+
+    /// Paints a box in the colour of the paper.
+    func erase(_ box: PageBox) {
+        guard let image else { return }
+        func pixel(_ value: Double, of side: Int) -> Int32 { Int32(min(max(value.rounded(), 1), Double(side - 1))) }
+        let (left, right) = (pixel(box.left - 1, of: width), pixel(box.right + 1, of: width))
+        let (top, bottom) = (pixel(box.top - 1, of: height), pixel(box.bottom + 1, of: height))
+        if left < right, top < bottom { ocr_image_erase(image, left, top, right, bottom) }
     }
 
     private mutating func replace(_ change: (OpaquePointer) -> OpaquePointer?) throws(Failure) {

@@ -9,6 +9,12 @@ import ClusterModel
     import Musl
 #endif
 
+/// What `--user-words` and `--user-patterns` add to the dictionary of an engine.
+struct WordLists: Hashable {
+    var words: String = ""
+    var patterns: String = ""
+}
+
 /// A loaded Tesseract. It gives the same text for the same page whatever it recognised before.
 final class Engine {
     /// "deu+eng": the specification that it was loaded for.
@@ -17,12 +23,14 @@ final class Engine {
     let tessdata: String
     /// "deu:<16 hexadecimal digits>,eng:…".
     let models: String
+    /// The user words and patterns that it was loaded with.
+    let lists: WordLists
     private let handle: OpaquePointer
 
     /// Loads the models.
     ///
     /// - Throws: `languageUnavailable` if a model is missing, or Tesseract refuses one.
-    init(language: String, tessdata: String) throws(Failure) {
+    init(language: String, tessdata: String, lists: WordLists = WordLists()) throws(Failure) {
         let missing = ModelDirectory.missing(specification: language, in: tessdata)
         guard missing.isEmpty else {
             let packages = missing.map(ModelDirectory.debianPackage(for:)).joined(separator: " ")
@@ -31,7 +39,8 @@ final class Engine {
                 "no model for \(missing.joined(separator: ", ")) in \(tessdata); install \(packages)")
         }
         var message = [CChar](repeating: 0, count: 200)
-        guard let handle = ocr_engine_create(tessdata, language, &message, message.count) else {
+        guard let handle = ocr_engine_create(tessdata, language, lists.words, lists.patterns, &message, message.count)
+        else {
             throw Failure(.languageUnavailable, "\(language): \(ImageDecoder.text(message))")
         }
         var names = [CChar](repeating: 0, count: 4_096)
@@ -51,6 +60,7 @@ final class Engine {
         self.handle = handle
         self.language = language
         self.tessdata = tessdata
+        self.lists = lists
     }
 
     deinit { ocr_engine_free(handle) }
@@ -74,33 +84,15 @@ final class Engine {
         return parts.joined(separator: ",")
     }
 
-    /// Recognises a page, which is used up.
+    /// Reads `image`, which is consumed: a page, or with a `look` perhaps a copy of it.
     ///
     /// - Parameters:
     ///   - number: of the page in its file, from 1.
     ///   - remaining: processor time until the soft deadline.
-    ///   - outputs: take what the profile asks for besides the text.
     /// - Throws: `timeout`, `outOfMemory`, `engineError`. The engine is not to be used again after that.
-    func recognise(
-        _ page: inout DecodedPage, number: Int, profile: Profile, remaining: Duration, outputs: OutputCollector
-    ) throws(Failure) -> PageResult {
-        let image = page.take()
-        let reading = try read(
-            image, of: page, number: number, profile: profile, remaining: remaining, outputs: outputs.wanted,
-            document: outputs.document)
-        try outputs.take(reading.page)
-        return reading.result(of: page)
-    }
-
-    /// Reads `image`, which is consumed: a page, or with a `look` perhaps a copy of it.
-    ///
-    /// - Parameters:
-    ///   - outputs: `OCR_OUTPUT_*` of what is wanted besides the text.
-    ///   - document: the PDF that the page joins; nil for none.
-    /// - Throws: as `recognise`.
     func read(
         _ image: OpaquePointer?, of page: borrowing DecodedPage, number: Int, profile: Profile, remaining: Duration,
-        outputs: UInt32, document: OpaquePointer?, look: ocr_look? = nil, resolution: Int? = nil
+        look: ocr_look? = nil, resolution: Int? = nil
     ) throws(Failure) -> PageReading {
         // A model of a vertical script brings its own mode; like the tesseract program, "auto" leaves it that.
         let modelMode = Int(ocr_engine_model_mode(handle))
@@ -109,11 +101,15 @@ final class Engine {
             profile.pageSegmentationMode == automatic && modelMode != Self.libraryMode
             ? modelMode : profile.pageSegmentationMode
         let reading = PageReading()
-        let picture = page.picture
+        let (boxes, file) = (page.placement(profile.coordinates), page.inFile)
         func recognise(_ look: UnsafePointer<ocr_look>?) {
-            ocr_engine_recognise(
-                handle, image, Int32(mode), Int32(resolution ?? profile.dpi ?? 0), Self.milliseconds(remaining),
-                Int32(clamping: number), outputs, document, picture, look, &reading.page)
+            profile.variables.withCString { variables in
+                var request = ocr_request(
+                    mode: Int32(mode), resolution: Int32(resolution ?? profile.dpi ?? 0),
+                    deadline_milliseconds: Self.milliseconds(remaining), number: Int32(clamping: number),
+                    outputs: PageOutputs.flags(profile.outputs), boxes: boxes, file: file, variables: variables)
+                ocr_engine_recognise(handle, image, &request, look, &reading.page)
+            }
         }
         if var look { recognise(&look) } else { recognise(nil) }
         switch reading.page.status {
@@ -176,13 +172,14 @@ final class PageReading {
 
     deinit { ocr_page_free(&page) }
 
-    func result(of decoded: borrowing DecodedPage) -> PageResult {
+    func result(of decoded: borrowing DecodedPage, _ coordinates: Profile.Coordinates) -> PageResult {
         let words = Int(page.word_count)
+        let size: ocr_placement = decoded.placement(coordinates)
         return PageResult(
             text: page.text.map { String(cString: $0) } ?? "",
             confidence: words > 0 ? Float(page.confidence_sum / Double(words)) : nil, wordCount: words,
-            width: decoded.width, height: decoded.height, dpi: Int(page.resolution),
+            width: Int(size.width), height: Int(size.height), dpi: Int(page.resolution),
             rotationDegrees: decoded.rotationDegrees, isBlank: words == 0,
-            notes: PageNotes(damage: decoded.damage, hasUnreadInk: words == 0 && page.has_ink))
+            notes: PageNotes(damage: decoded.damage, hasUnreadInk: page.has_ink))
     }
 }

@@ -7,6 +7,8 @@ extension ImageDecoder {
     /// Of a code stream at least one in so many bytes is zero at the end when a copy was not finished. Empty pages have runs of
     /// zero bytes, too, but short ones.
     private static let emptyShare = 4
+    private static let cmyk: Int = 12
+    private static let sRGB: Int = 16
 
     /// Decodes a JPEG 2000: by leptonica, or by poppler where it refuses or samples have more than 8 bits.
     ///
@@ -22,8 +24,10 @@ extension ImageDecoder {
         let start = bytes.count - stream.count
         // Grey or three colours, and one more: images of other numbers have no alpha channel.
         let componentCount = stream.uint16(40, bigEndian: true)
-        let opacity =
-            componentCount == 2 || componentCount == 4 ? Self.opacity(ByteView(bytes).part(0, start)) : nil
+        let boxes: ByteView = ByteView(bytes).part(0, start)
+        var opacity: Opacity? = componentCount == 2 || componentCount == 4 ? Self.opacity(boxes) : nil
+        // Some encoders do not declare the fourth channel of an RGB image.
+        if opacity == nil, componentCount == 4, Self.colourSpace(boxes) == Self.sRGB { opacity = .plain }
         guard opacity == nil || componentCount == 4 else {
             throw Failure(
                 .unsupportedFormat, "JPEG 2000: grey with transparency cannot be read; save it without transparency")
@@ -51,10 +55,15 @@ extension ImageDecoder {
         _ source: UnsafeRawBufferPointer, _ header: ImageHeader, depth: Int, _ opacity: Opacity?, remark: String?
     ) throws(Failure) -> DecodedPage {
         try Self.reserve(header.neededByteCount)
-        var attempt = depth > 8 ? Attempt(complaint: "") : Self.attempt(source) { ocr_image_decode($0, $1) }
+        let boxes: ByteView = Self.boxes(ByteView(source))
+        let isInk: Bool = Self.colourSpace(boxes) == Self.cmyk
+        var attempt = depth > 8 || isInk ? Attempt(complaint: "") : Self.attempt(source) { ocr_image_decode($0, $1) }
         guard let image = attempt.image else {
             do throws(Failure) {
-                var page = try PDFDocument.page(ofImage: source, filter: "JPXDecode", header, limits: limits)
+                var page = try PDFDocument.page(
+                    ofImage: source, filter: "JPXDecode", keys: isInk ? "/ColorSpace /DeviceCMYK" : "", header,
+                    limits: limits)
+                if let (across, down) = Self.resolution(boxes) { page.setResolution(across: across, down: down) }
                 page.damage = remark
                 return page
             } catch {
@@ -69,6 +78,32 @@ extension ImageDecoder {
             attempt.image = ocr_image_on_white(image, opacity == .multiplied)
         }
         return try page(attempt, orientation: header.orientation, damage: remark)
+    }
+
+    /// What stands before the code stream.
+    static func boxes(_ file: ByteView) -> ByteView {
+        file.part(0, file.count - (ImageHeader.codeStream(file)?.count ?? 0))
+    }
+
+    /// The enumerated colour space that the boxes name (ITU T.801 §M.11.7.3).
+    private static func colourSpace(_ boxes: ByteView) -> Int? {
+        guard let start = boxes.offset(of: "colr", within: boxes.count), boxes.byte(start + 4) == 1 else { return nil }
+        return boxes.uint32(start + 7, bigEndian: true)
+    }
+
+    /// Pixels per inch of the capture, or else for display (ITU T.800 §I.5.3.7).
+    private static func resolution(_ boxes: ByteView) -> (across: Double, down: Double)? {
+        guard let start = boxes.offset(of: "resc", within: boxes.count) ?? boxes.offset(of: "resd", within: boxes.count)
+        else { return nil }
+        func perInch(_ fraction: Int, _ exponent: Int) -> Double? {
+            guard let over = boxes.uint16(start + fraction, bigEndian: true),
+                let under = boxes.uint16(start + fraction + 2, bigEndian: true), under > 0,
+                let power = boxes.byte(start + exponent).flatMap({ Double("1e\(Int8(bitPattern: $0))") })
+            else { return nil }
+            return Double(over) / Double(under) * power * 0.0254
+        }
+        guard let down = perInch(4, 12), let across = perInch(8, 13) else { return nil }
+        return (across, down)
     }
 
     /// What an alpha channel did to the colours.

@@ -34,6 +34,11 @@ extension ImageDecoder {
             // libtiff multiplies the colours itself where there are three.
             attempt.image = ocr_image_on_white(image, directory.isMultiplied || directory.samplesPerPixel > 2)
         }
+        if attempt.image == nil, directory.hasPackedSamples {
+            try Self.reserve(8 * directory.width * directory.height)
+            attempt = Self.attempt(source) { ocr_image_decode_tiff_packed($0, $1, offset) }
+            return try page(attempt, orientation: directory.orientation, damage: nil)
+        }
         if attempt.image == nil, let kind = directory.unsupportedKind { throw unsupported(kind) }
         var remark: String?
         // Its RGBA reader knows all of this.
@@ -142,9 +147,20 @@ extension ImageDecoder {
             guard let plain = BitmapFile(source, header)?.plain(&damage) else { return nil }
             return plain.withUnsafeBytes { copy in Self.attempt(copy) { ocr_image_decode($0, $1) } }.image
         case .pnm:
-            guard let whole = ImageHeader.pnmWhole(ByteView(source), header, &damage) else { return nil }
-            return whole.withUnsafeBytes { copy in Self.attempt(copy) { ocr_image_decode($0, $1) } }.image
-        case .gif, .tiff, .jpeg2000, .pdf: return nil
+            let whole: [UInt8]? = ImageHeader.pnmWhole(ByteView(source), header, &damage)
+            func mended(_ file: UnsafeRawBufferPointer) -> OpaquePointer? {
+                Self.attempt(file) { ocr_image_decode($0, $1) }.image
+                    ?? ImageHeader.pnmOfEightBits(ByteView(file), header)?.withUnsafeBytes { copy in
+                        Self.attempt(copy) { ocr_image_decode($0, $1) }.image
+                    }
+            }
+            if let whole { return whole.withUnsafeBytes(mended) }
+            return mended(source)
+        case .gif:
+            // Decodes only if nothing but the trailer is missing.
+            let ended: [UInt8] = Array(source) + [0x3B]
+            return ended.withUnsafeBytes { copy in Self.attempt(copy) { ocr_image_decode($0, $1) } }.image
+        case .tiff, .jpeg2000, .pdf, .jpegXL, .heic, .avif, .djvu, .zip, .tar, .gzip: return nil
         }
     }
 
@@ -159,7 +175,7 @@ extension ImageDecoder {
         var page = try DecodedPage(image: image, orientation: orientation)
         // The header may have said something else than what the decoder made of it.
         try ImageHeader.checkSize(width: page.width, height: page.height, limits: limits)
-        if !isAsStored { try page.makeSquare(limits: limits) }
+        if !isAsStored, !keepsPixelShape { try page.makeSquare(limits: limits) }
         page.damage = damage
         return page
     }

@@ -12,6 +12,8 @@ struct ImageDecoder {
         case single(ImageHeader)
         case directories([TIFFDirectory])
         case document(PDFDocument)
+        case optional(OptionalFormat)
+        case archive(ArchivePages)
     }
 
     let format: ImageFormat
@@ -19,6 +21,8 @@ struct ImageDecoder {
     private let plan: Plan
     let limits: RecognitionLimits
     let isAsStored: Bool
+    /// Whether oblong pixels stay as they are.
+    var keepsPixelShape: Bool = false
 
     /// Identifies the format and checks the page, where it is only one, against `limits`; decodes nothing. `bytes` must outlive
     /// the decoder.
@@ -27,11 +31,12 @@ struct ImageDecoder {
     ///   - resolution: at which the pages of a PDF are rendered, in pixels per inch; nil leaves it to what is on them.
     ///   - isAsStored: whether an image is taken as it is, whatever it says of its orientation and resolution: for who draws it on a
     ///     page that is nothing.
+    ///   - index: that of the file, if it is an archive that was opened before.
     ///   - narrow: told the file's number of pages where `range` is all of them; answers which ones are wanted.
     /// - Throws: `emptyFile`, `tooManyBytes`, `unsupportedFormat`, `undecodable`, `tooManyPixels`, `tooManyPages`.
     init(
         _ bytes: UnsafeRawBufferPointer, pages range: PageRange,
-        resolution: Int? = nil, limits: RecognitionLimits, isAsStored: Bool = false,
+        resolution: Int? = nil, limits: RecognitionLimits, isAsStored: Bool = false, index: ArchiveIndex? = nil,
         narrow: (_ pageCount: Int) -> PageRange = { _ in .all }
     ) throws(Failure) {
         guard bytes.count <= limits.maximumBytes else {
@@ -50,8 +55,18 @@ struct ImageDecoder {
             count = directories.count
         case .pdf:
             let document = try PDFDocument(bytes, resolution: resolution, limits: limits)
+            try document.requirePages()
             plan = .document(document)
             count = document.pageCount
+        case .jpegXL, .heic, .avif, .djvu:
+            let file = try OptionalFormat(bytes, as: format, limits: limits)
+            plan = .optional(file)
+            count = file.pageCount
+        case .zip, .tar, .gzip:
+            let members: ArchiveIndex
+            if let index { members = index } else { members = try ArchiveIndex(bytes, as: format, limits: limits) }
+            plan = .archive(ArchivePages(members, of: bytes, as: format, resolution: resolution, limits: limits))
+            count = members.pageCount
         default:
             var header = try ImageHeader.read(bytes, as: format, limits: limits)
             if isAsStored { header.orientation = .upright }
@@ -77,11 +92,38 @@ struct ImageDecoder {
     /// - Throws: `undecodable`, `tooManyPixels`.
     func check(page number: Int) throws(Failure) {
         switch plan {
-        case .single: break
+        case .single, .archive: break
+        case .optional(let file): try file.check(page: number, limits: limits)
         case .directories(let directories): try directories[number - 1].check(limits: limits)
         case .document(let document): try document.check(page: number, limits: limits)
         }
     }
+
+    /// The file, if it is a PDF.
+    var document: PDFDocument? { if case .document(let document) = plan { document } else { nil } }
+
+    /// The file's members, if it is an archive.
+    var archive: ArchivePages? { if case .archive(let pages) = plan { pages } else { nil } }
+
+    /// The name of the member that has a page; nil where the file is no archive, or the member has none.
+    func member(ofPage number: Int) -> String? {
+        archive.map { $0.entry(ofPage: number).entry.name }.flatMap { $0.isEmpty ? nil : $0 }
+    }
+
+    /// The image or PDF that has a page, and the page's number in it. Valid until another page is asked for.
+    func source(ofPage number: Int) throws(Failure) -> (decoder: ImageDecoder, number: Int) {
+        guard let archive else { return (self, number) }
+        let (entry, own) = archive.entry(ofPage: number)
+        return (try archive.decoder(of: entry), own)
+    }
+
+    /// The directory of a page, if the file is a TIFF.
+    func directory(ofPage number: Int) -> TIFFDirectory? {
+        if case .directories(let directories) = plan { directories[number - 1] } else { nil }
+    }
+
+    /// The file's header, if it is one image that leptonica decodes.
+    var header: ImageHeader? { if case .single(let header) = plan { header } else { nil } }
 
     /// Whether the end of a PDF is missing, so that a page which fails is one of several that were lost.
     var isCutOff: Bool {
@@ -132,6 +174,10 @@ struct ImageDecoder {
             copy[offset] = 1
             return try decodeTIFF(directory, from: UnsafeRawBufferPointer(copy))
         case .document(let document): return try document.render(page: number, limits: limits)
+        case .optional(let file): return try file.decode(page: number, limits: limits)
+        case .archive:
+            let (decoder, own) = try source(ofPage: number)
+            return try decoder.decode(page: own)
         }
     }
 

@@ -16,12 +16,10 @@ extension ImageFormat {
     static func appearance(of bytes: UnsafeRawBufferPointer) -> String {
         let view = ByteView(bytes)
         if view.starts(with: "%!PS") { return "PostScript" }
-        if view.starts(with: [0x50, 0x4B, 0x03, 0x04]) { return "a ZIP archive or office document" }
-        if view.starts(with: [0x1F, 0x8B]) { return "gzip-compressed data" }
+        if let name = otherContainer(bytes) { return name + "; repack it as ZIP or tar" }
+        if view.starts(with: [0x50, 0x4B]) { return "a part of a split ZIP archive" }
         if view.starts(with: "8BPS") { return "a Photoshop document" }
-        if view.starts(with: "AT&TFORM") { return "DjVu" }
-        if view.starts(with: "ftyp", at: 4) { return "HEIC, AVIF or a video (an ISO media file)" }
-        if view.starts(with: [0xFF, 0x0A]) || view.starts(with: "JXL ", at: 4) { return "JPEG XL" }
+        if view.starts(with: "ftyp", at: 4) { return "a video (an ISO media file)" }
         if view.starts(with: [0x97, 0x4A, 0x42, 0x32]) { return "JBIG2" }
         if view.starts(with: "P7") { return "a PAM image" }
         let head = view.part(0, 512)

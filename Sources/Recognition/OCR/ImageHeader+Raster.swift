@@ -111,6 +111,27 @@ extension ImageHeader {
         return header
     }
 
+    /// A PGM or PPM with any white value as a raw one of 8 bits; nil if samples are missing.
+    static func pnmOfEightBits(_ view: ByteView, _ header: ImageHeader) -> [UInt8]? {
+        var position: Int = 2
+        guard let kind = view.byte(1), [0x32, 0x33, 0x35, 0x36].contains(kind), pnmNumber(view, &position) != nil,
+            pnmNumber(view, &position) != nil, let white = pnmNumber(view, &position), (1...65_535).contains(white)
+        else { return nil }
+        let isColour: Bool = kind == 0x33 || kind == 0x36
+        var file: [UInt8] = Array("P\(isColour ? 6 : 5)\n\(header.width) \(header.height)\n255\n".utf8)
+        for index in 0..<header.width * header.height * (isColour ? 3 : 1) {
+            let sample: Int? =
+                kind < 0x34
+                ? pnmNumber(view, &position)
+                : white > 255
+                    ? view.uint16(position + 1 + 2 * index, bigEndian: true)
+                    : view.byte(position + 1 + index).map(Int.init)
+            guard let sample else { return nil }
+            file.append(UInt8(min(sample, white) * 255 / white))
+        }
+        return file
+    }
+
     /// A decimal number of at most 9 digits after white space and comments.
     static func pnmNumber(_ view: ByteView, _ position: inout Int) -> Int? {
         while let byte = view.byte(position) {

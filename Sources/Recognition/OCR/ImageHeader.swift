@@ -28,7 +28,7 @@ struct ImageHeader: Hashable, Sendable {
         self.orientation = orientation
     }
 
-    /// Reads the header of any format but TIFF and PDF.
+    /// Reads the header of a format that leptonica decodes, other than TIFF.
     ///
     /// - Throws: `undecodable` if there is no sound header; `tooManyPixels`.
     static func read(
@@ -44,7 +44,7 @@ struct ImageHeader: Hashable, Sendable {
         case .pnm: header = pnm(view)
         case .webp: header = webp(view)
         case .jpeg2000: header = try jpeg2000(view, limits: limits)
-        case .tiff, .pdf: header = nil
+        case .tiff, .pdf, .jpegXL, .heic, .avif, .djvu, .zip, .tar, .gzip: header = nil
         }
         guard let header else {
             throw Failure(.undecodable, "\(format.rawValue): the header is damaged or cut off")

@@ -23,6 +23,9 @@ package enum ModelDirectory {
     /// The most entries that Tesseract accepts in a model's table of contents.
     private static let componentLimit: Int32 = 1_000
 
+    /// Levels of folders in which models are looked for.
+    private static let folderDepth: Int = 3
+
     private static let usualPlaces = [
         "/usr/share/tesseract-ocr/5/tessdata", "/usr/share/tesseract-ocr/4.00/tessdata", "/usr/share/tessdata",
         "/usr/share/tesseract/tessdata", "/usr/local/share/tessdata",
@@ -50,15 +53,28 @@ package enum ModelDirectory {
 
     /// `directory`, or the `tessdata` in it (what TESSDATA_PREFIX once meant), if it has models.
     private static func withModels(_ directory: String) -> String? {
-        [directory, directory + "/tessdata"].first { !installed(in: $0).isEmpty }
+        [directory, directory + "/tessdata"].first { directory in
+            (models(in: directory) + models(in: directory + "/script")).contains { $0 != "osd" && $0 != "equ" }
+        } ?? (installed(in: directory).isEmpty ? nil : directory)
     }
 
     /// Names of the languages and scripts that a directory has models for: "deu", "script/Fraktur". `osd` and `equ` are
     /// no languages and are left out.
     package static func installed(in directory: String) -> Set<String> {
-        var names = Set(models(in: directory))
-        for name in models(in: directory + "/script") { names.insert("script/" + name) }
-        return names.subtracting(["osd", "equ"])
+        Set(models(in: directory, depth: folderDepth)).subtracting(["osd", "equ"])
+    }
+
+    /// The files that models in a directory are links to. A sandbox must allow them by these names.
+    package static func linkTargets(in directory: String) -> [String] {
+        guard let root = resolved(directory) else { return [] }
+        return models(in: directory, depth: folderDepth).compactMap { resolved(path(of: $0, in: directory)) }
+            .filter { !$0.hasPrefix(root + "/") }
+    }
+
+    private static func resolved(_ path: String) -> String? {
+        guard let found = realpath(path, nil) else { return nil }
+        defer { free(found) }
+        return String(cString: found)
     }
 
     /// The names of a specification that have no model in a directory, in its order. A malformed specification is
@@ -80,9 +96,6 @@ package enum ModelDirectory {
     static func orientationModelMissing(in directory: String, for purpose: String) -> Failure {
         Failure(.languageUnavailable, "\(purpose) needs the model osd in \(directory); install tesseract-ocr-osd")
     }
-
-    /// Whether the font of PDFs is there.
-    package static func hasDocumentFont(in directory: String) -> Bool { access(directory + "/pdf.ttf", R_OK) == 0 }
 
     /// The Debian package of a model: "chi_sim" is in `tesseract-ocr-chi-sim`, "script/Fraktur" in
     /// `tesseract-ocr-script-frak`.
@@ -146,8 +159,8 @@ package enum ModelDirectory {
         "\(directory)/\(language)\(suffix)"
     }
 
-    /// Names of the models directly in a directory, sorted.
-    private static func models(in directory: String) -> [String] {
+    /// Names of the models in a directory, and in so many levels of folders below it, sorted.
+    private static func models(in directory: String, depth: Int = 0) -> [String] {
         guard let stream = opendir(directory) else { return [] }
         defer { closedir(stream) }
         var names: [String] = []
@@ -157,6 +170,8 @@ package enum ModelDirectory {
             }
             if name.hasSuffix(suffix), name.utf8.count > suffix.utf8.count {
                 names.append(String(name.dropLast(suffix.count)))
+            } else if depth > 0, !name.hasPrefix(".") {
+                names += models(in: "\(directory)/\(name)", depth: depth - 1).map { "\(name)/\($0)" }
             }
         }
         return names.sorted()

@@ -3,87 +3,82 @@
 import CTesseract
 import ClusterModel
 
-/// The outputs of one job as they grow. Not used again after a failure.
-final class OutputCollector {
-    /// `OCR_OUTPUT_*` of the outputs that Tesseract gives page by page.
-    let wanted: UInt32
-    /// The PDF, where it is wanted.
-    let document: OpaquePointer?
+/// The parts of one page in each output, as `OutputBody` describes them.
+struct PageOutputs {
+    var hocr: String = ""
+    var alto: String = ""
+    var tsv: String = ""
+    var words: String = ""
+    var layer = PageLayer()
+
+    /// `OCR_OUTPUT_*` of what Tesseract must give for some outputs.
+    static func flags(_ outputs: [Profile.Output]) -> UInt32 {
+        outputs.reduce(0) { flags, output in
+            switch output {
+            case .text: flags
+            case .hocr: flags | UInt32(OCR_OUTPUT_HOCR)
+            case .alto: flags | UInt32(OCR_OUTPUT_ALTO)
+            case .tsv: flags | UInt32(OCR_OUTPUT_TSV)
+            case .words: flags | UInt32(OCR_OUTPUT_WORDS)
+            case .pdf, .pdfLayer: flags | UInt32(OCR_OUTPUT_LAYER)
+            }
+        }
+    }
+}
+
+extension PageOutputs {
+    /// What Tesseract gave, without the layer. It is repaired where it is no UTF-8, as the text is.
+    init(_ page: ocr_page) {
+        func text(_ part: UnsafeMutablePointer<CChar>?) -> String { part.map { String(cString: $0) } ?? "" }
+        self.init(hocr: text(page.hocr), alto: text(page.alto), tsv: text(page.tsv), words: text(page.words))
+    }
+}
+
+/// The outputs of one job as they grow.
+struct OutputCollector {
     private let kinds: [Profile.Output]
     private var bytes: [Profile.Output: [UInt8]] = [:]
+    /// One for each page so far.
+    private(set) var layers: [PageLayer] = []
 
-    /// - Parameters:
-    ///   - outputs: doubled ones count once; the text is not made here.
-    ///   - tessdata: directory of the models, where the font of the PDF is.
-    /// - Throws: `engineError` when a PDF is wanted and cannot be begun.
-    init(_ outputs: [Profile.Output], tessdata: String) throws(Failure) {
-        let kinds = Profile.Output.allCases.filter { $0 != .text && outputs.contains($0) }
-        var document: OpaquePointer?
-        if kinds.contains(.pdf) {
-            var message = [CChar](repeating: 0, count: 200)
-            document = ocr_document_create(tessdata, Limits.resultByteCount, &message, message.count)
-            guard document != nil else {
-                throw Failure(.engineError, "output pdf: \(ImageDecoder.text(message))")
-            }
-        }
-        self.kinds = kinds
-        self.document = document
-        wanted = kinds.reduce(0) { $0 | Self.flag($1) }
+    /// - Parameter outputs: doubled ones count once; the text is not made here.
+    init(_ outputs: [Profile.Output]) {
+        kinds = Profile.Output.allCases.filter { $0 != .text && outputs.contains($0) }
     }
 
-    deinit {
-        if let document { ocr_document_free(document) }
-    }
-
-    private static func flag(_ output: Profile.Output) -> UInt32 {
-        switch output {
-        case .hocr: UInt32(OCR_OUTPUT_HOCR)
-        case .alto: UInt32(OCR_OUTPUT_ALTO)
-        case .tsv: UInt32(OCR_OUTPUT_TSV)
-        case .words: UInt32(OCR_OUTPUT_WORDS)
-        case .text, .pdf: 0
-        }
-    }
-
-    /// Takes what a page gave.
+    /// Takes the next page.
     ///
-    /// - Throws: `tooManyBytes` when an output has grown beyond what can be stored, `engineError` when one is missing.
-    func take(_ page: ocr_page) throws(Failure) {
-        for kind in kinds where kind != .pdf {
-            let part: UnsafeMutablePointer<CChar>? =
+    /// - Throws: `tooManyBytes` when an output has grown beyond what can be stored.
+    mutating func take(_ page: PageOutputs) throws(Failure) {
+        layers.append(page.layer)
+        for kind in kinds {
+            let part: String =
                 switch kind {
                 case .hocr: page.hocr
-                case .alto: page.alto
+                case .alto: ALTOCorrections.applied(to: page.alto)
                 case .tsv: page.tsv
                 case .words: page.words
-                case .text, .pdf: nil
+                case .pdfLayer: page.layer.line
+                case .text, .pdf: ""
                 }
-            guard let part else { throw Failure(.engineError, "Tesseract gave no \(kind.rawValue)") }
-            // Repaired where it is no UTF-8, as the text is.
-            bytes[kind, default: []] += Array(String(cString: part).utf8)
+            bytes[kind, default: []] += part.utf8
             guard bytes[kind, default: []].count <= Limits.outputByteCount else {
-                throw Self.tooLarge(kind, limit: Limits.outputByteCount)
+                throw Failure(
+                    .tooManyBytes, "output \(kind.rawValue) has more than \(Limits.outputByteCount >> 20) MiB")
             }
         }
-        if let document, ocr_document_is_full(document) { throw Self.tooLarge(.pdf, limit: Limits.resultByteCount) }
     }
 
-    /// Ends the outputs and gives them, in the order of `Profile.Output`.
+    /// The outputs, in the order of `Profile.Output`.
     ///
-    /// - Throws: `tooManyBytes` when the PDF has grown beyond what can be stored, `engineError` when it cannot be ended.
-    func finish() throws(Failure) -> [OutputBody] {
-        if let document {
-            var count = 0
-            guard let start = ocr_document_finish(document, &count) else {
-                if ocr_document_is_full(document) { throw Self.tooLarge(.pdf, limit: Limits.resultByteCount) }
-                throw Failure(.engineError, "the PDF cannot be written")
-            }
-            bytes[.pdf] = Array(UnsafeBufferPointer(start: start, count: count))
+    /// - Parameter document: makes the self-contained PDF, of at most so many bytes.
+    func finish(document: (Int) throws(Failure) -> [UInt8]) throws(Failure) -> [OutputBody] {
+        var bytes: [Profile.Output: [UInt8]] = bytes
+        if kinds.contains(.pdf) {
+            // The others are stored at less than a quarter of their size, and the text as it is.
+            let others: Int = bytes.values.reduce(0) { $0 + $1.count } / 4 + Limits.resultByteCount / 16
+            bytes[.pdf] = try document(Limits.resultByteCount - others)
         }
         return kinds.map { OutputBody(kind: $0, bytes: bytes[$0] ?? []) }
-    }
-
-    private static func tooLarge(_ output: Profile.Output, limit: Int) -> Failure {
-        Failure(.tooManyBytes, "output \(output.rawValue) has more than \(limit >> 20) MiB")
     }
 }

@@ -6,10 +6,13 @@ import ClusterModel
 extension PDFDocument {
     /// Decodes an image that a filter of PDF knows, pixel by pixel, in grey.
     ///
-    /// - Parameter header: of the image, within the limits.
+    /// - Parameters:
+    ///   - header: of the image, within the limits.
+    ///   - keys: more entries for the image's dictionary.
     /// - Throws: `outOfMemory`, `undecodable`.
     static func page(
-        ofImage image: UnsafeRawBufferPointer, filter: String, _ header: ImageHeader, limits: RecognitionLimits
+        ofImage image: UnsafeRawBufferPointer, filter: String, keys: String = "", _ header: ImageHeader,
+        limits: RecognitionLimits
     ) throws(Failure) -> DecodedPage {
         let (width, height) = (header.width, header.height)
         let drawing = "\(width) 0 0 \(height) 0 0 cm /I Do"
@@ -18,7 +21,7 @@ extension PDFDocument {
             "<< /Type /Page /Parent 2 0 R /MediaBox [0 0 \(width) \(height)] /Contents 4 0 R "
                 + "/Resources << /XObject << /I 5 0 R >> >> >>",
             "<< /Length \(drawing.utf8.count) >>\nstream\n\(drawing)\nendstream",
-            "<< /Type /XObject /Subtype /Image /Width \(width) /Height \(height) /Filter /\(filter) "
+            "<< /Type /XObject /Subtype /Image /Width \(width) /Height \(height) /Filter /\(filter) \(keys) "
                 + "/Length \(image.count) >>\nstream\n",
         ]
         var file = Array("%PDF-1.5\n".utf8)

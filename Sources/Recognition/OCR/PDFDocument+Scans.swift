@@ -10,6 +10,12 @@ extension PDFDocument {
     /// Most images of a page that are looked at for damage.
     private static let examinedImageCount = 40
 
+    /// Gives a frame of microfilm the resolution of a sheet. At its own, Tesseract would take the letters for noise.
+    static func enlargeFilm(_ page: inout DecodedPage, inches: Double) {
+        guard inches < 3, page.resolution > 600 else { return }
+        page.setResolution(across: Double(standardResolution), down: Double(standardResolution))
+    }
+
     /// The scan that a page consists of, as the decoder of its format reads it; nil where only poppler can.
     ///
     /// - Throws: `undecodable` if too much of it is lost, `outOfMemory`.
@@ -22,10 +28,13 @@ extension PDFDocument {
             if inches <= Self.longestSheetInches {
                 page.setResolution(across: look.row_dpi, down: look.column_dpi)
                 try page.makeSquare(limits: limits)
+                Self.enlargeFilm(&page, inches: inches)
             } else {
                 page.setResolution(across: 0, down: 0)
             }
-            try page.turnAsDrawn(quarterTurns: Int(look.quarter_turns))
+            let area = PageBox(
+                left: look.image_left, top: look.image_top, right: look.image_right, bottom: look.image_bottom)
+            try page.place(in: area, quarterTurns: Int(look.quarter_turns))
             return page
         } catch {
             // poppler scales down what is too large.

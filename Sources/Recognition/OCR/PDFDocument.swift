@@ -20,10 +20,14 @@ final class PDFDocument {
         /// Pixels per inch of the page, and per 72 units of it, which is what poppler takes for an inch.
         var resolution: Double
         var unitResolution: Double
+        /// Of the page as it is shown.
+        var inches: (width: Double, height: Double)
     }
 
     let pageCount: Int
-    private let handle: OpaquePointer
+    let handle: OpaquePointer
+    /// The whole file.
+    let bytes: UnsafeRawBufferPointer
     /// What the pages are made of; nil where that does not matter or cannot be told.
     let contents: OpaquePointer?
     private let resolution: Int?
@@ -44,6 +48,7 @@ final class PDFDocument {
         guard let handle = pdf_open(start, byteCount, &status) else {
             switch pdf_status(UInt32(bitPattern: status)) {
             case PDF_LOCKED: throw Failure(.undecodable, "PDF: a password is needed to read it")
+            case PDF_TOO_LARGE: throw Failure(.tooManyBytes, "\(byteCount) bytes; a PDF must have less than 2 GiB")
             case PDF_OUT_OF_MEMORY: throw Failure(.outOfMemory, "no memory to open the PDF")
             default: throw Failure(.undecodable, "PDF: \(Self.complaint ?? "the document is damaged or cut off")")
             }
@@ -55,6 +60,7 @@ final class PDFDocument {
             throw Failure(.undecodable, "PDF: \(Self.complaint ?? "the document has no page")")
         }
         self.handle = handle
+        self.bytes = bytes
         self.resolution = resolution
         contents = isExamined ? pdf_contents_open(start, byteCount) : nil
         pageCount = count
@@ -65,12 +71,24 @@ final class PDFDocument {
         pdf_close(handle)
     }
 
+    /// - Throws: `unsupportedFormat` for a portfolio, whose own pages are only a cover.
+    func requirePages() throws(Failure) {
+        var names = [CChar](repeating: 0, count: 300)
+        guard let contents, pdf_contents_is_portfolio(contents, &names, names.count) else { return }
+        throw Failure(
+            .unsupportedFormat,
+            "a PDF portfolio; extract its embedded files (pdfdetach -saveall) and submit them: \(ImageDecoder.text(names))"
+        )
+    }
+
     /// What is on a page, counted from 1.
     func look(atPage number: Int) -> pdf_look {
         var look = pdf_look()
         look.user_unit = 1
-        // A page that cannot be followed is rendered as if it had no scan.
-        if let contents { _ = pdf_contents_look(contents, Int32(number - 1), &look) }
+        // A page that cannot be followed is rendered as if it had no scan, and may hold anything.
+        if contents == nil || !pdf_contents_look(contents, Int32(number - 1), &look) {
+            (look.has_visible_text, look.stroke_count) = (contents != nil, .max)
+        }
         return look
     }
 
@@ -102,7 +120,7 @@ final class PDFDocument {
             throw Failure(error.code, "\(error.detail); rendered at \(Int(used.rounded())) dpi")
         }
         return Rendering(
-            width: width, height: height, resolution: used, unitResolution: used * look.user_unit)
+            width: width, height: height, resolution: used, unitResolution: used * look.user_unit, inches: inches)
     }
 
     /// The resolution of the scans that make up most of a page; of any other page the usual one.
@@ -144,23 +162,57 @@ final class PDFDocument {
     }
 
     private func draw(page number: Int, _ rendering: Rendering) throws(Failure) -> DecodedPage {
-        let (width, height) = (rendering.width, rendering.height)
-        guard ocr_can_allocate(Self.neededByteCount(width: width, height: height)),
-            let image = ocr_image_grey(Int32(width), Int32(height), Int32(rendering.resolution.rounded()))
+        let region = pdf_region(
+            dpi: rendering.unitResolution, left: 0, top: 0, width: Int32(rendering.width),
+            height: Int32(rendering.height))
+        var page = try DecodedPage(
+            image: try grey(region, ofPage: number, resolution: rendering.resolution), orientation: .upright)
+        if resolution == nil { Self.enlargeFilm(&page, inches: max(rendering.inches.width, rendering.inches.height)) }
+        // Its pixels were rounded up.
+        try page.place(
+            in: PageBox(
+                left: 0, top: 0, right: Double(rendering.width) / (rendering.inches.width * rendering.resolution),
+                bottom: Double(rendering.height) / (rendering.inches.height * rendering.resolution)))
+        return page
+    }
+
+    /// Renders a part of a page. The caller owns the image.
+    ///
+    /// - Throws: `outOfMemory`, `undecodable`.
+    func grey(_ region: pdf_region, ofPage number: Int, resolution: Double) throws(Failure) -> OpaquePointer {
+        guard ocr_can_allocate(Self.neededByteCount(width: Int(region.width), height: Int(region.height))),
+            let image = ocr_image_grey(region.width, region.height, Int32(resolution.rounded()))
         else {
-            throw Failure(.outOfMemory, "no memory for \(width) × \(height) pixels of the page")
+            throw Failure(.outOfMemory, "no memory for \(region.width) × \(region.height) pixels of the page")
         }
         var rowByteCount = 0
         let rows = ocr_image_grey_rows(image, &rowByteCount)
-        guard
-            pdf_render_grey(
-                handle, Int32(number - 1), rendering.unitResolution, Int32(width), Int32(height), rows, rowByteCount)
-        else {
+        guard pdf_render_grey(handle, Int32(number - 1), region, rows, rowByteCount) else {
             ocr_image_free(image)
             throw Failure(.undecodable, "PDF: \(Self.complaint ?? "the page cannot be rendered")")
         }
         ocr_image_grey_filled(image)
-        return try DecodedPage(image: image, orientation: .upright)
+        return image
+    }
+
+    /// A page in colour, as people see it, and its size.
+    ///
+    /// - Throws: `outOfMemory`, `undecodable`, `tooManyPixels`.
+    func picture(ofPage number: Int, limits: RecognitionLimits) throws(Failure) -> (OpaquePointer, Rendering) {
+        let rendering: Rendering = try rendering(ofPage: number, look(atPage: number), limits: limits)
+        let region = pdf_region(
+            dpi: rendering.unitResolution, left: 0, top: 0, width: Int32(rendering.width),
+            height: Int32(rendering.height))
+        try ImageDecoder.reserve(4 * Self.neededByteCount(width: rendering.width, height: rendering.height))
+        var pixels: UnsafeMutablePointer<UInt32>?
+        guard let image = ocr_image_colour(region.width, region.height, &pixels) else {
+            throw Failure(.outOfMemory, "no memory for a picture of the page")
+        }
+        guard pdf_render_colour(handle, Int32(number - 1), region, pixels) else {
+            ocr_image_free(image)
+            throw Failure(.undecodable, "PDF: \(Self.complaint ?? "the page cannot be rendered")")
+        }
+        return (image, rendering)
     }
 
     /// Bounded before it becomes an integer: a page's box may be anything.

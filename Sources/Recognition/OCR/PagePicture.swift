@@ -37,7 +37,7 @@ extension ImageFormat {
     fileprivate var isShownByBrowsers: Bool {
         switch self {
         case .png, .jpeg, .gif, .bmp, .webp: true
-        case .tiff, .pnm, .jpeg2000, .pdf: false
+        case .tiff, .pnm, .jpeg2000, .pdf, .jpegXL, .heic, .avif, .djvu, .zip, .tar, .gzip: false
         }
     }
 }

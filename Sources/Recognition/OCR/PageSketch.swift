@@ -19,13 +19,20 @@ final class PageSketch {
 
     /// Degrees by which the page is to be turned clockwise to level its lines: hundredths, within 7 either way. Nil where it
     /// is level, or nobody can tell.
-    var skewDegrees: Float? {
+    var skewDegrees: Float? { measuredDegrees.flatMap { abs($0) >= Self.leastSkewDegrees ? $0 : nil } }
+
+    /// The same of any size, 0 included. Nil where nobody can tell.
+    var measuredDegrees: Float? {
         var degrees: Float = 0
         var confidence: Float = 0
-        guard ocr_sketch_skew(handle, &degrees, &confidence), confidence >= Self.certainSkew,
-            abs(degrees) >= Self.leastSkewDegrees
-        else { return nil }
+        guard ocr_sketch_skew(handle, &degrees, &confidence), confidence >= Self.certainSkew else { return nil }
         return (degrees * 100).rounded() / 100
+    }
+
+    /// The column between two facing pages, or two columns of text; nil where there is none.
+    var gutter: Int? {
+        let column = Int(ocr_sketch_gutter(handle))
+        return column > 0 ? column : nil
     }
 
     /// Tesseract reads lines that are less askew as well as level ones, and turning blurs.

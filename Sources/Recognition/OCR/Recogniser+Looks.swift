@@ -18,9 +18,8 @@ struct PageLooks {
     let directory: String
     let profile: Profile
     let limits: RecognitionLimits
-    let outputs: OutputCollector
     /// Until when the page may be read.
-    var deadline: ProcessorClock.Instant
+    let deadline: ProcessorClock.Instant
 
     /// Whether the model is read that takes `ch` for `<`.
     var hasFrakturModel: Bool { names.contains("frk") }
@@ -46,17 +45,10 @@ private struct Look: Hashable {
 private struct BestReading {
     var reading: PageReading
     var look: Look
-    /// Whether it is in the PDF, or there is none.
-    var isInDocument: Bool
 
     var score: Double { reading.page.score }
     /// Mean of the characters, 0...100.
     var confidence: Double { reading.page.character_confidence }
-}
-
-/// When a reading joins the PDF, if there is one.
-private enum Joining {
-    case now, ifCertain, never
 }
 
 extension Recogniser {
@@ -79,38 +71,21 @@ extension Recogniser {
         static let margin = 1.1
     }
 
-    /// Recognises a page, which is used up, as `Profile.quality` and `Profile.shrinks` ask for it.
+    /// Recognises a page as `Profile.quality` and `Profile.shrinks` ask for it.
     ///
-    /// - Throws: as `Engine.recognise`, where not even the first reading succeeds.
-    func recognise(_ page: inout DecodedPage, _ looks: PageLooks) throws(Failure) -> PageResult {
+    /// - Throws: as `Engine.read`, where not even the first reading succeeds.
+    func recognise(_ page: inout DecodedPage, _ looks: PageLooks) throws(Failure) -> (PageReading, PageCare) {
         var first = Look()
         if looks.mayShrink {
             let shrunk = preparedLook(page, letterHeight(page), looks)
             if let scale = shrunk.scale, scale < 1 { first = shrunk }
         }
-        let begin = ProcessorClock.now
-        let reading = try read(page, first, looks, joining: .ifCertain)
-        var best = BestReading(reading: reading, look: first, isInDocument: !reading.page.is_doubtful)
-        var readingCount = 1
-        if reading.page.is_doubtful {
-            var looks = looks
-            // A PDF has the page only after the choice, which may need one more reading.
-            if looks.outputs.document != nil {
-                looks.deadline = looks.deadline + (.zero - begin.duration(to: ProcessorClock.now) * 3)
-            }
-            readingCount += lookAgain(&page, looks, best: &best)
-        }
-        if looks.outputs.document != nil, !best.isInDocument {
-            best.reading = try read(page, best.look, looks, joining: .now)
-            readingCount += 1
-        }
-        try looks.outputs.take(best.reading.page)
-        var result = best.reading.result(of: page)
+        var best = BestReading(reading: try read(page, first, looks), look: first)
+        let readingCount: Int = 1 + (best.reading.page.is_doubtful ? lookAgain(&page, looks, best: &best) : 0)
         let care = PageCare(
             scale: best.look.scale ?? 1, readings: readingCount, droppedLines: Int(best.reading.page.dropped_line_count)
         )
-        if !care.isNone { result.notes.care = care }
-        return result
+        return (best.reading, care)
     }
 
     /// Looks at a doubtful page in other ways: prepared, then upright, then with local thresholds. Returns how often it was read.
@@ -170,14 +145,14 @@ extension Recogniser {
     private func tryLook(
         _ page: borrowing DecodedPage, _ look: Look, _ looks: PageLooks, above score: Double, best: inout BestReading
     ) throws(Failure) -> Bool {
-        let reading = try read(page, look, looks, joining: .never)
+        let reading = try read(page, look, looks)
         guard reading.page.score > score else { return false }
-        best = BestReading(reading: reading, look: look, isInDocument: false)
+        best = BestReading(reading: reading, look: look)
         return true
     }
 
     private func read(
-        _ page: borrowing DecodedPage, _ look: Look, _ looks: PageLooks, joining: Joining
+        _ page: borrowing DecodedPage, _ look: Look, _ looks: PageLooks
     ) throws(Failure) -> PageReading {
         let remaining = ProcessorClock.now.duration(to: looks.deadline)
         guard remaining > .zero else { throw Failure(.timeout, "no time is left to read the page again") }
@@ -186,13 +161,11 @@ extension Recogniser {
         wish.has_local_thresholds = look.hasLocalThresholds
         wish.is_fraktur = isCareful && looks.hasFrakturModel
         wish.certain_confidence = isCareful ? Float(Rules.certain) : 0
-        wish.document_waits = joining == .ifCertain
         let engine = try self.engine(for: looks.language, in: looks.directory)
         let image: OpaquePointer?
         if let scale = look.scale, let original = page.image {
             image = ocr_image_prepared(original, scale)
             wish.page = original
-            wish.page_resolution = Int32(looks.profile.dpi ?? 0)
         } else {
             image = page.shared()
         }
@@ -200,7 +173,7 @@ extension Recogniser {
         do throws(Failure) {
             return try engine.read(
                 image, of: page, number: looks.number, profile: looks.profile, remaining: remaining,
-                outputs: looks.outputs.wanted, document: joining == .never ? nil : looks.outputs.document, look: wish,
+                look: wish,
                 resolution: look.resolution)
         } catch {
             // A handle that was interrupted is not trusted again.

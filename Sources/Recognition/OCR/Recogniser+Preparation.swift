@@ -31,6 +31,8 @@ extension Recogniser {
         /// The least that function words must say, and how close the next language may come.
         static let clearScore = 1.0
         static let closeScore = 0.7
+        /// Halves whose lines differ by less are one page.
+        static let facingDegrees: Float = 1
     }
 
     /// Turns and straightens a page, and finds its language, as far as the job asks for it.
@@ -64,15 +66,34 @@ extension Recogniser {
             findings.scriptConfidence = look?.scriptConfidence ?? 0
             findings.orientationConfidence = look?.confidence ?? 0
         }
-        if profile.deskews, let degrees = try PageSketch(page).skewDegrees {
-            try page.straighten(degrees: degrees)
-            findings.skewDegrees = degrees
-        }
+        if profile.deskews { findings.skewDegrees = try deskew(&page) }
         guard isAutomatic else { return PreparedPage(language: language, findings: findings) }
         let found = try self.language(
             of: page, among: Self.choices(candidates, look), in: directory, deadline: deadline)
         findings.language = found
         return PreparedPage(language: found, findings: findings)
+    }
+
+    // MARK: Skew
+
+    /// Levels the lines of a page, and those of facing pages separately. Returns the degrees, of facing pages their mean.
+    private func deskew(_ page: inout DecodedPage) throws(Failure) -> Float {
+        let sketch = try PageSketch(page)
+        if let gutter = sketch.gutter, gutter < page.width {
+            var left: DecodedPage = try page.columns(0..<gutter)
+            var right: DecodedPage = try page.columns(gutter..<page.width)
+            if let first = try PageSketch(left).measuredDegrees, let second = try PageSketch(right).measuredDegrees,
+                abs(first - second) >= Bounds.facingDegrees
+            {
+                if abs(first) >= Bounds.facingDegrees / 4 { try left.straighten(degrees: first) }
+                if abs(second) >= Bounds.facingDegrees / 4 { try right.straighten(degrees: second) }
+                try page.replace(byLeft: left, right: right)
+                return ((first + second) * 50).rounded() / 100
+            }
+        }
+        guard let degrees = sketch.skewDegrees else { return 0 }
+        try page.straighten(degrees: degrees)
+        return degrees
     }
 
     // MARK: The way up

@@ -1,8 +1,9 @@
 // Bytes in, text out: the whole of what a worker process does with an image.
 
+import CArchive
+import CPoppler
 import CTesseract
 import ClusterModel
-import Crypto
 
 /// Recognises images, one at a time. Keeps the handles of the language sets used last, because loading models takes
 /// longer than recognising a small page.
@@ -22,6 +23,9 @@ package final class Recogniser {
     private var soundDetectors: Set<String> = []
     /// Digests of what `auto…` chooses from, by specification.
     private var candidateDigests: [String: String] = [:]
+    /// Those of the current job.
+    private var lists = WordLists()
+    private var knownFiles = KnownFiles()
 
     /// - Parameters:
     ///   - tessdata: directory of the models, see `ModelDirectory.locate`.
@@ -49,6 +53,20 @@ package final class Recogniser {
     /// opens even `/dev/null` only at its first message, and keeps it.
     package static func openDebugOutput() { ocr_open_debug_output() }
 
+    /// Loads what decoders would load at their first use. Call it before a sandbox forbids that.
+    package static func loadLibraries() {
+        OptionalFormat.loadLibraries()
+        book_archive_prepare()
+        pdf_prepare()
+    }
+
+    /// The first of a profile's variables that this Tesseract does not have, or whose value is not of its type.
+    package static func invalidVariable(in profile: Profile) -> String? {
+        TesseractVariables.pairs(in: profile.variables).first { !ocr_is_variable($0.name, $0.value) }.map {
+            "\($0.name)=\($0.value)"
+        }
+    }
+
     /// "tesseract 5.3.0 leptonica-1.82.0".
     package static var engineVersion: String { Engine.version }
 
@@ -66,6 +84,7 @@ package final class Recogniser {
     ///
     /// - Parameters:
     ///   - image: the file's bytes.
+    ///   - version: tells this file from all others, so that its next part need not read all of it again.
     ///   - language: "deu" or "deu+eng"; "auto" or "auto+deu+eng" finds out page by page which one it is.
     ///   - pages: of a range, the pages that the file has; none of them is `undecodable`.
     ///   - narrow: told the file's number of pages where `pages` is all of them, before any is decoded; answers which
@@ -76,16 +95,20 @@ package final class Recogniser {
     /// - Throws: the first failure of a page where no page can be read, or where it is not the page's own: else the page's
     ///   result says why it was not read.
     package func recognise(
-        image: UnsafeRawBufferPointer, language: String, profile: Profile, pages: PageRange = .all,
+        image: UnsafeRawBufferPointer, version: [Int64]? = nil, language: String, profile: Profile,
+        pages: PageRange = .all,
         limits: RecognitionLimits = RecognitionLimits(), tolerance: PageTolerance = PageTolerance(),
         narrow: (_ pageCount: Int) -> PageRange = { _ in .all },
         pageBegins: (Int) -> Void = { _ in }, picture: ((Int, [UInt8]) -> Void)? = nil
     ) throws(Failure) -> Recognition {
         let directory = try directory(of: profile.models)
         try check(profile, language: language, in: directory)
-        let outputs = try OutputCollector(profile.outputs, tessdata: tessdata)
+        lists = WordLists(words: profile.userWords, patterns: profile.userPatterns)
+        var outputs = OutputCollector(profile.outputs)
+        let known: KnownFiles.File = knownFiles.file(image, version: version)
         let decoder = try ImageDecoder(
-            image, pages: pages, resolution: profile.dpi, limits: limits, narrow: narrow)
+            image, pages: pages, resolution: profile.dpi, limits: limits, index: known.index, narrow: narrow)
+        knownFiles.note(decoder.archive?.index, of: known)
         var results: [PageResult] = []
         var models: [String] = []
         let candidates =
@@ -93,51 +116,54 @@ package final class Recogniser {
         var firstFailure: Failure?
         for number in decoder.pageNumbers {
             pageBegins(number)
-            let deadline = ProcessorClock.now + limits.pageDeadline
+            let job = PageJob(
+                number: number, language: language, directory: directory, profile: profile, limits: limits,
+                deadline: ProcessorClock.now + limits.pageDeadline)
+            let member: String? = decoder.member(ofPage: number)
             var engine: Engine?
+            var page: ReadPage
             do throws(Failure) {
                 if let failure = tolerance.lostPages[number] { throw failure }
-                var page = try decoder.decode(page: number)
-                let prepared = try prepare(
-                    &page, language: language, in: directory, profile: profile, deadline: deadline)
-                let loaded = try self.engine(for: prepared.language, in: directory)
-                engine = loaded
-                for model in loaded.models.split(separator: ",").map(String.init) where !models.contains(model) {
-                    models.append(model)
+                page = try read(decoder, job, keepsPicture: picture != nil) { used in
+                    engine = used
+                    models += used.models.split(separator: ",").map(String.init).filter { !models.contains($0) }
                 }
-                let original = picture == nil ? nil : OriginalPage(page)
-                var result: PageResult
-                if profile.quality == .plain, !profile.shrinks {
-                    result = try loaded.recognise(
-                        &page, number: number, profile: profile, remaining: ProcessorClock.now.duration(to: deadline),
-                        outputs: outputs)
-                } else {
-                    let looks = PageLooks(
-                        number: number, language: prepared.language, directory: directory, profile: profile,
-                        limits: limits, outputs: outputs, deadline: deadline)
-                    result = try recognise(&page, looks)
-                }
-                result.findings = prepared.findings
-                results.append(result)
-                if let picture, OriginalPage.isWanted(result), let bytes = original?.png { picture(number, bytes) }
+                if OriginalPage.isWanted(page.result), let bytes = page.original?.png { picture?(number, bytes) }
             } catch {
                 // A handle that was interrupted is not trusted again; loading another costs less than a doubt.
                 if let engine { forget(engine) }
-                guard decoder.pageNumbers.count > 1 else { throw error }
-                let failure = Failure(error.code, "page \(number): \(error.detail)")
-                guard tolerance.allows(error, of: number), !decoder.isCutOff else { throw failure }
+                let own = Failure(error.code, (member.map { "\($0): " } ?? "") + error.detail)
+                guard decoder.pageNumbers.count > 1 else { throw own }
+                let failure = Failure(error.code, "page \(number): \(own.detail)")
+                // What is wrong with a member's file costs only that member.
+                let isOfMember: Bool = member != nil && [.emptyFile, .tooManyBytes, .tooManyPages].contains(error.code)
+                guard isOfMember || tolerance.allows(error, of: number), !decoder.isCutOff else { throw failure }
                 firstFailure = firstFailure ?? failure
-                results.append(.unread(error))
-                try leaveOut(number, language: language, in: directory, profile: profile, outputs: outputs)
+                page = Self.unread(own, job)
             }
+            page.result.notes.member = member
+            if number == 1 { page.result.notes.remark = decoder.archive?.index.remark }
+            results.append(page.result)
+            try outputs.take(page.outputs)
         }
-        if let firstFailure, results.allSatisfy(\.notes.isUnread) { throw firstFailure }
+        // The first part of a long file must succeed, for the others to become jobs.
+        let leadsOthers: Bool = pages == .all && decoder.pageNumbers.count < decoder.pageCount && decoder.archive != nil
+        if let firstFailure, results.allSatisfy(\.notes.isUnread), !leadsOthers { throw firstFailure }
+        let bodies: [OutputBody] = try outputs.finish { [layers = outputs.layers] byteLimit throws(Failure) in
+            let (bytes, isReduced) = try SearchablePDF.selfContained(
+                image, pages: decoder.pageNumbers, layers, index: decoder.archive?.index, limits: limits,
+                byteLimit: byteLimit)
+            if isReduced {
+                results[0].notes.remark = "pictures in the output pdf were reduced to fit; pdf-layer keeps them"
+            }
+            return bytes
+        }
         // It decided, too.
         if candidates != nil || profile.needsDetector { models.append(try orientationDetector().model) }
         return Recognition(
-            pages: results, pageCount: decoder.pageCount, sourceSHA256: Array(SHA256.hash(data: image)),
+            pages: results, pageCount: decoder.pageCount, sourceSHA256: known.sha256,
             engine: Engine.version, models: models.joined(separator: ","),
-            outputs: try outputs.finish(), candidates: candidates)
+            outputs: bodies, candidates: candidates)
     }
 
     private func directory(of models: Profile.ModelSet) throws(Failure) -> String {
@@ -176,22 +202,19 @@ package final class Recogniser {
         {
             throw ModelDirectory.orientationModelMissing(in: tessdata, for: "finding out how pages lie")
         }
-        // Tesseract has another font built in: then the PDFs of two nodes would not be the same bytes.
-        if profile.outputs.contains(.pdf), !ModelDirectory.hasDocumentFont(in: tessdata) {
-            throw Failure(
-                .languageUnavailable, "output pdf needs the font pdf.ttf in \(tessdata); libtesseract's package has it")
-        }
     }
 
     /// The engine of a specification: kept, or loaded in the place of the one unused for longest.
     func engine(for language: String, in directory: String) throws(Failure) -> Engine {
         let engine: Engine
-        if let index = engines.firstIndex(where: { $0.language == language && $0.tessdata == directory }) {
+        if let index = engines.firstIndex(where: {
+            $0.language == language && $0.tessdata == directory && $0.lists == lists
+        }) {
             engine = engines.remove(at: index)
         } else {
             // Room first: two handles more than allowed would be held while the new one loads.
             if engines.count >= handleCount { engines.removeLast(engines.count - handleCount + 1) }
-            engine = try Engine(language: language, tessdata: directory)
+            engine = try Engine(language: language, tessdata: directory, lists: lists)
         }
         engines.insert(engine, at: 0)
         return engine

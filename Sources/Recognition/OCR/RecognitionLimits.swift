@@ -18,7 +18,7 @@ package struct RecognitionLimits: Hashable, Sendable {
     package var pageDeadline: Duration
 
     package init(
-        maximumPixels: Int = 100_000_000, maximumBytes: Int = 256 << 20, maximumPages: Int = 2_000,
+        maximumPixels: Int = 100_000_000, maximumBytes: Int = 2 << 30, maximumPages: Int = 2_000,
         maximumSidePixels: Int = 32_767, pageDeadline: Duration = .seconds(170)
     ) {
         self.maximumPixels = maximumPixels

@@ -35,6 +35,11 @@ struct TIFFDirectory: Hashable, Sendable {
     /// 1 unsigned, 2 signed, 3 floating point.
     var sampleFormat = 1
     var compression = 1
+    /// Where its bytes are, if it has a single strip.
+    var stripOffset: Int?
+    var stripByteCount: Int?
+    /// Whether the first pixel of a byte is its lowest bit.
+    var isBitReversed = false
     /// Whether it lies beyond the end of the file, and so stands for all pages from here on.
     var isMissing = false
 
@@ -48,6 +53,13 @@ struct TIFFDirectory: Hashable, Sendable {
         return ocr_picture(
             is_negative: photometric == 0 && [2, 4, 16].contains(bitsPerSample),
             greatest_sample: bitsPerSample == 16 ? Int32(clamping: greatestSample) : 0)
+    }
+
+    /// Whether its samples are of a depth, such as 10 or 12 bits, that only `ocr_image_decode_tiff_packed` reads.
+    var hasPackedSamples: Bool {
+        let isPlain: Bool =
+            samplesPerPixel == 1 && (0...1).contains(photometric) || samplesPerPixel == 3 && photometric == 2
+        return isPlain && !isTiled && sampleFormat == 1 && bitsPerSample < 16 && bitsPerSample.nonzeroBitCount > 1
     }
 
     /// What about the page explains that no decoder takes it; nil where that is rather damage.
@@ -66,6 +78,20 @@ struct TIFFDirectory: Hashable, Sendable {
         else { return false }
         // The sides of small copies are rounded.
         return abs(width * page.height - height * page.width) <= max(page.width, page.height)
+    }
+
+    /// Whether its sides are those of another image, halved once or more.
+    func isLevel(of image: TIFFDirectory) -> Bool {
+        (1...12).contains { abs(width - image.width >> $0) <= 1 && abs(height - image.height >> $0) <= 1 }
+    }
+
+    /// Whether this is a page, and no other picture of the one before it.
+    func isPage(after page: TIFFDirectory) -> Bool {
+        if isMissing { return true }
+        // Copies of masters that are elsewhere may all be marked as reduced.
+        if isReducedOrMask { return subfileType & 4 == 0 && page.isReducedOrMask && !isLevel(of: page) }
+        // Not every program marks the levels of a pyramid, but all of them write tiles.
+        return !(page.isTiled && isLevel(of: page))
     }
 
     /// Bytes to decode the image and to hand Tesseract its copy.
@@ -117,7 +143,7 @@ struct TIFFFile {
             }
             if pages.isEmpty {
                 pages.append(try wholeImage(directory))
-            } else if !directory.isReducedOrMask {
+            } else if let last = pages.last, directory.isPage(after: last) {
                 pages.append(directory)
             }
             // Pyramids have several directories a page; a bound on all of them bounds the walk.
@@ -184,6 +210,9 @@ struct TIFFFile {
             else { continue }
             switch tag {
             case 259: directory.compression = value
+            case 266: directory.isBitReversed = value == 2
+            case 273: if pointer(at: entry + 4) == 1 { directory.stripOffset = value }
+            case 279: directory.stripByteCount = value
             case 339: directory.sampleFormat = value
             case 262: directory.photometric = value
             case 281: directory.greatestSample = value
@@ -212,7 +241,7 @@ struct TIFFFile {
     }
 
     private static let tags: Set<Int> = [
-        254, 255, 256, 257, 258, 259, 262, 274, 277, 281, 322, 323, 330, 338, 339, 50_706,
+        254, 255, 256, 257, 258, 259, 262, 266, 273, 274, 277, 279, 281, 322, 323, 330, 338, 339, 50_706,
     ]
 
     /// Offsets in an entry, the first of them.

@@ -33,7 +33,9 @@ struct DoubtfulPages {
             let words = lines.popFirst().flatMap { try? JSONDecoder().decode([Word].self, from: Data($0)) } ?? []
             let read = words.map { FirstWord(text: $0.text, confidence: $0.confidence) }
             let page = recognition.pages[index]
-            guard !page.isEmpty, !page.notes.isUnread, TextChoice.isDoubtful(read) else { continue }
+            guard !page.isEmpty, !page.notes.isUnread, page.notes.textOrigin == nil, TextChoice.isDoubtful(read) else {
+                continue
+            }
             recognition.pages[index].notes.doubt = PageDoubt(certainWords: TextChoice.certain(read))
         }
     }

@@ -15,15 +15,16 @@ package struct PictureWorker: WorkerRecogniser {
     package init() {}
 
     /// Call it in the worker process, before the sandbox closes.
-    package static func prepare() { Recogniser.exitWhenOutOfMemory() }
+    package static func prepare() {
+        Recogniser.exitWhenOutOfMemory()
+        Recogniser.loadLibraries()
+    }
 
     package mutating func recognise(
         image: UnsafeRawBufferPointer, request: WorkerRequest
     ) throws(Failure) -> StoredResult {
         if let lost = request.lostPages.first { throw lost.failure }
-        let limits = RecognitionLimits(
-            maximumPixels: request.limits.pixels, maximumBytes: request.limits.bytes,
-            maximumPages: request.limits.pages, maximumSidePixels: request.limits.side)
+        let limits = RecognitionLimits(request.limits)
         let bytes = try PagePicture.bytes(
             of: image, pages: request.pages, limits: limits, pageBegins: { request.progress.pageStarted($0) })
         return StoredResult(digest: Bits128(high: 0, low: 0), body: bytes)

@@ -34,7 +34,15 @@ package struct RecognitionWorker: WorkerRecogniser {
     package static func prepare(_ hello: WorkerHello) -> String? {
         Recogniser.exitWhenOutOfMemory()
         Recogniser.openDebugOutput()
-        return hello.fastEngineOff ?? FastEngine.prepare()
+        let reason: String? = hello.fastEngineOff ?? FastEngine.prepare()
+        // Afterwards, because a library may start a thread.
+        Recogniser.loadLibraries()
+        return reason
+    }
+
+    /// The files outside of the model directories that their models are links to.
+    package static func linkedModels(_ hello: WorkerHello) -> [String] {
+        [hello.tessdata, hello.bestTessdata].compactMap(\.self).flatMap(ModelDirectory.linkTargets)
     }
 
     package var loadedLanguages: [String] { recogniser.loadedLanguages }
@@ -65,12 +73,12 @@ package struct RecognitionWorker: WorkerRecogniser {
         _ image: UnsafeRawBufferPointer, _ request: WorkerRequest, isSecond: Bool = false
     ) throws(Failure) -> StoredResult {
         let started = ContinuousClock.now
-        let limits = RecognitionLimits(
-            maximumPixels: request.limits.pixels, maximumBytes: request.limits.bytes,
-            maximumPages: request.limits.pages, maximumSidePixels: request.limits.side, pageDeadline: pageDeadline)
+        var limits = RecognitionLimits(request.limits)
+        limits.pageDeadline = pageDeadline
         let doubts = request.profile.reader == nil ? nil : DoubtfulPages(request.profile)
         var recognition = try recogniser.recognise(
-            image: image, language: request.language, profile: doubts?.profile ?? request.profile,
+            image: image, version: request.fileVersion, language: request.language,
+            profile: doubts?.profile ?? request.profile,
             pages: request.pages, limits: limits,
             tolerance: PageTolerance(
                 isRepeated: request.isRepeated,
@@ -94,5 +102,13 @@ package struct RecognitionWorker: WorkerRecogniser {
         } catch {
             throw Failure(.tooManyBytes, "the result cannot be stored: \(error.description)")
         }
+    }
+}
+
+extension RecognitionLimits {
+    init(_ limits: ImageLimits) {
+        self.init(
+            maximumPixels: limits.pixels, maximumBytes: limits.bytes, maximumPages: limits.pages,
+            maximumSidePixels: limits.side)
     }
 }

@@ -24,6 +24,8 @@ extension Frame {
     static let headerByteCount = 5
     /// Bound of every frame but results and pictures.
     static let smallByteCount: UInt32 = 64 << 10
+    /// Of a job with its word lists, and of a piece of a PDF.
+    static let largeByteCount: UInt32 = 1 << 20
 
     enum Kind: UInt8 {
         case hello = 1
@@ -36,10 +38,12 @@ extension Frame {
         case pageCount = 21
         case engineDiffers = 22
         case picture = 23
+        case document = 24
 
         var longestPayload: UInt32 {
             switch self {
-            case .hello, .job, .ready, .languages, .engineDiffers: Frame.smallByteCount
+            case .hello, .ready, .languages, .engineDiffers: Frame.smallByteCount
+            case .job, .document: Frame.largeByteCount
             case .page, .pageCount: 4
             case .picture: UInt32(Limits.pagePictureByteCount) + 4
             case .result: UInt32(Limits.resultByteCount) + 16
@@ -60,6 +64,7 @@ extension Frame {
         case .result: .result
         case .failure: .failure
         case .picture: .picture
+        case .document: .document
         }
     }
 
@@ -87,6 +92,7 @@ extension Frame {
         case .picture(let page, let bytes):
             writer.integer(page)
             writer.bytes += bytes
+        case .document(let bytes): writer.bytes += bytes
         }
         let length = UInt32(clamping: writer.bytes.count - Frame.headerByteCount)
         for index in 0..<4 { writer.bytes[index] = UInt8(truncatingIfNeeded: length >> (8 * UInt32(index))) }
@@ -119,6 +125,7 @@ extension Frame {
             case .result: result(from: &reader)
             case .failure: failure(from: &reader)
             case .picture: reader.integer(UInt32.self).map { .picture($0, Array(reader.rest())) }
+            case .document: .document(Array(reader.rest()))
             }
         guard let frame, reader.isAtEnd else { throw .malformed(kind: kind.rawValue) }
         return frame

@@ -122,6 +122,7 @@ extension WorkerRequest {
         limits.write(to: &writer)
         writer.integer(engine.rawValue)
         writer.flag(isRepeated)
+        writer.integer(step?.rawValue ?? 0)
         writer.integer(UInt8(clamping: lostPages.count))
         for page in lostPages.prefix(Int(UInt8.max)) {
             writer.integer(UInt32(clamping: page.number))
@@ -136,7 +137,8 @@ extension WorkerRequest {
             let first = reader.integer(UInt32.self), let last = reader.integer(UInt32.self),
             let limits = ImageLimits(from: &reader),
             let engine = reader.integer(UInt8.self).flatMap(EngineUse.init(rawValue:)),
-            let isRepeated = reader.flag(), let lostCount = reader.integer(UInt8.self)
+            let isRepeated = reader.flag(), let step = reader.integer(UInt8.self),
+            let lostCount = reader.integer(UInt8.self)
         else { return nil }
         var lostPages: [LostPage] = []
         for _ in 0..<lostCount {
@@ -150,5 +152,6 @@ extension WorkerRequest {
             key: JobKey(Bits128(high: high, low: low)), language: language, profile: profile,
             pages: first == 0 ? .all : .pages(first: Int(first), last: Int(last)), limits: limits,
             engine: engine, isRepeated: isRepeated, lostPages: lostPages)
+        self.step = AssemblyStep(rawValue: step)
     }
 }

@@ -15,7 +15,7 @@ package struct ImageLimits: Hashable, Sendable {
 
     package static let standard = ImageLimits()
 
-    package init(pixels: Int = 100_000_000, bytes: Int = 256 << 20, pages: Int = 2_000, side: Int = 32_767) {
+    package init(pixels: Int = 100_000_000, bytes: Int = 2 << 30, pages: Int = 2_000, side: Int = 32_767) {
         self.pixels = pixels
         self.bytes = bytes
         self.pages = pages
@@ -26,7 +26,7 @@ package struct ImageLimits: Hashable, Sendable {
 /// The node's first message: everything that stays the same for the life of the worker.
 package struct WorkerHello: Hashable, Sendable {
     /// Of node and worker; both come from one binary, so that a difference means that it was replaced in between.
-    package static let protocolVersion: UInt16 = 8
+    package static let protocolVersion: UInt16 = 9
 
     package var protocolVersion: UInt16 = WorkerHello.protocolVersion
     package var slot: Int
@@ -107,6 +107,10 @@ package struct WorkerRequest: Hashable, Sendable {
     package var lostPages: [LostPage]
     /// To be told when recognition of a page begins. Set by the worker process; not part of the message.
     package var progress = PageProgress.none
+    /// Tells a large file from all others; nil for a small one. Set by the worker process, too.
+    package var fileVersion: [Int64]?
+    /// Set where the worker puts a PDF together.
+    package var step: AssemblyStep?
 
     package init(
         key: JobKey, language: String, profile: Profile, pages: PageRange, limits: ImageLimits,
@@ -121,6 +125,14 @@ package struct WorkerRequest: Hashable, Sendable {
         self.isRepeated = isRepeated
         self.lostPages = lostPages
     }
+}
+
+/// What a worker that puts a PDF together does with the file of a request.
+package enum AssemblyStep: UInt8, Hashable, Sendable {
+    /// Keeps it as the text layers of the next original.
+    case layers = 1
+    /// Adds its pages, or an empty page for each of its lines. The last step ends the document.
+    case original, lastOriginal, emptyPages, lastEmptyPages
 }
 
 /// What passes over the socket.
@@ -141,4 +153,6 @@ package enum Frame: Hashable, Sendable {
     case failure(Failure)
     /// A page of the file, counted from 1, as PNG: a second reader is to have it. Only where the profile names one.
     case picture(UInt32, [UInt8])
+    /// The next bytes of the PDF that is put together.
+    case document([UInt8])
 }

@@ -21,9 +21,11 @@ package enum WorkerProcess {
     ///   - sandbox: nil enters the sandbox when the node's hello says so; a value overrides it.
     ///   - prepare: called before the sandbox closes: for what a library wants to open once, and for changes of its
     ///     code.
+    ///   - readable: gives the files that the worker may read outside of its directories of models.
     ///   - makeRecogniser: called once, inside the sandbox.
     package static func run<Recogniser: WorkerRecogniser>(
         sandbox: SandboxPolicy? = nil, prepare: (WorkerHello) -> Void = { _ in },
+        readable: (WorkerHello) -> [String] = { _ in [] },
         makeRecogniser: (WorkerHello) -> Recogniser
     ) -> Never {
         var link = WorkerLink(socket: WORKER_SOCKET_DESCRIPTOR)
@@ -38,11 +40,18 @@ package enum WorkerProcess {
         signal(SIGTERM, SIG_IGN)
         worker_set_name("ocr-worker")
         _ = worker_set_niceness(CInt(hello.niceness))
-        if worker_limit_resources(hello.memoryLimitBytes, 64) != 0 { complain("worker: a resource limit was refused") }
+        // A mapped file takes address space but no memory: `ImageBytes` raises the soft limit by its size.
+        let mappable: UInt64 = hello.memoryLimitBytes > 0 ? UInt64(hello.limits.bytes) : 0
+        if worker_limit_resources(hello.memoryLimitBytes + mappable, 64) != 0
+            || worker_change_address_space(-Int64(mappable)) != 0
+        {
+            complain("worker: a resource limit was refused")
+        }
         _ = worker_install_new_handler()
         prepare(hello)
         let report = enter(
-            sandbox ?? hello.sandbox, readable: [hello.tessdata] + (hello.bestTessdata.map { [$0] } ?? []))
+            sandbox ?? hello.sandbox,
+            readable: [hello.tessdata] + (hello.bestTessdata.map { [$0] } ?? []) + readable(hello))
 
         var recogniser = makeRecogniser(hello)
         var languages: [String] = []
@@ -68,6 +77,8 @@ package enum WorkerProcess {
     ) -> Frame {
         do throws(Failure) {
             let image = try ImageBytes(reading: descriptor, limit: request.limits.bytes)
+            var request: WorkerRequest = request
+            request.fileVersion = image.version
             let result = try recogniser.recognise(image: image.bytes, request: request)
             guard result.body.count <= Limits.resultByteCount else {
                 throw Failure(.engineError, "the result has \(result.body.count) bytes, more than can be stored")

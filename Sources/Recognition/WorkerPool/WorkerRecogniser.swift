@@ -45,6 +45,15 @@ package struct PageProgress: Hashable, Sendable {
         _ = Descriptor.writeAll(Frame.picture(UInt32(clamping: page), bytes).encoded, to: socket)
     }
 
+    /// Passes on the next bytes of a PDF.
+    package func document(_ bytes: UnsafeRawBufferPointer) {
+        guard socket >= 0 else { return }
+        for start in stride(from: 0, to: bytes.count, by: Int(Frame.largeByteCount)) {
+            _ = Descriptor.writeAll(
+                Frame.document(Array(bytes[start...].prefix(Int(Frame.largeByteCount)))).encoded, to: socket)
+        }
+    }
+
     /// Tells the node that the fast functions read the job differently from the library's own.
     package func engineDiffers(_ detail: String) {
         guard socket >= 0 else { return }

@@ -151,6 +151,8 @@ extension BatchBook {
         pending, failed, cancelled, done, owed, first_sequence, last_sequence, origins
         """
     static let firstColumnCount: Int32 = 16
+    /// Options are stored one per line. Within a value, this control character stands for a line feed.
+    private static let storedLineFeed: UInt8 = 0x1F
 
     /// Reads the current row of a statement that selects `columns` first. Throws `corrupt` when it does not match its
     /// checksum.
@@ -171,9 +173,8 @@ extension BatchBook {
         let pairs: [OptionPair] = row.withBytes(0) { bytes in
             bytes.split(separator: UInt8(ascii: "\n")).map { line in
                 let name = line.prefix { $0 != UInt8(ascii: "=") }
-                return OptionPair(
-                    String(decoding: name, as: UTF8.self),
-                    String(decoding: line.dropFirst(name.count + 1), as: UTF8.self))
+                let value: [UInt8] = line.dropFirst(name.count + 1).map { $0 == Self.storedLineFeed ? 0x0A : $0 }
+                return OptionPair(String(decoding: name, as: UTF8.self), String(decoding: value, as: UTF8.self))
             }
         }
         guard let profile = Profile(pairs: pairs), let writer = row.bits(5),
@@ -226,7 +227,11 @@ extension BatchBook {
 
     /// Binds the values of `columns`, then the row's number.
     func bindAll(to statement: SQLStatement, row: Int) {
-        statement.bind(1, batch.profile.pairs.map { "\($0.name)=\($0.value)" }.joined(separator: "\n"))
+        let lines: [String] = batch.profile.pairs.map { pair in
+            pair.name + "="
+                + String(decoding: pair.value.utf8.map { $0 == 0x0A ? Self.storedLineFeed : $0 }, as: UTF8.self)
+        }
+        statement.bind(1, lines.joined(separator: "\n"))
         statement.bind(2, batch.id.name)
         statement.bind(3, Int64(batch.id.generation))
         statement.bind(4, batch.language)

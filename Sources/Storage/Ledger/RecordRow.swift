@@ -40,7 +40,7 @@ extension RecordRow {
     private static let columnNames = [
         "sequence", "key", "batch", "language", "first_page", "last_page", "priority", "size", "modified", "epoch",
         "outcome", "attempts", "failures", "failed_attempt", "failure_code", "result", "digest", "divergent",
-        "checksum", "failure_detail", "runner", "origin", "tag", "cohorts", "source",
+        "checksum", "failure_detail", "runner", "origin", "tag", "cohorts", "signed_url", "source",
     ]
 
     /// Reads the current row of a statement that selects `columns` first.
@@ -83,8 +83,9 @@ extension RecordRow {
         record = Record(
             key: JobKey(keyBits),
             specification: JobSpecification(
-                batch: batch, source: SourceReference(bytes: row.bytes(24)), pages: pages, language: language,
-                priority: Int(row.integer(6)), fingerprint: fingerprint, origin: origin),
+                batch: batch, source: SourceReference(bytes: row.bytes(25)), pages: pages, language: language,
+                priority: Int(row.integer(6)), fingerprint: fingerprint, origin: origin,
+                signedURL: row.isNull(24) ? nil : SignedURL(stored: row.bytes(24))),
             epoch: epoch, outcome: outcome, attempts: attempts, runner: runner, failures: failures,
             lastFailure: lastFailure, resultDigest: row.bits(16), cohorts: cohorts)
         resultID = row.optionalInteger(15)
@@ -97,7 +98,7 @@ extension RecordRow {
     /// Binds all columns, in the order of `columns`, from parameter 1 on.
     func bindAll(to statement: SQLStatement, _ numbers: RowNumbers) {
         bindAllButSource(to: statement, numbers)
-        statement.bind(25, record.specification.source.bytes)
+        statement.bind(26, record.specification.source.bytes)
     }
 
     /// The same for an update, whose statement has no last parameter.
@@ -137,6 +138,7 @@ extension RecordRow {
         statement.bind(22, numbers.origin)
         if let tag = specification.fingerprint?.tag { statement.bind(23, tag) } else { statement.bindNull(23) }
         statement.bind(24, Int64(bitPattern: record.cohorts.packed))
+        if let signed = specification.signedURL { statement.bind(25, signed.stored) } else { statement.bindNull(25) }
     }
 
     /// Covers every column but itself.
@@ -171,6 +173,7 @@ extension RecordRow {
             sum.combine(tag)
         }
         if record.cohorts != .any { sum.combine(record.cohorts.packed) }
+        if let signed = specification.signedURL { sum.combine(signed.stored) }
         return sum.value
     }
 }

@@ -37,10 +37,10 @@ package struct Schema: Sendable {
 
     /// A new file is made by the same steps as an old one, so that there is one shape of each table.
     package static let current = Schema(
-        version: 11,
+        version: 12,
         creation: [
             version1, version2, version3, version4, version5, version6, version7, version8, version9, version10,
-            version11,
+            version11, version12,
         ].joined(separator: "\n"),
         migrations: [
             1: Migration(sql: version2, completion: addChecksums), 2: Migration(stringLiteral: version3),
@@ -48,6 +48,7 @@ package struct Schema: Sendable {
             5: Migration(stringLiteral: version6), 6: Migration(stringLiteral: version7),
             7: Migration(stringLiteral: version8), 8: Migration(sql: version9, completion: addHoldings),
             9: Migration(stringLiteral: version10), 10: Migration(sql: version11, completion: addParts),
+            11: Migration(stringLiteral: version12),
         ])
 
     /// `PRAGMA application_id` of a ledger: "OCRl".
@@ -188,6 +189,9 @@ package struct Schema: Sendable {
 
     /// Whether a record is done and marked as damaged (`Record.damage`).
     static let isDamaged = "outcome = \(Outcome.done.rawValue) AND failure_code = \(Failure.Code.undecodable.rawValue)"
+
+    /// The URL with its secret, of jobs that are named without it.
+    private static let version12 = "ALTER TABLE records ADD COLUMN signed_url BLOB;"
 
     /// Indexes that no version depends on: every program keeps them up, so that an earlier one still opens the file.
     private static let indexes = "CREATE INDEX IF NOT EXISTS damaged ON records(batch, key) WHERE \(isDamaged);"

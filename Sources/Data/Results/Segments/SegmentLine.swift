@@ -115,13 +115,18 @@ struct SegmentFields: Decodable {
         let damage: String?
         let unread: Bool?
         let unreadInk: Bool?
+        let textOrigin: String?
+        let member: String?
+        let remark: String?
         /// What was done to read the page better: all of them, or none.
         let readScale: Float?
         let readings: Int?
         let droppedLines: Int?
 
         enum CodingKeys: String, CodingKey {
-            case text, confidence, words, width, height, dpi, rotation, blank, script, skew, damage, unread
+            case text, confidence, words, width, height, dpi, rotation, blank, script, skew, damage, unread, member,
+                remark
+            case textOrigin = "text_origin"
             case foundLanguage = "found_language"
             case scriptConfidence = "script_confidence"
             case orientationConfidence = "orientation_confidence"
@@ -235,10 +240,13 @@ struct SegmentFields: Decodable {
                     damage: page.damage, isUnread: page.unread == true, hasUnreadInk: page.unreadInk == true,
                     care: page.care)
                 notes.take(read.readings)
+                notes.textOrigin = page.textOrigin.flatMap(PageNotes.TextOrigin.init)
+                (notes.member, notes.remark) = (page.member, page.remark)
                 return PageResult(
                     text: page.text, confidence: page.confidence, wordCount: page.words, width: page.width,
                     height: page.height, dpi: page.dpi, rotationDegrees: page.rotation,
-                    isBlank: page.blank || page.unread == true || page.unreadInk == true, findings: page.findings,
+                    isBlank: page.blank || page.unread == true || page.unreadInk == true && page.words == 0,
+                    findings: page.findings,
                     notes: notes)
             }
             var bodies: [OutputBody] = []

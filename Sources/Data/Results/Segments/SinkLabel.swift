@@ -42,7 +42,9 @@ package struct SinkLabel: Codable, Hashable, Sendable {
         }
         if let language { pairs.append(("language", language, wanted)) }
         return pairs.filter { $0.then != $0.now }.map { pair in
-            "\(pair.name) \(pair.then.isEmpty ? "unset" : pair.then), not \(pair.now.isEmpty ? "unset" : pair.now)"
+            guard Profile.option(pair.name)?.kind != .lines else { return "other \(pair.name)" }
+            return
+                "\(pair.name) \(pair.then.isEmpty ? "unset" : pair.then), not \(pair.now.isEmpty ? "unset" : pair.now)"
         }
     }
 

@@ -40,7 +40,8 @@ export async function batch(main, questions) {
         act("Delete batch…", "remove", `Delete the batch ${printable(wanted)} and all its results? This cannot be undone.`)),
       jobs.damaged > 0 && h("p.quiet", {}, code("`node jobs --damaged` lists the damaged files and what is missing from each.")),
       h("p.tools.exports", {}, partial ? h("span.damaged", {}, `Partial download (${lacking(jobs, doubt)}) as`) : "Download as",
-        FORMATS.filter((format) => !OUTPUTS.includes(format) || answer.outputs.includes(format))
+        FORMATS.filter((format) => !OUTPUTS.includes(format) || answer.outputs.includes(format)
+          || answer.outputs.includes(`${format}-layer`))
         .map((format) => h("a", { href: address("/api/export", { batch: wanted, format, partial: `${partial}` }) }, format)),
         answer.sink !== null && h("span", {}, "Results are written to ", name(answer.sink), ".")),
       failures(answer.failures, wanted, mayChange ? load : null),

@@ -114,7 +114,7 @@ export function downloads(job) {
   const formats = h("div.tools");
   const fill = async () => {
     const { outputs } = await ask("batch", { name: job.batch }).catch(() => ({ outputs: [] }));
-    show(formats, Object.keys(EXTENSIONS).filter((format, index) => index < 2 || outputs.includes(format))
+    show(formats, Object.keys(EXTENSIONS).filter((format, index) => index < 2 || outputs.includes(format) || outputs.includes(`${format}-layer`))
       .map((format) => button(format, () => download(job, format))));
   };
   return h("details.again.save", { ontoggle: fill }, h("summary", {}, "Download document…"), formats);

@@ -267,7 +267,7 @@ function notes(answer) {
     answer.is_elsewhere && "The text is in the batch's sink and no longer stored in the cluster.",
     isAwaited(answer) && "Not processed yet.",
     answer.outcome === "cancelled" && "Cancelled.",
-    answer.has_unread_ink && "The page has content, but no text was recognised.",
+    answer.has_unread_ink && "Much of the ink on this page gave no words.",
     answer.reader !== null && answer.words !== null && "Only words that Tesseract also found can be highlighted on the image.",
     answer.words === null && answer.outcome === "done" && !answer.is_elsewhere
       && "No word coordinates: submit with --outputs text,words, or run with --format text,tsv, to highlight words on the image.",

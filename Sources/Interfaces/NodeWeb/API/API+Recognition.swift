@@ -1,16 +1,21 @@
 // `POST /v1/ocr`: one file, recognised by this node's own workers without a batch or a ledger.
 
 import ClusterModel
+import HTTPTypes
 import Hummingbird
+import ImageSources
 import NodeServices
 import Operations
 import Results
 import SystemSupport
 import Wire
+import WorkerPool
 
 extension API {
     /// Longer files would hold a connection for minutes, and their documents would take the node's memory.
     private static let pageLimit: Int = 100
+    /// The response is held in memory.
+    private static let pdfByteLimit: Int = 256 << 20
     /// Parts of one file that are recognised at the same time.
     private static let partConcurrency: Int = 8
     /// In place of a batch, in job keys.
@@ -25,20 +30,48 @@ extension API {
         }
         let format: DocumentFormat = call.text("format").flatMap(DocumentFormat.init) ?? .text
         var options: [String: String] = call.options
-        options["outputs"] = (format.kind ?? .words).output.rawValue
+        options["outputs"] = (format.kind ?? .words).preferredOutput.rawValue
         let (language, profile) = try await service.localRecognition(language: call.text("language"), options: options)
         let records: [ExportRecord] = try await records(of: file, language: language, profile: profile)
         let acceptsPartial: Bool = call.flag("partial")
-        let bytes: [UInt8] = try await BlockingQueue("document").run {
+        let (bytes, warnings): ([UInt8], [String]) = try await BlockingQueue("document").run { [assemblers] in
             let output = BufferedOutput()
-            let document = try SingleDocument(format, acceptsPartial: acceptsPartial, to: output)
+            // For a PDF this only checks that no page is missing.
+            let document = try SingleDocument(
+                format == .pdf ? .json : format, acceptsPartial: acceptsPartial, to: output)
             for record in records { try document.add(record) }
             do { try document.finish() } catch let error as OperationError where error.code == "pages-missing" {
                 throw OperationError.refused("unprocessable", error.message, hint: error.hint)
             }
-            return output.bytes
+            return format == .pdf ? try Self.pdf(of: file, records, with: assemblers) : (output.bytes, [])
         }
-        return Response(bytes, type: format.mediaType)
+        var response = Response(bytes, type: format.mediaType)
+        if let name = HTTPField.Name("OCR-Warning") { response.headers[values: name] = warnings }
+        return response
+    }
+
+    /// The upload with its text layer, and what the caller should know about it. Blocks.
+    private static func pdf(of file: IncomingFile, _ records: [ExportRecord], with workers: WorkerPoolConfiguration)
+        throws -> ([UInt8], [String])
+    {
+        let held = HeldRecords()
+        for record in records { try held.add(record) }
+        var bytes: [UInt8] = []
+        do throws(Failure) {
+            let report = try PDFAssembly(held, sources: held.sources).write(
+                with: workers,
+                original: { _ throws(Failure) in try FileSource.openFile(file.path, maximumBytes: .max).get() },
+                take: { piece throws(Failure) in
+                    bytes += piece
+                    guard bytes.count <= pdfByteLimit else {
+                        throw Failure(
+                            .tooManyBytes, "the PDF has more than \(pdfByteLimit >> 20) MiB; use POST /v1/jobs")
+                    }
+                })
+            return (bytes, report.warnings)
+        } catch {
+            throw Self.error(error, of: file)
+        }
     }
 
     /// The results of all pages, in order.
@@ -51,10 +84,6 @@ extension API {
             throw OperationError.refused(
                 "too-large", "the file has \(pageCount) pages, and this route takes \(Self.pageLimit)",
                 hint: "upload it with POST /v1/jobs")
-        }
-        // Merging PDFs would parse a worker's output in the node's own process.
-        if profile.outputs.contains(.pdf) {
-            return [try await record(of: file, .pages(first: 1, last: pageCount), language, profile)]
         }
         return try await [first]
             + PageSplit.furtherParts(pageCount: pageCount).concurrentMap(limit: Self.partConcurrency) {

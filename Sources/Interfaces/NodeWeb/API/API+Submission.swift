@@ -54,7 +54,7 @@ extension API {
     private static func source(for name: String, _ fingerprint: SourceFingerprint) -> SourceReference {
         let digits = String(UInt64(bitPattern: fingerprint.modifiedNanoseconds), radix: 16)
         let dot: String.Index = name.dropFirst().lastIndex(of: ".") ?? name.endIndex
-        return SourceReference(path: "/uploads/\(name[..<dot]).\(digits)\(name[dot...])")
+        return SourceReference(path: "\(Uploads.folder)\(name[..<dot]).\(digits)\(name[dot...])")
     }
 
     /// Blocks.

@@ -22,7 +22,8 @@ extension API {
     /// The calls that may come over HTTP. Keys, joins and watches need a shell on a member.
     private static let methods: [String: Role] = [
         "Ping": .reading, "Status": .reading, "Wait": .reading, "Jobs": .reading, "Show": .reading, "Batches": .reading,
-        "Export": .reading, "Search": .reading, "Watches": .reading, "Submit": .operating, "Retry": .operating,
+        "Export": .reading, "Search": .reading, "Watches": .reading, "Original": .reading, "Submit": .operating,
+        "Retry": .operating,
         "Cancel": .operating, "Relabel": .operating, "RemoveBatch": .operating, "Pause": .operating,
         "Resume": .operating, "Drain": .operating,
         "DrainGroup": .operating,
@@ -79,13 +80,22 @@ extension API {
                 request: request, descriptor: MethodDescriptor(service: Ocr_V1_Admin.descriptor, method: method),
                 serializer: OpaqueMessages(), deserializer: OpaqueMessages(), options: .defaults
             ) { response in
-                for try await message in response.messages { try await frames.send(TunnelFrame.message(message).bytes) }
+                for try await message in response.messages {
+                    let shown: [UInt8] = method == "Show" ? try Self.withoutSecrets(shown: message) : message
+                    try await frames.send(TunnelFrame.message(shown).bytes)
+                }
             }
         } catch {
             failure = OperationError(from: error)
         }
         try? await frames.send(TunnelFrame.end(refusal.withLock { $0 } ?? failure).bytes)
         frames.finish(.success(()))
+    }
+
+    private static func withoutSecrets(shown bytes: [UInt8]) throws -> [UInt8] {
+        var response = try Ocr_V1_ShowResponse(serializedBytes: bytes)
+        for index in response.jobs.indices { response.jobs[index].signedURL = Data() }
+        return try response.serializedBytes()
     }
 
     /// A message of a submission, with its paths marked as uploads. Throws if it names what callers may not.

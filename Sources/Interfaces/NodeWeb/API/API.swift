@@ -27,6 +27,8 @@ struct API: ProgramInterface {
     let uploads: Uploads
     let incoming: IncomingFiles
     let workers: VerifyWorkers
+    /// How the workers are started that put PDFs together.
+    let assemblers: WorkerPoolConfiguration
 
     // Together they leave some of the server's 256 connections to the dashboard and the probes.
     /// Requests with files, and submissions.
@@ -47,6 +49,7 @@ struct API: ProgramInterface {
         incoming = try await IncomingFiles(in: node.options.dataDirectory, byteLimit: node.options.workers.limits.bytes)
         workers = VerifyWorkers(
             aheadOf: node.options.workers, node: node.engine.facts.id, resolver: node.engine.sources.resolver)
+        assemblers = node.options.workers
     }
 
     var admin: AdminClient { AdminClient(wrapping: client) }

@@ -177,7 +177,7 @@ extension Schema.Field {
         case .flag: schema = .flag
         case .choice(let names): schema = .choice(names)
         case .list: schema = .array(.choice(Profile.Output.allCases.map(\.rawValue)), 1...Profile.Output.allCases.count)
-        case .text: schema = .text()
+        case .text, .assignments, .lines: schema = .text()
         case .integer:
             let valid: [Int] = Self.searched.filter { option.accepts(String($0)) }
             let span: ClosedRange<Int> = (valid.first ?? 0)...(valid.last ?? 0)

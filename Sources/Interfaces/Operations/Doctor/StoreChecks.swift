@@ -68,9 +68,10 @@ enum StoreChecks {
     /// Lists one key, or opens one file.
     private static func read(_ text: String, _ stores: RemoteStores) async -> Finding {
         let source = SourceReference(path: text)
+        let text: String = source.withoutSecrets.text
         do throws(StoreError) {
             switch source.remoteScheme {
-            case .s3:
+            case .s3, .gs:
                 guard let location = S3Location(source) else {
                     return Finding("source", .fail, "\(text) is not an s3://bucket/prefix")
                 }
@@ -79,13 +80,13 @@ enum StoreChecks {
                     return Finding("source", .warn, "\(text) can be listed; no object has this prefix")
                 }
                 _ = try await stores.s3.object(
-                    S3Location(bucket: location.bucket, key: first.key), expected: first.fingerprint
+                    location.with(key: first.key), expected: first.fingerprint
                 ).open()
                 return Finding("source", .ok, "\(text) can be listed and read")
             case .http, .https:
                 _ = try await stores.client.file(source, expected: nil).open()
                 return Finding("source", .ok, "\(text) can be read")
-            case nil: return Finding("source", .fail, "\(text) is not an s3://, http:// or https:// URL")
+            case nil: return Finding("source", .fail, "\(text) is not an s3://, gs://, http:// or https:// URL")
             }
         } catch {
             return Finding("source", .fail, error.text, cure: "docs/guides/s3.md explains what each error means")

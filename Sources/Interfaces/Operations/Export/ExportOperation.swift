@@ -16,6 +16,13 @@ package struct ExportRequest: Sendable {
     package var sink: String?
     /// The `s3://bucket/key` that takes the export, for a plan without a path.
     package var object: SourceReference?
+    package var documents = DocumentOptions() {
+        didSet {
+            plan.stripsExtension = documents.stripsExtension
+            // Joined documents do not come in the order of their sources.
+            if documents.join != nil { plan.isResumable = false }
+        }
+    }
 
     package init(batch: String?, plan: ExportPlan, acceptsPartial: Bool) {
         self.batch = batch

@@ -46,6 +46,7 @@ private final class ExportReception: RecordConsumer, @unchecked Sendable {
     private let output: (any ByteOutput)?
     private let afterRow: (() async throws -> Void)?
     private var run: ExportRun?
+    private let stage: DocumentStage
     /// Nil where the records come from a sink.
     private var counts: Ocr_V1_BatchStatus?
     private var total: UInt64 = 0
@@ -63,16 +64,21 @@ private final class ExportReception: RecordConsumer, @unchecked Sendable {
         self.resuming = resuming
         self.output = output
         self.afterRow = afterRow
+        stage = DocumentStage(request.documents, makesPDFs: plan.format == .pdf, context: context)
     }
 
     func receive() async throws -> ExportTally {
         do {
             if let sink = request.sink {
+                try await stage.begin(nil)
                 try await context.readRecords(
                     fromSink: sink, batch: request.batch, expected: nil, isNatural: plan.isNatural, into: self)
+                try await stage.finish(write)
             } else {
                 try await context.withNode { [question = question()] in
+                    try await stage.begin($0)
                     try await context.readRecords(question, from: $0, into: self)
+                    try await stage.finish(write)
                 }
             }
             guard let run else { throw OperationError("the export did not begin") }
@@ -156,7 +162,9 @@ private final class ExportReception: RecordConsumer, @unchecked Sendable {
         run = try ExportRun(plan, facts, output: output)
     }
 
-    func take(_ record: ExportRecord) async throws {
+    func take(_ record: ExportRecord) async throws { try await stage.take(record, write) }
+
+    private func write(_ record: ExportRecord) async throws {
         try run?.write(record)
         try await afterRow?()
         guard .now - reported > OperationContext.progressInterval, let run else { return }
@@ -193,13 +201,16 @@ private final class ExportReception: RecordConsumer, @unchecked Sendable {
 extension ExportPlan {
     /// Throws when the results of a batch do not have what the format is made of.
     func checkOutputs(_ outputs: [String], of batch: String) throws {
-        guard let kind = format.tree?.output, kind != .text, !outputs.isEmpty, !outputs.contains(kind.rawValue) else {
+        guard let kind = format.tree?.output, kind != .text, !outputs.isEmpty, !outputs.contains(kind.rawValue),
+            kind != .pdf || !outputs.contains(Profile.Output.pdfLayer.rawValue)
+        else {
             return
         }
         let names = Set(outputs).union(["text"]).sorted().joined(separator: ", ")
         throw OperationError(
             "the batch \(batch) has no \(kind.rawValue): its results have \(names)",
-            hint: "submit with --outputs text,\(kind.rawValue) to produce it", kind: .refused)
+            hint: "submit with --outputs text,\(format.tree?.preferredOutput.rawValue ?? "") to produce it",
+            kind: .refused)
     }
 }
 

@@ -42,7 +42,7 @@ extension OperationContext {
             for (ending, path) in [
                 (".failures.jsonl", request.plan.failuresPath), (".manifest.json", request.plan.manifestPath),
             ] {
-                let beside = S3Location(bucket: location.bucket, key: location.key + Array(ending.utf8))
+                let beside = location.with(key: location.key + Array(ending.utf8))
                 try await send(file: path ?? [], GrowingObject(stores.s3, beside))
             }
         } catch let error as StoreError {
@@ -130,6 +130,6 @@ extension OperationContext {
     }
 
     private static func object(_ s3: S3Client, _ location: S3Location, _ name: [UInt8]) -> GrowingObject {
-        GrowingObject(s3, S3Location(bucket: location.bucket, key: location.key + [UInt8(ascii: "/")] + name))
+        GrowingObject(s3, location.with(key: location.key + [UInt8(ascii: "/")] + name))
     }
 }

@@ -113,15 +113,29 @@ extension OperationContext {
         to output: any ByteOutput
     ) async throws {
         let selection = FileSelection(
-            source, format, try SingleDocument(format, acceptsPartial: acceptsPartial, to: output))
+            source, format, try SingleDocument(format, acceptsPartial: acceptsPartial, to: output), context: self)
         var request = Ocr_V1_ExportRequest()
         // Other files of the batch may be in any state.
         (request.batch, request.partial) = (batch, true)
         request.after.source = Data(source.bytes)
         try await withNode { [request] admin in
+            try await selection.stage.begin(admin)
             do { try await readRecords(request, from: admin, into: selection) } catch is FileSelection.Passed {}
+            try await selection.stage.finish { try selection.document.add($0) }
         }
         try selection.document.finish()
+    }
+
+    /// The rows of one file with its searchable PDF, for a `DocumentStream`. `body` must take that before it returns.
+    package func withPDF(of rows: [ExportRecord], _ body: @escaping (ExportRecord) throws -> Void) async throws {
+        let stage = DocumentStage(DocumentOptions(), makesPDFs: true, context: self)
+        // nonisolated(unsafe): used by one task, which is awaited here.
+        nonisolated(unsafe) let body = body
+        try await withNode { admin in
+            try await stage.begin(admin)
+            for row in rows { try await stage.take(row, body) }
+            try await stage.finish(body)
+        }
     }
 }
 
@@ -133,10 +147,12 @@ private final class FileSelection: RecordConsumer, @unchecked Sendable {
     struct Passed: Error {}
 
     let document: SingleDocument
+    let stage: DocumentStage
     private let source: SourceReference
     private let format: DocumentFormat
 
-    init(_ source: SourceReference, _ format: DocumentFormat, _ document: SingleDocument) {
+    init(_ source: SourceReference, _ format: DocumentFormat, _ document: SingleDocument, context: OperationContext) {
+        stage = DocumentStage(DocumentOptions(), makesPDFs: format == .pdf, context: context)
         self.source = source
         self.format = format
         self.document = document
@@ -153,6 +169,6 @@ private final class FileSelection: RecordConsumer, @unchecked Sendable {
 
     func take(_ record: ExportRecord) async throws {
         if record.source > source { throw Passed() }
-        if record.source == source { try document.add(record) }
+        if record.source == source { try await stage.take(record) { try document.add($0) } }
     }
 }

@@ -102,8 +102,9 @@ private struct PlanOperation {
                 byteCount += entry.fingerprint?.byteCount ?? 0
                 found.add(
                     PlanImage(
-                        source: entry.source, fingerprint: entry.fingerprint,
-                        language: read(entry.language ?? request.recognition.language ?? settings.ocr.language)))
+                        source: entry.source.withoutSecrets, fingerprint: entry.fingerprint,
+                        language: read(entry.language ?? request.recognition.language ?? settings.ocr.language),
+                        signedURL: entry.source.withoutSecrets == entry.source ? nil : SignedURL(entry.source)))
                 if ContinuousClock.now - shown > OperationContext.progressInterval {
                     shown = .now
                     context.report(.listing(found: found.count))

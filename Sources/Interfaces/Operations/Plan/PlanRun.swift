@@ -15,6 +15,7 @@ struct PlanImage: Hashable, Sendable {
     var source: SourceReference
     var fingerprint: SourceFingerprint?
     var language: String
+    var signedURL: SignedURL?
 }
 
 /// A recognition of a sample with one set of models.
@@ -88,7 +89,8 @@ final class PlanRun: Sendable {
             key: JobKey(Bits128(high: 0, low: UInt64(index))), epoch: 0, attempt: 1,
             specification: JobSpecification(
                 batch: BatchID(name: "plan", generation: 1), source: image.source, language: image.language,
-                fingerprint: image.fingerprint),
+                fingerprint: image.fingerprint,
+                signedURL: image.signedURL),
             profile: profile)
     }
 

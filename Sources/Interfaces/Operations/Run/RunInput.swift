@@ -23,7 +23,7 @@ struct RunInput: Sendable {
     var hasImage: Bool { standardInput?.image != nil }
 
     /// The S3 prefixes that are named.
-    var prefixes: [[UInt8]] { named.filter { SourceReference(bytes: $0).remoteScheme == .s3 } }
+    var prefixes: [[UInt8]] { named.filter { SourceReference(bytes: $0).isInBucket } }
 
     /// - Parameter readInput: is called only if "-" is among the sources.
     init(_ given: [[UInt8]], manifest: [UInt8]?, readInput: () throws -> StandardInput) throws {

@@ -213,9 +213,19 @@ private final class RunOperation: Sendable {
         var list: SourceList = request.list
         list.sources = input.sources
         let feed = try context.feed(list)
-        let header = try header(input, name)
         return try await withNode(worker) { [self] admin in
-            var batch: RunBatch = try await findBatch(header, feed, admin)
+            var header = try self.header(input, name, outputs: request.kinds.map(\.preferredOutput))
+            var batch: RunBatch
+            do {
+                batch = try await findBatch(header, feed, admin)
+            } catch
+                where request.kinds.contains(.pdf)
+                && ["option-unknown", "output-unknown"].contains(OperationError(from: error).code)
+            {
+                // A member of release 0.1 knows only the self-contained PDF.
+                header = try self.header(input, name, outputs: request.kinds.map(\.output))
+                batch = try await findBatch(header, feed, admin)
+            }
             if worker.isExclusive { try await batch.cancelOthers(admin) }
             if request.comparesChecksums, !batch.isNew { try await readChecksums(of: batch, admin) }
             let unlisted: SubmissionError? = try await select(input.prefixes, in: batch, feed)
@@ -304,7 +314,9 @@ private final class RunOperation: Sendable {
         guard tally.accepted > 0, !selection.isEmpty else { throw OperationError("no scans were found") }
         // Texts follow each other in a stream; of the others two in one stream are none.
         let count: UInt64 = input.prefixes.isEmpty ? UInt64(selection.count) : tally.accepted
-        if request.folder == nil, let kind = request.kinds.first, kind != .text, count > 1 {
+        if request.folder == nil, let kind = request.kinds.first, kind != .text, count > 1,
+            request.documents.join == nil
+        {
             throw OperationError(
                 "\(request.file == nil ? "standard output" : "a file") takes one \(kind.rawValue) document, and there are "
                     + HumanText.count(count), hint: "specify a folder: --to DIR")
@@ -325,9 +337,11 @@ private final class RunOperation: Sendable {
             kind: .incomplete)
     }
 
-    private func header(_ input: RunInput, _ batch: String?) throws -> Ocr_V1_SubmitHeader {
+    private func header(_ input: RunInput, _ batch: String?, outputs kinds: [Profile.Output]) throws
+        -> Ocr_V1_SubmitHeader
+    {
         var recognition: RecognitionRequest = request.recognition
-        let outputs: [String] = request.kinds.map(\.output.rawValue)
+        let outputs: [String] = kinds.map(\.rawValue)
         if outputs != ["text"] { recognition.options["outputs"] = outputs.joined(separator: ",") }
         var header = recognition.header(request.list.rules)
         header.exactOptions = true

@@ -34,6 +34,7 @@ package struct RunRequest: Sendable {
     package var overwrites: Bool = false
     /// Whether local files are compared by content as well as by size and modification time.
     package var comparesChecksums: Bool = false
+    package var documents = DocumentOptions()
 
     package init(_ list: SourceList, _ recognition: RecognitionRequest, kinds: [TreeKind], to destination: Destination)
         throws

@@ -23,7 +23,7 @@ final class RunSelection: Sendable {
 
     private let state = Mutex(State())
 
-    private static func key(_ source: SourceReference) -> UInt64 { InventoryHash.of(source.bytes) }
+    private static func key(_ source: SourceReference) -> UInt64 { InventoryHash.of(source.withoutSecrets.bytes) }
 
     /// Notes an item of the feed, and returns what to submit for it. Blocks while it compares a checksum.
     func inspect(_ item: FeedItem) -> [FeedItem] {
@@ -43,7 +43,7 @@ final class RunSelection: Sendable {
             let restart = SourceEntry(
                 source: entry.source, language: entry.language, priority: entry.priority, fingerprint: other)
             return [.entry(restart), item]
-        case .failed(let source, let failure): note(failure, of: RejectedInput.source(for: source))
+        case .failed(let source, let failure): note(failure, of: RejectedInput.source(for: source.withoutSecrets))
         case .skipped, .note: break
         }
         return [item]

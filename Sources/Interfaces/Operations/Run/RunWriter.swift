@@ -17,6 +17,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
 
     private let target: Target
     private let context: OperationContext
+    private let stage: DocumentStage
     private var summary = RunSummary()
     /// Why the sink's records are not known to be the whole batch.
     private var sinkProblem: String?
@@ -40,10 +41,17 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     ) throws {
         self.context = context
         self.selection = selection
+        stage = DocumentStage(request.documents, makesPDFs: request.kinds.contains(.pdf), context: context)
+        stage.acceptsUnfinished = false
         file = try request.file.map { try OutputFile(path: $0) }
         if let folder = request.folder {
-            target = .folder(
-                try DocumentFolder(folder, kinds: request.kinds, base: base, overwrites: request.overwrites))
+            // The document of a folder stands beside the others' folders, and that of the whole input needs a name too.
+            let parent: [UInt8] = Array(base[..<(base.lastIndex(of: UInt8(ascii: "/")) ?? 0)])
+            let documents = try DocumentFolder(
+                folder, kinds: request.kinds, base: request.documents.join == nil ? base : parent,
+                overwrites: request.overwrites, stripsExtension: request.documents.stripsExtension)
+            stage.hasPDF = documents.hasPDF
+            target = .folder(documents)
         } else {
             target = .stream(try DocumentStream(request.kinds.first ?? .text, to: file ?? stream))
         }
@@ -85,7 +93,9 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
         var request = Ocr_V1_ExportRequest()
         request.batch = batch
         request.partial = !isLast
+        try await stage.begin(admin)
         try await context.readRecords(request, from: admin, into: self)
+        try await stage.finish(write)
         if case .folder(let folder) = target { try folder.endPass() }
         if isLast { try requireAllSources() }
         if case .stream(let stream) = target { try stream.finish() }
@@ -124,8 +134,11 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
 
     func begin(_ results: SinkResults) { sinkProblem = results.problem?.text }
 
-    func take(_ row: ExportRecord) throws {
-        guard let record = selected(row) else { return }
+    func take(_ row: ExportRecord) async throws {
+        if let record = selected(row) { try await stage.take(record, write) }
+    }
+
+    private func write(_ record: ExportRecord) throws {
         summary.add(record, isUnchanged: history.isUnchanged(job: record.job))
         switch target {
         case .folder(let folder): try folder.write(record)

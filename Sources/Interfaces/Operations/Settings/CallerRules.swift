@@ -34,7 +34,7 @@ package struct CallerRules: Sendable {
     /// Throws unless callers may write to the folder or prefix.
     package func check(sink: String) async throws(OperationError) {
         let place = SourceReference(path: sink.hasSuffix("/") ? sink : sink + "/")
-        guard place.isPath || place.remoteScheme == .s3, await queue.run({ [sinks] in sinks.allows(place) }) else {
+        guard place.isPath || place.isInBucket, await queue.run({ [sinks] in sinks.allows(place) }) else {
             throw Self.refusal(SourceReference(path: sink), "sinks")
         }
     }
@@ -48,7 +48,7 @@ package struct CallerRules: Sendable {
     }
 
     private static func refusal(_ place: SourceReference, _ key: String) -> OperationError {
-        let slash: String = place.remoteScheme == .s3 && key == "sources" ? "; end a prefix with a slash" : ""
+        let slash: String = place.isInBucket && key == "sources" ? "; end a prefix with a slash" : ""
         return .refused(
             "forbidden", "API callers may not use \(HumanText.printable(place.text))",
             hint: "add its folder, bucket or host to [api] \(key) in the node's configuration\(slash)")

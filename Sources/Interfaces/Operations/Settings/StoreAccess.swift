@@ -25,6 +25,7 @@ package enum StoreAccess {
         var options = clientOptions(configuration)
         options.authorities = try authorities(environment)
         options.proxies = ProxySettings(environment: environment)
+        options.credentials = try hostCredentials(at: configuration.http.credentialsFile)
         options.callerRedirects = try CallerRules(configuration.api).sources
         if isPatient { options.retry.attemptCount = max(options.retry.attemptCount, patientAttemptCount) }
         let client = StoreClient(options)
@@ -32,7 +33,28 @@ package enum StoreAccess {
         let addressing = try addressing(configuration, context)
         return RemoteStores(
             client, addressing: addressing, credentials: credentials(configuration, context),
-            ownRegion: try ownRegion(configuration, addressing, context))
+            ownRegion: try ownRegion(configuration, addressing, context), google: google(configuration, environment))
+    }
+
+    private static func google(_ configuration: NodeConfiguration, _ environment: [String: String]) -> GoogleStorage {
+        var key: Credentials?
+        if let id = environment["GS_ACCESS_KEY_ID"], let secret = environment["GS_SECRET_ACCESS_KEY"], !id.isEmpty {
+            key = Credentials(accessKeyID: id, secretAccessKey: secret)
+        }
+        return GoogleStorage(endpoint: StoreURL(configuration.s3.googleEndpoint), key: key)
+    }
+
+    private static func hostCredentials(at path: String) throws -> HostCredentials {
+        guard !path.isEmpty else { return HostCredentials() }
+        guard let bytes = try? Files.read(path, upTo: HostCredentials.byteLimit + 1),
+            bytes.count <= HostCredentials.byteLimit
+        else {
+            throw OperationError(
+                "[http] credentials_file '\(path)' cannot be read",
+                hint: "check that it exists, that this user may read it, and that it has at most 1 MiB",
+                kind: .configuration)
+        }
+        return try HostCredentials(bytes, name: path)
     }
 
     /// Where Amazon's store is asked for buckets and nobody has said where: the region of this instance.

@@ -22,7 +22,7 @@ struct SkippedSources: Sendable {
     private var groups: [Group] = []
 
     static func line(_ source: SourceReference, _ reason: String) -> String {
-        "skipped \(HumanText.printable(source.text)): \(HumanText.printable(reason))"
+        "skipped \(HumanText.printable(source.withoutSecrets.text)): \(HumanText.printable(reason))"
     }
 
     /// Takes a source.

@@ -171,6 +171,7 @@ final class SubmissionSession: Sendable {
         if !recipe.omitsSources { recipe.sources = sources }
         if let manifest = feed.manifest { recipe.manifest = Data(try SourceFeed.absolute(manifest)) }
         recipe.languageRules = feed.rules.sources.map { Data($0) }
+        (recipe.include, recipe.exclude) = (feed.filter.include.map { Data($0) }, feed.filter.exclude.map { Data($0) })
         recipe.readsInput = feed.sources.contains(input)
         recipe.nullSeparated = feed.isNullSeparated
         recipe.live = isLive
@@ -257,7 +258,7 @@ final class SubmissionSession: Sendable {
     private func startFeed(into input: AsyncStream<Ocr_V1_SubmitChunk>.Continuation, _ terms: Ocr_V1_SubmitProgress) {
         OSThread.start("submit") { [self] in
             var feed = self.feed
-            if terms.listsPrefixes { feed.sources.removeAll { SourceReference(bytes: $0).remoteScheme == .s3 } }
+            if terms.listsPrefixes { feed.sources.removeAll { SourceReference(bytes: $0).isInBucket } }
             let filling = FillingChunk { chunk in
                 self.free.wait()
                 input.yield(chunk)

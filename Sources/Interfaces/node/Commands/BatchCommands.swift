@@ -54,6 +54,7 @@ package struct BatchesCommand: AsyncParsableCommand {
                 case .integer: JSONValue(Int(text))
                 case .choice, .text: .known(!text.isEmpty, text)
                 case .list: .array(text.split(separator: ",").map { .text(String($0)) })
+                case .assignments, .lines: .array(text.split(separator: "\n").map { .text(String($0)) })
                 }
             return (option.name, value)
         }

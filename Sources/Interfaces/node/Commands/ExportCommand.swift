@@ -68,6 +68,14 @@ package struct ExportCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("OpenSearch index name (default: derived from the batch name).", valueName: "name"))
     package var index: String?
 
+    @OptionGroup package var documents: DocumentFlags
+
+    @Option(
+        parsing: .singleValue,
+        help: ArgumentHelp(
+            "Where the originals of pdf-layer results are now, if they have moved; repeatable.", valueName: "old=new"))
+    package var originals: [String] = []
+
     @Flag(help: "Write one line per paragraph and join words hyphenated at line ends.")
     package var paragraphs = false
 
@@ -113,6 +121,13 @@ package struct ExportCommand: AsyncParsableCommand {
         if unpacked, format.tree == nil || !(output?.hasPrefix("s3://") ?? false) {
             throw ValidationError("--unpacked requires a folder format and an s3:// output.")
         }
+        if documents.join != nil, format.tree == nil, format != .dolma {
+            throw ValidationError("--join requires a folder format or dolma.")
+        }
+        if documents.stripExtension, format.tree == nil {
+            throw ValidationError("--strip-extension requires a folder format.")
+        }
+        if !originals.isEmpty, format != .pdf { throw ValidationError("--originals requires --format pdf.") }
         if excel, format != .csv { throw ValidationError("--excel requires --format csv.") }
         if paragraphs, format != .text { throw ValidationError("--paragraphs requires --format text.") }
         if index != nil, format != .opensearch { throw ValidationError("--index requires --format opensearch.") }
@@ -126,6 +141,8 @@ package struct ExportCommand: AsyncParsableCommand {
         try await runCommand {
             var request = ExportRequest(batch: batch, plan: try plan(), acceptsPartial: partial)
             request.sink = from
+            request.documents = documents.options
+            request.documents.relocations = try originals.map { try .init(RawArguments.process.bytes(of: $0)) }
             if let output, output.hasPrefix("s3://") {
                 request.object = SourceReference(bytes: RawArguments.process.bytes(of: output))
             }

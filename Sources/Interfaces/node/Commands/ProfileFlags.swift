@@ -5,6 +5,7 @@
 
 import ArgumentParser
 import ClusterModel
+import SystemSupport
 
 /// Which options a command has no flag for.
 package protocol FlagScope {
@@ -33,6 +34,9 @@ package struct ProfileFlags<Scope: FlagScope>: ParsableArguments, CustomReflecta
     /// What was given, by the names of `Profile.options`.
     private(set) var asked: [String: String] = [:]
 
+    /// The files of the options that are lists, by the same names.
+    private var files: [String: String] = [:]
+
     private static var options: [Profile.Option] { Profile.options.filter { !Scope.omitted.contains($0.name) } }
 
     package init() {}
@@ -53,7 +57,15 @@ package struct ProfileFlags<Scope: FlagScope>: ParsableArguments, CustomReflecta
                 asked[option.name] = try values.decode(Option<String?>.self, forKey: key).wrappedValue.flatMap {
                     $0.isEmpty ? nil : $0
                 }
+            case .assignments:
+                let given: [String] = try values.decode(Option<[String]>.self, forKey: key).wrappedValue
+                asked[option.name] = given.isEmpty ? nil : given.joined(separator: "\n")
+            case .lines: files[option.name] = try values.decode(Option<String?>.self, forKey: key).wrappedValue
             }
+        }
+        for (name, path) in files {
+            let bytes: [UInt8]? = try? Files.read(path, upTo: WordList.byteLimit + 1)
+            asked[name] = bytes.flatMap { String(validating: $0, as: UTF8.self) }
         }
     }
 
@@ -62,9 +74,13 @@ package struct ProfileFlags<Scope: FlagScope>: ParsableArguments, CustomReflecta
     /// Numbers and lists are left to the node, which refuses them with exit status 3.
     package func validate() throws {
         for option in Self.options {
+            if let path = files[option.name], asked[option.name] == nil {
+                throw ValidationError("--\(option.flag): \(path) cannot be read, or is not \(option.expected).")
+            }
             guard let value = asked[option.name], !option.accepts(value) else { continue }
             switch option.kind {
-            case .choice, .text: throw ValidationError("--\(option.flag): \(option.refusal(value)).")
+            case .choice, .text, .assignments, .lines:
+                throw ValidationError("--\(option.flag): \(option.refusal(value)).")
             case .flag, .integer, .list: break
             }
         }
@@ -79,6 +95,11 @@ package struct ProfileFlags<Scope: FlagScope>: ParsableArguments, CustomReflecta
         case .choice: Option<String?>(name: name, help: help(option.name))
         case .list: Option<String?>(name: name, help: help("text,…"))
         case .text: Option<String?>(name: name, help: help("name"))
+        case .lines: Option<String?>(name: name, help: help("file"))
+        case .assignments:
+            Option<[String]>(
+                wrappedValue: [], name: [.customShort("c"), .customLong(option.flag)], parsing: .singleValue,
+                help: help("name=value"))
         }
     }
 }

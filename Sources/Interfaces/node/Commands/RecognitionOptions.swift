@@ -24,7 +24,7 @@ package struct RecognitionOptions<Scope: FlagScope>: ParsableArguments {
     var request: RecognitionRequest { RecognitionRequest(language: language, options: profile.asked) }
 }
 
-/// Languages by path.
+/// Options that depend on the path of a source.
 package struct LanguageForOptions: ParsableArguments {
     @Option(
         name: .customLong("language-for"), parsing: .singleValue,
@@ -32,9 +32,25 @@ package struct LanguageForOptions: ParsableArguments {
             "Language for sources whose path matches the pattern; the first match wins.", valueName: "glob=language"))
     package var languageFor: [String] = []
 
+    @Option(
+        parsing: .singleValue,
+        help: ArgumentHelp(
+            "Take only files that match a pattern, such as '*.tif' or 'master/*'; repeatable.", valueName: "glob"))
+    package var include: [String] = []
+
+    @Option(
+        parsing: .singleValue,
+        help: ArgumentHelp("Leave out files that match a pattern, such as '*/thumbs/*'; repeatable.", valueName: "glob")
+    )
+    package var exclude: [String] = []
+
     package init() {}
 
     package func validate() throws {
+        guard include.count + exclude.count <= SourceFilter.patternLimit, !(include + exclude).contains("") else {
+            throw ValidationError(
+                "--include and --exclude take at most \(SourceFilter.patternLimit) non-empty patterns.")
+        }
         do {
             _ = try LanguageRules(languageFor.map { ($0, Array($0.utf8)) })
         } catch {
@@ -45,10 +61,13 @@ package struct LanguageForOptions: ParsableArguments {
     /// The sources of a command line with these rules. Throws for a rule that is none.
     func list(_ sources: [String], manifest: String?, isNullSeparated: Bool = false) throws -> SourceList {
         let arguments = RawArguments.process
-        return SourceList(
+        var list = SourceList(
             arguments.bytes(of: sources), manifest: manifest.map { arguments.bytes(of: $0) },
             isNullSeparated: isNullSeparated,
             rules: try LanguageRules(languageFor.map { ($0, arguments.bytes(of: $0)) }))
+        list.filter = SourceFilter(
+            include: include.map { arguments.bytes(of: $0) }, exclude: exclude.map { arguments.bytes(of: $0) })
+        return list
     }
 }
 

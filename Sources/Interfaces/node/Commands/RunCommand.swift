@@ -37,6 +37,8 @@ package struct RunCommand: AsyncParsableCommand {
 
     @OptionGroup package var output: RunOutput
 
+    @OptionGroup package var documents: DocumentFlags
+
     @Flag(help: "Remove stale documents from the output folder, unless they were edited.")
     package var prune = false
 
@@ -145,6 +147,7 @@ package struct RunCommand: AsyncParsableCommand {
         }
         (request.privateDirectory, request.workers) = (client.dataDir, workers)
         (request.overwrites, request.comparesChecksums) = (overwrite, checksum)
+        request.documents = documents.options
         if let sourcePatience { request.patience = sourcePatience.duration }
         return request
     }

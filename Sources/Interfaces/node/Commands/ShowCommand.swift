@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterModel
 import Glibc
+import Operations
 import Reports
 import Results
 import Submission
@@ -58,7 +59,7 @@ package struct ShowCommand: AsyncParsableCommand {
                 request.withResult = true
                 return try await admin.show(request)
             }
-            if let kind = format.flatMap(TreeKind.init) { return try write(kind, of: response.jobs) }
+            if let kind = format.flatMap(TreeKind.init) { return try await write(kind, of: response.jobs) }
             var code: Int32 = 0
             for (index, detail) in response.jobs.enumerated() {
                 let result = detail.hasResult ? try ResultCodec.decode(Array(detail.result)) : nil
@@ -94,7 +95,7 @@ package struct ShowCommand: AsyncParsableCommand {
     }
 
     /// Prints the parts of a file as one document. Returns the exit status.
-    private func write(_ kind: TreeKind, of jobs: [Ocr_V1_JobDetail]) throws -> Int32 {
+    private func write(_ kind: TreeKind, of jobs: [Ocr_V1_JobDetail]) async throws -> Int32 {
         let batches: [String] = Set(jobs.map(\.line.batch)).sorted()
         guard batches.count == 1 else {
             throw OperationError.badUsage(
@@ -106,6 +107,7 @@ package struct ShowCommand: AsyncParsableCommand {
         }
         let stream = try DocumentStream(kind, to: try OutputFile(path: nil))
         var code: Int32 = 0
+        var rows: [ExportRecord] = []
         for detail in jobs {
             let result = detail.hasResult ? try ResultCodec.decode(Array(detail.result)) : nil
             if result?.isWhole == false {
@@ -123,7 +125,13 @@ package struct ShowCommand: AsyncParsableCommand {
             if result?.unreadPageCount != 0 { code = 1 }
             var row: ExportRecord = record(detail, result)
             row.lastPage = detail.line.hasLastPage ? Int(detail.line.lastPage) : nil
-            try stream.write(row)
+            if kind == .pdf { rows.append(row) } else { try stream.write(row) }
+        }
+        if rows.areWhole, !rows.isEmpty {
+            try await client.context().withPDF(of: rows) { row in
+                if let reason = row.reason { throw OperationError(HumanText.printable(reason)) }
+                try stream.write(row)
+            }
         }
         try stream.finish()
         guard stream.count > 0 || code != 0 else {

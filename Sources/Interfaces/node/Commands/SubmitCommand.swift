@@ -86,6 +86,9 @@ package struct SubmitCommand: AsyncParsableCommand {
             if manifest != nil {
                 throw ValidationError("--watch works with folders, prefixes and -, not with --manifest.")
             }
+            if !(recognition.byPath.include + recognition.byPath.exclude).isEmpty {
+                throw ValidationError("--watch cannot be combined with --include or --exclude.")
+            }
             if dryRun { throw ValidationError("--watch cannot be combined with --dry-run.") }
         } else if interval != nil || queue != nil {
             throw ValidationError("--interval and --queue require --watch.")

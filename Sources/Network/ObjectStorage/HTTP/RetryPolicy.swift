@@ -45,9 +45,14 @@ package final class RetryBudget: Sendable {
     package static let capacity = 500
     private static let retryCost = 5
     private static let timeoutCost = 10
+    /// Broken files that are remembered.
+    private static let brokenCount = 4_096
 
     private struct State {
         var tokens = RetryBudget.capacity
+        var successCount: UInt64 = 0
+        /// Files that gave status 500 while others came.
+        var broken: Set<String> = []
     }
 
     private let state = Mutex(State())
@@ -70,7 +75,23 @@ package final class RetryBudget: Sendable {
 
     /// A request ended well: gives back what its last retry cost, or one.
     func succeed(returning cost: Int?) {
-        state.withLock { $0.tokens = min(Self.capacity, $0.tokens + (cost ?? 1)) }
+        state.withLock { state in
+            state.tokens = min(Self.capacity, state.tokens + (cost ?? 1))
+            state.successCount += 1
+        }
+    }
+
+    /// Requests that have ended well.
+    var successCount: UInt64 { state.withLock { $0.successCount } }
+
+    /// Whether status 500 is the fault of a file rather than of its server: others have come since its first.
+    ///
+    /// - Parameter before: `successCount` at its first status 500.
+    func blames(_ name: String, successesBefore before: UInt64) -> Bool {
+        state.withLock { state in
+            if state.successCount > before, state.broken.count < Self.brokenCount { state.broken.insert(name) }
+            return state.successCount > before || state.broken.contains(name)
+        }
     }
 }
 

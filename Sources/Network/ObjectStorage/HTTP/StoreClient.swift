@@ -24,6 +24,8 @@ package struct StoreClientOptions: Sendable {
     package var maximumRedirects = 5
     /// Where the URLs of API callers may redirect to, besides their own host.
     package var callerRedirects = AllowedPlaces()
+    /// Passwords and headers for web servers.
+    package var credentials = HostCredentials()
     package var retry = RetryPolicy()
     package var userAgent = "ocr-cluster"
     /// A file with certificates of authorities (PEM) that are trusted besides those of the system: a store of one's own.
@@ -237,6 +239,8 @@ package final class StoreClient: Sendable {
         _ origin: some RequestOrigin, gates: EndpointGates, from offset: Int64, validator: String?,
         _ run: inout RetryRun
     ) async throws(StoreError) -> Opened {
+        // Those of the endpoint at the first of a run of answers with status 500.
+        var successCount: UInt64?
         while true {
             let prepared = try await origin.request(from: offset, validator: validator)
             let budget = gates.budget(prepared.endpoint)
@@ -255,13 +259,14 @@ package final class StoreClient: Sendable {
                 if status == 200 || status == 204 || status == 206 {
                     return Opened(response: response, endpoint: prepared.endpoint, turn: turn)
                 }
+                successCount = status == 500 && gates === webGates ? successCount ?? budget.successCount : nil
                 let body = await Self.beginning(of: response.body, limit: S3ErrorBody.byteLimit)
                 fault = try run.fault(
                     origin.verdict(status: status, headers: response.headers, body: body), of: origin.name)
             } catch let error as StoreError {
                 throw error
             } catch {
-                fault = StoreFault(error)
+                (fault, successCount) = (StoreFault(error), nil)
             }
             // Others have their turn while this one waits.
             _ = consume turn
@@ -269,7 +274,14 @@ package final class StoreClient: Sendable {
             if let wait = fault.atLeast, gates.pause(prepared.endpoint, until: options.retry.now() + wait) {
                 fault.atLeast = nil
             }
-            try await run.wait(after: fault, of: origin.name, at: prepared.endpoint, budget: budget)
+            do throws(StoreError) {
+                try await run.wait(after: fault, of: origin.name, at: prepared.endpoint, budget: budget)
+            } catch {
+                guard error.kind == .unavailable, let successCount,
+                    budget.blames(origin.name, successesBefore: successCount)
+                else { throw error }
+                throw StoreError(.unusable, "\(origin.name): status 500, while its server delivers other files")
+            }
         }
     }
 }

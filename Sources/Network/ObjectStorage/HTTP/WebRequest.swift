@@ -13,12 +13,19 @@ extension StoreClient {
     package func file(
         _ source: SourceReference, expected: SourceFingerprint?, isConfined: Bool = false
     ) throws(StoreError) -> ObjectTransfer {
-        guard let url = WebURL(source) else {
-            throw StoreError(.unusable, "\(source.text) is not the URL of a web server (http://host/path)")
+        let name: String = source.withoutSecrets.text
+        let (plain, account) = WebURL.splittingAccount(source)
+        guard let url = WebURL(plain) else {
+            throw StoreError(.unusable, "\(name) is not the URL of a web server (http://host/path)")
         }
         let request = WebRequest(
-            url, name: source.text, maximumRedirects: options.maximumRedirects,
-            allowed: isConfined ? options.callerRedirects : nil)
+            url, name: name, maximumRedirects: options.maximumRedirects,
+            allowed: isConfined ? options.callerRedirects : nil
+        ) { [credentials = options.credentials] server in
+            let listed: [HostCredentials.Header] = credentials.headers(for: server)
+            guard let account, server.origin == url.base.origin else { return listed }
+            return listed.filter { $0.name.lowercased() != "authorization" } + [HostCredentials.basic(account)]
+        }
         return ObjectTransfer(self, request, gates: webGates, expected: expected)
     }
 
@@ -52,8 +59,14 @@ final class WebRequest: RequestOrigin {
     private let maximumRedirects: Int
     /// Nil follows redirects to any host.
     private let allowed: AllowedPlaces?
+    /// The secret headers for a server.
+    private let credentials: @Sendable (StoreURL) -> [HostCredentials.Header]
 
-    init(_ url: WebURL, name: String, maximumRedirects: Int, allowed: AllowedPlaces? = nil) {
+    init(
+        _ url: WebURL, name: String, maximumRedirects: Int, allowed: AllowedPlaces? = nil,
+        credentials: @escaping @Sendable (StoreURL) -> [HostCredentials.Header] = { _ in [] }
+    ) {
+        self.credentials = credentials
         self.allowed = allowed
         self.name = name
         self.maximumRedirects = maximumRedirects
@@ -67,7 +80,7 @@ final class WebRequest: RequestOrigin {
             headers.append((name: "Range", value: "bytes=\(offset)-"))
             if let validator { headers.append((name: "If-Range", value: validator)) }
         }
-        return PreparedRequest(base: url.base, target: url.target, headers: headers)
+        return PreparedRequest(base: url.base, target: url.target, headers: headers + credentials(url.base))
     }
 
     /// A weak ETag says nothing about bytes.
@@ -88,7 +101,10 @@ final class WebRequest: RequestOrigin {
             return redirect(to: location)
         case 404, 410: return fail(.missing, "there is no such file (status \(status))")
         case 401, 403, 407:
-            return fail(.denied, "access is denied (status \(status)): the server must serve it without authentication")
+            return fail(
+                .denied,
+                "access is denied (status \(status)): submit it with a valid signature, or check [http] credentials_file"
+            )
         case 412, 416: return fail(.changed, "the file changed while it was read (status \(status))")
         case 408, 429, 500, 502, 503, 504:
             return .retry("status \(status)", atLeast: RetryAfter.wait(headers))
@@ -97,7 +113,8 @@ final class WebRequest: RequestOrigin {
     }
 
     private func redirect(to location: String) -> AnswerVerdict {
-        let shown = StoreText.plain(location.utf8)
+        // Its query may be a signature.
+        let shown = StoreText.plain(SourceReference(path: String(location.prefix { $0 != "?" })).withoutSecrets.bytes)
         let complaint: String? = state.withLock { state in
             guard state.redirectCount < maximumRedirects else {
                 return "more than \(maximumRedirects) redirects (max_redirects), the last to \(shown)"

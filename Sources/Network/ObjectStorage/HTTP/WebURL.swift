@@ -27,6 +27,20 @@ struct WebURL: Hashable, Sendable {
         self.target = Self.withoutDots(target)
     }
 
+    /// A URL without its "user:password@", and these decoded.
+    static func splittingAccount(_ source: SourceReference) -> (url: SourceReference, account: [UInt8]?) {
+        let start: Int = source.remoteScheme?.prefix.utf8.count ?? 0
+        let authority: ArraySlice<UInt8> = source.bytes[start...].prefix { !"/?#".utf8.contains($0) }
+        guard let end = authority.lastIndex(of: UInt8(ascii: "@")) else { return (source, nil) }
+        // In an account a plus is no space.
+        let written: [UInt8] = authority[..<end].flatMap { $0 == UInt8(ascii: "+") ? Array("%2B".utf8) : [$0] }
+        let colon: [UInt8] = written.contains(UInt8(ascii: ":")) ? [] : [UInt8(ascii: ":")]
+        return (
+            SourceReference(bytes: Array(source.bytes[..<start] + source.bytes[(end + 1)...])),
+            PercentEncoding.decode(written) + colon
+        )
+    }
+
     var text: String { base.origin + target }
 
     /// Bytes that no URL can hold are encoded; what is encoded already stays.

@@ -1,13 +1,17 @@
 // What S3 says: pages of a listing, errors.
 
 package import ClusterModel
+import SystemSupport
 
 /// An object as a listing names it.
 package struct ListedObject: Hashable, Sendable {
     package let key: [UInt8]
     package let fingerprint: SourceFingerprint
+    /// Whether its storage class must be restored before it can be read.
+    package let isArchived: Bool
 
-    package init(key: [UInt8], fingerprint: SourceFingerprint) {
+    package init(key: [UInt8], fingerprint: SourceFingerprint, isArchived: Bool = false) {
+        self.isArchived = isArchived
         self.key = key
         self.fingerprint = fingerprint
     }
@@ -68,7 +72,9 @@ package struct ListedPage: Hashable, Sendable {
             return ListedObject(
                 key: isEncoded ? PercentEncoding.decode(key) : key,
                 fingerprint: SourceFingerprint(
-                    byteCount: byteCount, modifiedNanoseconds: modified ?? 0, tag: fields["ETag"]))
+                    byteCount: byteCount, modifiedNanoseconds: modified ?? 0, tag: fields["ETag"]),
+                isArchived: ["GLACIER", "DEEP_ARCHIVE"].contains(
+                    String(decoding: fields["StorageClass"] ?? [], as: UTF8.self)))
         }
     }
 }

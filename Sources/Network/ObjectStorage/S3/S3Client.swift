@@ -7,12 +7,14 @@ import FoundationEssentials
 internal import Glibc
 internal import NIOHTTP1
 import Synchronization
+import SystemSupport
 
 package final class S3Client: Sendable {
     package let addressing: S3Addressing
     let client: StoreClient
     private let provider: any CredentialProvider
     private let ownRegion: OwnRegion?
+    private let google: GoogleStorage
     /// Seconds since 1970 by the wall clock.
     private let clock: @Sendable () -> Int64
     /// Regions of buckets, as the store's answers told.
@@ -22,12 +24,14 @@ package final class S3Client: Sendable {
     /// - Parameter ownRegion: where buckets are asked for first, in place of `addressing.region`.
     package init(
         _ client: StoreClient, addressing: S3Addressing, credentials: any CredentialProvider,
-        ownRegion: OwnRegion? = nil, clock: @escaping @Sendable () -> Int64 = { Int64(time(nil)) }
+        ownRegion: OwnRegion? = nil, google: GoogleStorage = GoogleStorage(),
+        clock: @escaping @Sendable () -> Int64 = { Int64(time(nil)) }
     ) {
         self.client = client
         self.addressing = addressing
         provider = credentials
         self.ownRegion = ownRegion
+        self.google = google
         self.clock = clock
     }
 
@@ -53,7 +57,7 @@ package final class S3Client: Sendable {
         if let startAfter, token == nil {
             query.append(("start-after", String(decoding: startAfter, as: UTF8.self)))
         }
-        let bucket = S3Location(bucket: prefix.bucket, key: [])
+        let bucket = prefix.with(key: [])
         let request = S3Request(
             self, bucket, query: query.map { (name: $0.0, value: $0.1) }, name: "the listing of \(prefix.source.text)")
         let body = try await client.whole(request, gates: client.storeGates, limit: ListedPage.byteLimit)
@@ -109,6 +113,10 @@ package final class S3Client: Sendable {
         _ location: S3Location, _ query: [(name: String, value: String)],
         _ headers: [(name: String, value: String)], region: String, name: String, method: String, body: [UInt8]
     ) async throws(StoreError) -> (PreparedRequest, signer: Credentials?) {
+        // AWS's credentials are never sent to Google.
+        let (addressing, provider, region) =
+            location.scheme == .gs
+            ? (google.addressing, google.credentials, google.addressing.region) : (addressing, provider, region)
         let (base, path) = addressing.place(location, region: region)
         var request = SignatureV4.Request(
             method: method, path: path, query: query, headers: [(name: "Host", value: base.authority)] + headers)
@@ -166,6 +174,10 @@ final class S3Request: RequestOrigin {
         var headers: [(name: String, value: String)] = []
         if let validator {
             headers.append((name: "If-Match", value: validator.hasSuffix("\"") ? validator : "\"\(validator)\""))
+        }
+        // Google would otherwise decompress an object that is stored with gzip, and its size would not be the listed one.
+        if location.scheme == .gs, method == "GET", query.isEmpty {
+            headers.append((name: "Accept-Encoding", value: "gzip"))
         }
         if offset > 0 { headers.append((name: "Range", value: "bytes=\(offset)-")) }
         let region = await s3.region(of: location.bucket)

@@ -1,4 +1,4 @@
-// s3://bucket/key, and where a bucket answers.
+// s3://bucket/key or gs://bucket/key, and where a bucket answers.
 
 package import ClusterModel
 internal import Glibc
@@ -6,23 +6,28 @@ internal import Glibc
 /// A bucket, and a key or the beginning of keys in it. The key is what stands after the bucket, byte for byte: nothing is
 /// decoded, as in every other S3 tool.
 package struct S3Location: Hashable, Sendable {
+    package let scheme: RemoteScheme
     package let bucket: String
     package let key: [UInt8]
 
-    package init(bucket: String, key: [UInt8]) {
+    package init(scheme: RemoteScheme = .s3, bucket: String, key: [UInt8]) {
+        self.scheme = scheme
         self.bucket = bucket
         self.key = key
     }
 
-    /// Nil when it is not `s3://` with a name that a bucket can have, or when the key is too long.
+    /// Another key of the same bucket.
+    package func with(key: [UInt8]) -> S3Location { S3Location(scheme: scheme, bucket: bucket, key: key) }
+
+    /// Nil when it is not `s3://` or `gs://` with a name that a bucket can have, or when the key is too long.
     package init?(_ source: SourceReference) {
-        let prefix = RemoteScheme.s3.prefix.utf8
-        guard source.bytes.starts(with: prefix) else { return nil }
+        guard let scheme = source.remoteScheme, scheme.isObjectStore else { return nil }
+        let prefix = scheme.prefix.utf8
         let rest = source.bytes.dropFirst(prefix.count)
         let name = rest.prefix { $0 != UInt8(ascii: "/") }
         let key = rest.dropFirst(name.count + 1)
         guard Self.isBucketName(name), key.count <= Self.keyByteCount else { return nil }
-        self.init(bucket: String(decoding: name, as: UTF8.self), key: Array(key))
+        self.init(scheme: scheme, bucket: String(decoding: name, as: UTF8.self), key: Array(key))
     }
 
     /// Longest key that S3 has.
@@ -42,7 +47,7 @@ package struct S3Location: Hashable, Sendable {
     }
 
     package var source: SourceReference {
-        SourceReference(bytes: Array("s3://\(bucket)/".utf8) + key)
+        SourceReference(bytes: Array("\(scheme.prefix)\(bucket)/".utf8) + key)
     }
 }
 
@@ -89,6 +94,22 @@ package struct S3Addressing: Hashable, Sendable {
                 default: false
                 }
             }
+    }
+}
+
+/// How Google Cloud Storage is reached through its S3-compatible API.
+package struct GoogleStorage: Sendable {
+    let addressing: S3Addressing
+    let credentials: any CredentialProvider
+
+    /// - Parameters:
+    ///   - endpoint: nil for Google's own.
+    ///   - key: an HMAC key; nil sends requests unsigned.
+    package init(endpoint: StoreURL? = nil, key: Credentials? = nil) {
+        addressing = S3Addressing(
+            endpoint: endpoint ?? StoreURL(scheme: .https, host: "storage.googleapis.com", port: nil, path: ""),
+            region: "auto", usesPathStyle: true)
+        credentials = StaticCredentials(key)
     }
 }
 

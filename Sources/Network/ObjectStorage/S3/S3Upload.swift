@@ -3,6 +3,7 @@
 internal import ClusterModel
 internal import Crypto
 internal import NIOHTTP1
+import SystemSupport
 
 extension S3Client {
     /// Bodies up to this are sent to a bucket of which nothing is known yet.
@@ -13,7 +14,7 @@ extension S3Client {
         if bytes.count > Self.blindByteCount, !isKnown(location.bucket) {
             // A store in the wrong region closes the connection while a large body is still on its way, and what it says is lost
             // with it. A small question is answered.
-            let bucket = S3Location(bucket: location.bucket, key: [])
+            let bucket = location.with(key: [])
             do {
                 _ = try await change("GET", bucket, [("location", "")], [])
                 await settle(location.bucket)
@@ -100,7 +101,7 @@ extension S3Client {
 
     /// Ids of the uploads to this very key that were begun and neither completed nor aborted; the first thousand.
     package func openUploads(_ location: S3Location) async throws(StoreError) -> [String] {
-        let bucket = S3Location(bucket: location.bucket, key: [])
+        let bucket = location.with(key: [])
         let answer = try await change(
             "GET", bucket,
             [("uploads", ""), ("encoding-type", "url"), ("prefix", String(decoding: location.key, as: UTF8.self))], [])

@@ -8,6 +8,7 @@ internal import Crypto
 internal import Glibc
 internal import NIOCore
 internal import NIOHTTP1
+import SystemSupport
 
 package struct QueueMessage: Hashable, Sendable {
     /// Names this delivery of the message.

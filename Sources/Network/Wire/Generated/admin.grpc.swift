@@ -3,7 +3,7 @@
 ///
 /// Conventions:
 /// - A refused or failed call ends with a gRPC status whose message says what is wrong, and with the metadata
-///   `error-code`, `error-exit` and `error-hint-bin` (target Wire: AdminError).
+///   `error-code`, `error-exit` and `error-hint-bin` (target Wire: OperationError+RPC.swift).
 /// - Sources are raw bytes (SourceReference.bytes); jobs are 32 hexadecimal digits; outcomes are Outcome.name.
 /// - A number that is not known is left out (it becomes null in JSON), never 0.
 
@@ -276,6 +276,19 @@ package enum Ocr_V1_Admin: Sendable {
                 type: .serverStreaming
             )
         }
+        /// Namespace for "Original" metadata.
+        package enum Original: Sendable {
+            /// Request type for "Original".
+            package typealias Input = Ocr_V1_OriginalRequest
+            /// Response type for "Original".
+            package typealias Output = Ocr_V1_OriginalPiece
+            /// Descriptor for "Original".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "ocr.v1.Admin"),
+                method: "Original",
+                type: .serverStreaming
+            )
+        }
         /// Namespace for "Search" metadata.
         package enum Search: Sendable {
             /// Request type for "Search".
@@ -375,6 +388,7 @@ package enum Ocr_V1_Admin: Sendable {
             Watches.descriptor,
             StopWatches.descriptor,
             Export.descriptor,
+            Original.descriptor,
             Search.descriptor,
             Verify.descriptor,
             Drain.descriptor,
@@ -714,6 +728,24 @@ extension Ocr_V1_Admin {
             request: GRPCCore.StreamingServerRequest<Ocr_V1_ExportRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_ExportMessage>
+
+        /// Handle the "Original" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The bytes of a job's file, from wherever the cluster can get them.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Ocr_V1_OriginalRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Ocr_V1_OriginalPiece` messages.
+        func original(
+            request: GRPCCore.StreamingServerRequest<Ocr_V1_OriginalRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_OriginalPiece>
 
         /// Handle the "Search" method.
         ///
@@ -1137,6 +1169,24 @@ extension Ocr_V1_Admin {
             request: GRPCCore.ServerRequest<Ocr_V1_ExportRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_ExportMessage>
+
+        /// Handle the "Original" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The bytes of a job's file, from wherever the cluster can get them.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Ocr_V1_OriginalRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Ocr_V1_OriginalPiece` messages.
+        func original(
+            request: GRPCCore.ServerRequest<Ocr_V1_OriginalRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_OriginalPiece>
 
         /// Handle the "Search" method.
         ///
@@ -1564,6 +1614,25 @@ extension Ocr_V1_Admin {
             context: GRPCCore.ServerContext
         ) async throws
 
+        /// Handle the "Original" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The bytes of a job's file, from wherever the cluster can get them.
+        ///
+        /// - Parameters:
+        ///   - request: A `Ocr_V1_OriginalRequest` message.
+        ///   - response: A response stream of `Ocr_V1_OriginalPiece` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        func original(
+            request: Ocr_V1_OriginalRequest,
+            response: GRPCCore.RPCWriter<Ocr_V1_OriginalPiece>,
+            context: GRPCCore.ServerContext
+        ) async throws
+
         /// Handle the "Search" method.
         ///
         /// - Parameters:
@@ -1890,6 +1959,17 @@ extension Ocr_V1_Admin.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Ocr_V1_Admin.Method.Original.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Ocr_V1_OriginalRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Ocr_V1_OriginalPiece>(),
+            handler: { request, context in
+                try await self.original(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Ocr_V1_Admin.Method.Search.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Ocr_V1_SearchRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Ocr_V1_SearchHit>(),
@@ -2153,6 +2233,17 @@ extension Ocr_V1_Admin.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_ExportMessage> {
         let response = try await self.export(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return response
+    }
+
+    package func original(
+        request: GRPCCore.StreamingServerRequest<Ocr_V1_OriginalRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_OriginalPiece> {
+        let response = try await self.original(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -2487,6 +2578,23 @@ extension Ocr_V1_Admin.SimpleServiceProtocol {
             metadata: [:],
             producer: { writer in
                 try await self.export(
+                    request: request.message,
+                    response: writer,
+                    context: context
+                )
+                return [:]
+            }
+        )
+    }
+
+    package func original(
+        request: GRPCCore.ServerRequest<Ocr_V1_OriginalRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Ocr_V1_OriginalPiece> {
+        return GRPCCore.StreamingServerResponse<Ocr_V1_OriginalPiece>(
+            metadata: [:],
+            producer: { writer in
+                try await self.original(
                     request: request.message,
                     response: writer,
                     context: context
@@ -3001,6 +3109,29 @@ extension Ocr_V1_Admin {
             deserializer: some GRPCCore.MessageDeserializer<Ocr_V1_ExportMessage>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Ocr_V1_ExportMessage>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "Original" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The bytes of a job's file, from wherever the cluster can get them.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Ocr_V1_OriginalRequest` message.
+        ///   - serializer: A serializer for `Ocr_V1_OriginalRequest` messages.
+        ///   - deserializer: A deserializer for `Ocr_V1_OriginalPiece` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func original<Result>(
+            request: GRPCCore.ClientRequest<Ocr_V1_OriginalRequest>,
+            serializer: some GRPCCore.MessageSerializer<Ocr_V1_OriginalRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Ocr_V1_OriginalPiece>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Ocr_V1_OriginalPiece>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "Search" method.
@@ -3758,6 +3889,38 @@ extension Ocr_V1_Admin {
             )
         }
 
+        /// Call the "Original" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > The bytes of a job's file, from wherever the cluster can get them.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Ocr_V1_OriginalRequest` message.
+        ///   - serializer: A serializer for `Ocr_V1_OriginalRequest` messages.
+        ///   - deserializer: A deserializer for `Ocr_V1_OriginalPiece` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func original<Result>(
+            request: GRPCCore.ClientRequest<Ocr_V1_OriginalRequest>,
+            serializer: some GRPCCore.MessageSerializer<Ocr_V1_OriginalRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Ocr_V1_OriginalPiece>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Ocr_V1_OriginalPiece>) async throws -> Result
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.serverStreaming(
+                request: request,
+                descriptor: Ocr_V1_Admin.Method.Original.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
         /// Call the "Search" method.
         ///
         /// - Parameters:
@@ -4459,6 +4622,33 @@ extension Ocr_V1_Admin.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Ocr_V1_ExportRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Ocr_V1_ExportMessage>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "Original" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > The bytes of a job's file, from wherever the cluster can get them.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Ocr_V1_OriginalRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func original<Result>(
+        request: GRPCCore.ClientRequest<Ocr_V1_OriginalRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Ocr_V1_OriginalPiece>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        try await self.original(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Ocr_V1_OriginalRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Ocr_V1_OriginalPiece>(),
             options: options,
             onResponse: handleResponse
         )
@@ -5210,6 +5400,37 @@ extension Ocr_V1_Admin.ClientProtocol {
             metadata: metadata
         )
         return try await self.export(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "Original" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > The bytes of a job's file, from wherever the cluster can get them.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func original<Result>(
+        _ message: Ocr_V1_OriginalRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Ocr_V1_OriginalPiece>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Ocr_V1_OriginalRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.original(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -1736,6 +1736,11 @@ package nonisolated struct Ocr_V1_SubmitRecipe: Sendable {
   /// From a client before 0.2, which sends neither its rules nor which source is a manifest.
   package var unspecified: Bool = false
 
+  /// The patterns of --include and --exclude.
+  package var include: [Data] = []
+
+  package var exclude: [Data] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -3195,6 +3200,12 @@ package nonisolated struct Ocr_V1_JobDetail: @unchecked Sendable {
   /// Clears the value of `originID`. Subsequent reads from it will return its default value.
   package mutating func clearOriginID() {_uniqueStorage()._originID = nil}
 
+  /// SignedURL.stored. Never passed on to callers of the HTTP API.
+  package var signedURL: Data {
+    get {_storage._signedURL}
+    set {_uniqueStorage()._signedURL = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -4600,6 +4611,31 @@ package nonisolated struct Ocr_V1_DrainProgress: @unchecked Sendable {
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct Ocr_V1_OriginalRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// 32 hexadecimal digits.
+  package var job: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Ocr_V1_OriginalPiece: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var data: Data = Data()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
@@ -6551,7 +6587,7 @@ nonisolated extension Ocr_V1_SubmitEnd: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension Ocr_V1_SubmitRecipe: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmitRecipe"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sources\0\u{1}manifest\0\u{3}language_rules\0\u{3}reads_input\0\u{3}null_separated\0\u{3}omits_sources\0\u{1}live\0\u{2}\u{3}language\0\u{1}priority\0\u{1}origin\0\u{1}folders\0\u{3}ended_nanoseconds\0\u{1}unspecified\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sources\0\u{1}manifest\0\u{3}language_rules\0\u{3}reads_input\0\u{3}null_separated\0\u{3}omits_sources\0\u{1}live\0\u{2}\u{3}language\0\u{1}priority\0\u{1}origin\0\u{1}folders\0\u{3}ended_nanoseconds\0\u{1}unspecified\0\u{1}include\0\u{1}exclude\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6572,6 +6608,8 @@ nonisolated extension Ocr_V1_SubmitRecipe: SwiftProtobuf.Message, SwiftProtobuf.
       case 13: try { try decoder.decodeRepeatedMessageField(value: &self.folders) }()
       case 14: try { try decoder.decodeSingularInt64Field(value: &self.endedNanoseconds) }()
       case 15: try { try decoder.decodeSingularBoolField(value: &self.unspecified) }()
+      case 16: try { try decoder.decodeRepeatedBytesField(value: &self.include) }()
+      case 17: try { try decoder.decodeRepeatedBytesField(value: &self.exclude) }()
       default: break
       }
     }
@@ -6621,6 +6659,12 @@ nonisolated extension Ocr_V1_SubmitRecipe: SwiftProtobuf.Message, SwiftProtobuf.
     if self.unspecified != false {
       try visitor.visitSingularBoolField(value: self.unspecified, fieldNumber: 15)
     }
+    if !self.include.isEmpty {
+      try visitor.visitRepeatedBytesField(value: self.include, fieldNumber: 16)
+    }
+    if !self.exclude.isEmpty {
+      try visitor.visitRepeatedBytesField(value: self.exclude, fieldNumber: 17)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -6638,6 +6682,8 @@ nonisolated extension Ocr_V1_SubmitRecipe: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.folders != rhs.folders {return false}
     if lhs.endedNanoseconds != rhs.endedNanoseconds {return false}
     if lhs.unspecified != rhs.unspecified {return false}
+    if lhs.include != rhs.include {return false}
+    if lhs.exclude != rhs.exclude {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -8536,7 +8582,7 @@ nonisolated extension Ocr_V1_ShowResponse: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Ocr_V1_JobDetail: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobDetail"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}line\0\u{1}shard\0\u{1}copies\0\u{3}wanted_copies\0\u{3}byte_count\0\u{3}modified_nanoseconds\0\u{1}node\0\u{3}failed_attempt\0\u{3}last_failure\0\u{1}result\0\u{3}retry_seconds\0\u{1}origin\0\u{1}primary\0\u{1}tag\0\u{2}\u{6}reused\0\u{4}\u{a}result_digest\0\u{3}second_batch\0\u{4}_\u{2}origin_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}line\0\u{1}shard\0\u{1}copies\0\u{3}wanted_copies\0\u{3}byte_count\0\u{3}modified_nanoseconds\0\u{1}node\0\u{3}failed_attempt\0\u{3}last_failure\0\u{1}result\0\u{3}retry_seconds\0\u{1}origin\0\u{1}primary\0\u{1}tag\0\u{2}\u{6}reused\0\u{4}\u{a}result_digest\0\u{3}second_batch\0\u{4}_\u{2}origin_id\0\u{3}signed_url\0")
 
   fileprivate class _StorageClass {
     var _line: Ocr_V1_JobLine? = nil
@@ -8557,6 +8603,7 @@ nonisolated extension Ocr_V1_JobDetail: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _resultDigest: String? = nil
     var _secondBatch: String? = nil
     var _originID: String? = nil
+    var _signedURL: Data = Data()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -8585,6 +8632,7 @@ nonisolated extension Ocr_V1_JobDetail: SwiftProtobuf.Message, SwiftProtobuf._Me
       _resultDigest = source._resultDigest
       _secondBatch = source._secondBatch
       _originID = source._originID
+      _signedURL = source._signedURL
     }
   }
 
@@ -8621,6 +8669,7 @@ nonisolated extension Ocr_V1_JobDetail: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 30: try { try decoder.decodeSingularStringField(value: &_storage._resultDigest) }()
         case 31: try { try decoder.decodeSingularStringField(value: &_storage._secondBatch) }()
         case 190: try { try decoder.decodeSingularStringField(value: &_storage._originID) }()
+        case 191: try { try decoder.decodeSingularBytesField(value: &_storage._signedURL) }()
         default: break
         }
       }
@@ -8687,6 +8736,9 @@ nonisolated extension Ocr_V1_JobDetail: SwiftProtobuf.Message, SwiftProtobuf._Me
       try { if let v = _storage._originID {
         try visitor.visitSingularStringField(value: v, fieldNumber: 190)
       } }()
+      if !_storage._signedURL.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._signedURL, fieldNumber: 191)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -8714,6 +8766,7 @@ nonisolated extension Ocr_V1_JobDetail: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._resultDigest != rhs_storage._resultDigest {return false}
         if _storage._secondBatch != rhs_storage._secondBatch {return false}
         if _storage._originID != rhs_storage._originID {return false}
+        if _storage._signedURL != rhs_storage._signedURL {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -10877,6 +10930,66 @@ nonisolated extension Ocr_V1_DrainProgress: SwiftProtobuf.Message, SwiftProtobuf
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_OriginalRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".OriginalRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.job) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.job.isEmpty {
+      try visitor.visitSingularStringField(value: self.job, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_OriginalRequest, rhs: Ocr_V1_OriginalRequest) -> Bool {
+    if lhs.job != rhs.job {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_OriginalPiece: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".OriginalPiece"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}data\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.data) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.data.isEmpty {
+      try visitor.visitSingularBytesField(value: self.data, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_OriginalPiece, rhs: Ocr_V1_OriginalPiece) -> Bool {
+    if lhs.data != rhs.data {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

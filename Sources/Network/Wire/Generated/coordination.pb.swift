@@ -370,6 +370,9 @@ package nonisolated struct Ocr_V1_SpecificationMessage: Sendable {
   /// Empty where it is not known.
   package var origin: Data = Data()
 
+  /// SignedURL.stored; empty where the source is fetched as it is named.
+  package var signedURL: Data = Data()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1894,7 +1897,7 @@ nonisolated extension Ocr_V1_FingerprintMessage: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Ocr_V1_SpecificationMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SpecificationMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}generation\0\u{1}source\0\u{3}first_page\0\u{3}last_page\0\u{1}language\0\u{1}priority\0\u{1}fingerprint\0\u{1}origin\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}generation\0\u{1}source\0\u{3}first_page\0\u{3}last_page\0\u{1}language\0\u{1}priority\0\u{1}fingerprint\0\u{1}origin\0\u{3}signed_url\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1911,6 +1914,7 @@ nonisolated extension Ocr_V1_SpecificationMessage: SwiftProtobuf.Message, SwiftP
       case 7: try { try decoder.decodeSingularSInt32Field(value: &self.priority) }()
       case 8: try { try decoder.decodeSingularMessageField(value: &self._fingerprint) }()
       case 9: try { try decoder.decodeSingularBytesField(value: &self.origin) }()
+      case 10: try { try decoder.decodeSingularBytesField(value: &self.signedURL) }()
       default: break
       }
     }
@@ -1948,6 +1952,9 @@ nonisolated extension Ocr_V1_SpecificationMessage: SwiftProtobuf.Message, SwiftP
     if !self.origin.isEmpty {
       try visitor.visitSingularBytesField(value: self.origin, fieldNumber: 9)
     }
+    if !self.signedURL.isEmpty {
+      try visitor.visitSingularBytesField(value: self.signedURL, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1961,6 +1968,7 @@ nonisolated extension Ocr_V1_SpecificationMessage: SwiftProtobuf.Message, SwiftP
     if lhs.priority != rhs.priority {return false}
     if lhs._fingerprint != rhs._fingerprint {return false}
     if lhs.origin != rhs.origin {return false}
+    if lhs.signedURL != rhs.signedURL {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1098,39 +1098,54 @@ package nonisolated struct Ocr_V1_PeerSampleResponse: Sendable {
 }
 
 /// A done job whose own image was recognised, and what its result says of that.
-package nonisolated struct Ocr_V1_SampledJobMessage: Sendable {
+package nonisolated struct Ocr_V1_SampledJobMessage: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var key: Data = Data()
+  package var key: Data {
+    get {_storage._key}
+    set {_uniqueStorage()._key = newValue}
+  }
 
   package var specification: Ocr_V1_SpecificationMessage {
-    get {_specification ?? Ocr_V1_SpecificationMessage()}
-    set {_specification = newValue}
+    get {_storage._specification ?? Ocr_V1_SpecificationMessage()}
+    set {_uniqueStorage()._specification = newValue}
   }
   /// Returns true if `specification` has been explicitly set.
-  package var hasSpecification: Bool {self._specification != nil}
+  package var hasSpecification: Bool {_storage._specification != nil}
   /// Clears the value of `specification`. Subsequent reads from it will return its default value.
-  package mutating func clearSpecification() {self._specification = nil}
+  package mutating func clearSpecification() {_uniqueStorage()._specification = nil}
 
   /// 16 bytes.
-  package var resultDigest: Data = Data()
+  package var resultDigest: Data {
+    get {_storage._resultDigest}
+    set {_uniqueStorage()._resultDigest = newValue}
+  }
 
   /// 32 bytes.
-  package var sourceSha256: Data = Data()
+  package var sourceSha256: Data {
+    get {_storage._sourceSha256}
+    set {_uniqueStorage()._sourceSha256 = newValue}
+  }
 
   /// The node that recognised it, 16 bytes.
-  package var node: Data = Data()
+  package var node: Data {
+    get {_storage._node}
+    set {_uniqueStorage()._node = newValue}
+  }
 
   /// Results between the job before and this one that repeat another job's recognition: they are passed over.
-  package var reusedBefore: UInt64 = 0
+  package var reusedBefore: UInt64 {
+    get {_storage._reusedBefore}
+    set {_uniqueStorage()._reusedBefore = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _specification: Ocr_V1_SpecificationMessage? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Ocr_V1_RecogniseRequest: Sendable {
@@ -2967,56 +2982,102 @@ nonisolated extension Ocr_V1_SampledJobMessage: SwiftProtobuf.Message, SwiftProt
   package static let protoMessageName: String = _protobuf_package + ".SampledJobMessage"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}specification\0\u{3}result_digest\0\u{3}source_sha256\0\u{1}node\0\u{3}reused_before\0")
 
+  fileprivate class _StorageClass {
+    var _key: Data = Data()
+    var _specification: Ocr_V1_SpecificationMessage? = nil
+    var _resultDigest: Data = Data()
+    var _sourceSha256: Data = Data()
+    var _node: Data = Data()
+    var _reusedBefore: UInt64 = 0
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _key = source._key
+      _specification = source._specification
+      _resultDigest = source._resultDigest
+      _sourceSha256 = source._sourceSha256
+      _node = source._node
+      _reusedBefore = source._reusedBefore
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularBytesField(value: &self.key) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._specification) }()
-      case 3: try { try decoder.decodeSingularBytesField(value: &self.resultDigest) }()
-      case 4: try { try decoder.decodeSingularBytesField(value: &self.sourceSha256) }()
-      case 5: try { try decoder.decodeSingularBytesField(value: &self.node) }()
-      case 6: try { try decoder.decodeSingularUInt64Field(value: &self.reusedBefore) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularBytesField(value: &_storage._key) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._specification) }()
+        case 3: try { try decoder.decodeSingularBytesField(value: &_storage._resultDigest) }()
+        case 4: try { try decoder.decodeSingularBytesField(value: &_storage._sourceSha256) }()
+        case 5: try { try decoder.decodeSingularBytesField(value: &_storage._node) }()
+        case 6: try { try decoder.decodeSingularUInt64Field(value: &_storage._reusedBefore) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.key.isEmpty {
-      try visitor.visitSingularBytesField(value: self.key, fieldNumber: 1)
-    }
-    try { if let v = self._specification {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    } }()
-    if !self.resultDigest.isEmpty {
-      try visitor.visitSingularBytesField(value: self.resultDigest, fieldNumber: 3)
-    }
-    if !self.sourceSha256.isEmpty {
-      try visitor.visitSingularBytesField(value: self.sourceSha256, fieldNumber: 4)
-    }
-    if !self.node.isEmpty {
-      try visitor.visitSingularBytesField(value: self.node, fieldNumber: 5)
-    }
-    if self.reusedBefore != 0 {
-      try visitor.visitSingularUInt64Field(value: self.reusedBefore, fieldNumber: 6)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._key.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._key, fieldNumber: 1)
+      }
+      try { if let v = _storage._specification {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      if !_storage._resultDigest.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._resultDigest, fieldNumber: 3)
+      }
+      if !_storage._sourceSha256.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._sourceSha256, fieldNumber: 4)
+      }
+      if !_storage._node.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._node, fieldNumber: 5)
+      }
+      if _storage._reusedBefore != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._reusedBefore, fieldNumber: 6)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_SampledJobMessage, rhs: Ocr_V1_SampledJobMessage) -> Bool {
-    if lhs.key != rhs.key {return false}
-    if lhs._specification != rhs._specification {return false}
-    if lhs.resultDigest != rhs.resultDigest {return false}
-    if lhs.sourceSha256 != rhs.sourceSha256 {return false}
-    if lhs.node != rhs.node {return false}
-    if lhs.reusedBefore != rhs.reusedBefore {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._key != rhs_storage._key {return false}
+        if _storage._specification != rhs_storage._specification {return false}
+        if _storage._resultDigest != rhs_storage._resultDigest {return false}
+        if _storage._sourceSha256 != rhs_storage._sourceSha256 {return false}
+        if _storage._node != rhs_storage._node {return false}
+        if _storage._reusedBefore != rhs_storage._reusedBefore {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

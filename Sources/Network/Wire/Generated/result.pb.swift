@@ -62,7 +62,7 @@ package nonisolated struct Ocr_V1_ResultMessage: Sendable {
   /// Clears the value of `reused`. Subsequent reads from it will return its default value.
   package mutating func clearReused() {self._reused = nil}
 
-  /// What the profile asks for besides the text, in the order hocr, alto, tsv, words, pdf.
+  /// What the profile asks for besides the text, in the order hocr, alto, tsv, words, pdf, pdf-layer.
   package var outputs: [Ocr_V1_OutputMessage] = []
 
   /// 16 bytes: digest of the whole result, of which this is what the cluster keeps: its texts are empty, and texts and
@@ -109,7 +109,7 @@ package nonisolated struct Ocr_V1_OutputMessage: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// hocr, alto, tsv, words or pdf; each at most once.
+  /// hocr, alto, tsv, words, pdf or pdf-layer; each at most once.
   package var kind: String = String()
 
   /// One Zstandard frame that names its size.
@@ -120,139 +120,148 @@ package nonisolated struct Ocr_V1_OutputMessage: Sendable {
   package init() {}
 }
 
-package nonisolated struct Ocr_V1_PageMessage: @unchecked Sendable {
+package nonisolated struct Ocr_V1_PageMessage: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var text: String {
-    get {_storage._text}
-    set {_uniqueStorage()._text = newValue}
-  }
+  package var text: String = String()
 
   /// Left out where there is no word.
   package var confidence: Float {
-    get {_storage._confidence ?? 0}
-    set {_uniqueStorage()._confidence = newValue}
+    get {_confidence ?? 0}
+    set {_confidence = newValue}
   }
   /// Returns true if `confidence` has been explicitly set.
-  package var hasConfidence: Bool {_storage._confidence != nil}
+  package var hasConfidence: Bool {self._confidence != nil}
   /// Clears the value of `confidence`. Subsequent reads from it will return its default value.
-  package mutating func clearConfidence() {_uniqueStorage()._confidence = nil}
+  package mutating func clearConfidence() {self._confidence = nil}
 
-  package var wordCount: UInt32 {
-    get {_storage._wordCount}
-    set {_uniqueStorage()._wordCount = newValue}
-  }
+  package var wordCount: UInt32 = 0
 
-  package var width: UInt32 {
-    get {_storage._width}
-    set {_uniqueStorage()._width = newValue}
-  }
+  package var width: UInt32 = 0
 
-  package var height: UInt32 {
-    get {_storage._height}
-    set {_uniqueStorage()._height = newValue}
-  }
+  package var height: UInt32 = 0
 
-  package var dpi: UInt32 {
-    get {_storage._dpi}
-    set {_uniqueStorage()._dpi = newValue}
-  }
+  package var dpi: UInt32 = 0
 
   /// 0, 90, 180 or 270.
-  package var rotationDegrees: UInt32 {
-    get {_storage._rotationDegrees}
-    set {_uniqueStorage()._rotationDegrees = newValue}
-  }
+  package var rotationDegrees: UInt32 = 0
 
-  package var isBlank: Bool {
-    get {_storage._isBlank}
-    set {_uniqueStorage()._isBlank = newValue}
-  }
+  package var isBlank: Bool = false
 
   /// Left out where nothing was to be found out.
   package var findings: Ocr_V1_FindingsMessage {
-    get {_storage._findings ?? Ocr_V1_FindingsMessage()}
-    set {_uniqueStorage()._findings = newValue}
+    get {_findings ?? Ocr_V1_FindingsMessage()}
+    set {_findings = newValue}
   }
   /// Returns true if `findings` has been explicitly set.
-  package var hasFindings: Bool {_storage._findings != nil}
+  package var hasFindings: Bool {self._findings != nil}
   /// Clears the value of `findings`. Subsequent reads from it will return its default value.
-  package mutating func clearFindings() {_uniqueStorage()._findings = nil}
+  package mutating func clearFindings() {self._findings = nil}
 
   /// Left out where there is nothing to say. Not part of the digest.
   package var notes: Ocr_V1_NotesMessage {
-    get {_storage._notes ?? Ocr_V1_NotesMessage()}
-    set {_uniqueStorage()._notes = newValue}
+    get {_notes ?? Ocr_V1_NotesMessage()}
+    set {_notes = newValue}
   }
   /// Returns true if `notes` has been explicitly set.
-  package var hasNotes: Bool {_storage._notes != nil}
+  package var hasNotes: Bool {self._notes != nil}
   /// Clears the value of `notes`. Subsequent reads from it will return its default value.
-  package mutating func clearNotes() {_uniqueStorage()._notes = nil}
+  package mutating func clearNotes() {self._notes = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _confidence: Float? = nil
+  fileprivate var _findings: Ocr_V1_FindingsMessage? = nil
+  fileprivate var _notes: Ocr_V1_NotesMessage? = nil
+}
+
+/// What a reader of a page should know.
+package nonisolated struct Ocr_V1_NotesMessage: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// What of the page is damaged or why it was not read, for people; left out where nothing is.
+  package var damage: String {
+    get {_storage._damage}
+    set {_uniqueStorage()._damage = newValue}
+  }
+
+  /// Much of the ink on the page gave no words.
+  package var unreadInk: Bool {
+    get {_storage._unreadInk}
+    set {_uniqueStorage()._unreadInk = newValue}
+  }
+
+  /// The page could not be read: it has no text and no figures.
+  package var unread: Bool {
+    get {_storage._unread}
+    set {_uniqueStorage()._unread = newValue}
+  }
+
+  /// Left out where the page was read once and as it is.
+  package var care: Ocr_V1_CareMessage {
+    get {_storage._care ?? Ocr_V1_CareMessage()}
+    set {_uniqueStorage()._care = newValue}
+  }
+  /// Returns true if `care` has been explicitly set.
+  package var hasCare: Bool {_storage._care != nil}
+  /// Clears the value of `care`. Subsequent reads from it will return its default value.
+  package mutating func clearCare() {_uniqueStorage()._care = nil}
+
+  /// PageNotes.TextOrigin; empty where the text was recognised.
+  package var textOrigin: String {
+    get {_storage._textOrigin}
+    set {_uniqueStorage()._textOrigin = newValue}
+  }
+
+  /// Of a page in an archive: its member's name.
+  package var member: String {
+    get {_storage._member}
+    set {_uniqueStorage()._member = newValue}
+  }
+
+  /// What else a user should know, although nothing is damaged.
+  package var remark: String {
+    get {_storage._remark}
+    set {_uniqueStorage()._remark = newValue}
+  }
+
+  /// Left out where no second reader had the page.
+  package var secondReading: Ocr_V1_SecondReadingMessage {
+    get {_storage._secondReading ?? Ocr_V1_SecondReadingMessage()}
+    set {_uniqueStorage()._secondReading = newValue}
+  }
+  /// Returns true if `secondReading` has been explicitly set.
+  package var hasSecondReading: Bool {_storage._secondReading != nil}
+  /// Clears the value of `secondReading`. Subsequent reads from it will return its default value.
+  package mutating func clearSecondReading() {_uniqueStorage()._secondReading = nil}
+
+  /// What became of the page in other passes over the job, the latest first: their texts are not the page's.
+  package var otherReadings: [Ocr_V1_SecondReadingMessage] {
+    get {_storage._otherReadings}
+    set {_uniqueStorage()._otherReadings = newValue}
+  }
+
+  /// From a worker to its node only: the page is to be read again.
+  package var doubt: Ocr_V1_DoubtMessage {
+    get {_storage._doubt ?? Ocr_V1_DoubtMessage()}
+    set {_uniqueStorage()._doubt = newValue}
+  }
+  /// Returns true if `doubt` has been explicitly set.
+  package var hasDoubt: Bool {_storage._doubt != nil}
+  /// Clears the value of `doubt`. Subsequent reads from it will return its default value.
+  package mutating func clearDoubt() {_uniqueStorage()._doubt = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
-}
-
-/// What a reader of a page should know.
-package nonisolated struct Ocr_V1_NotesMessage: Sendable {
-  // SwiftProtobuf.Message conformance is added in an extension below. See the
-  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
-  // methods supported on all messages.
-
-  /// What of the page is damaged or why it was not read, for people; left out where nothing is.
-  package var damage: String = String()
-
-  /// No word was read, and yet the page is not empty.
-  package var unreadInk: Bool = false
-
-  /// The page could not be read: it has no text and no figures.
-  package var unread: Bool = false
-
-  /// Left out where the page was read once and as it is.
-  package var care: Ocr_V1_CareMessage {
-    get {_care ?? Ocr_V1_CareMessage()}
-    set {_care = newValue}
-  }
-  /// Returns true if `care` has been explicitly set.
-  package var hasCare: Bool {self._care != nil}
-  /// Clears the value of `care`. Subsequent reads from it will return its default value.
-  package mutating func clearCare() {self._care = nil}
-
-  /// Left out where no second reader had the page.
-  package var secondReading: Ocr_V1_SecondReadingMessage {
-    get {_secondReading ?? Ocr_V1_SecondReadingMessage()}
-    set {_secondReading = newValue}
-  }
-  /// Returns true if `secondReading` has been explicitly set.
-  package var hasSecondReading: Bool {self._secondReading != nil}
-  /// Clears the value of `secondReading`. Subsequent reads from it will return its default value.
-  package mutating func clearSecondReading() {self._secondReading = nil}
-
-  /// What became of the page in other passes over the job, the latest first: their texts are not the page's.
-  package var otherReadings: [Ocr_V1_SecondReadingMessage] = []
-
-  /// From a worker to its node only: the page is to be read again.
-  package var doubt: Ocr_V1_DoubtMessage {
-    get {_doubt ?? Ocr_V1_DoubtMessage()}
-    set {_doubt = newValue}
-  }
-  /// Returns true if `doubt` has been explicitly set.
-  package var hasDoubt: Bool {self._doubt != nil}
-  /// Clears the value of `doubt`. Subsequent reads from it will return its default value.
-  package mutating func clearDoubt() {self._doubt = nil}
-
-  package var unknownFields = SwiftProtobuf.UnknownStorage()
-
-  package init() {}
-
-  fileprivate var _care: Ocr_V1_CareMessage? = nil
-  fileprivate var _secondReading: Ocr_V1_SecondReadingMessage? = nil
-  fileprivate var _doubt: Ocr_V1_DoubtMessage? = nil
 }
 
 /// What another engine than Tesseract made of a page.
@@ -507,17 +516,96 @@ nonisolated extension Ocr_V1_PageMessage: SwiftProtobuf.Message, SwiftProtobuf._
   package static let protoMessageName: String = _protobuf_package + ".PageMessage"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}text\0\u{1}confidence\0\u{3}word_count\0\u{1}width\0\u{1}height\0\u{1}dpi\0\u{3}rotation_degrees\0\u{3}is_blank\0\u{1}findings\0\u{1}notes\0")
 
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.text) }()
+      case 2: try { try decoder.decodeSingularFloatField(value: &self._confidence) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.wordCount) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.width) }()
+      case 5: try { try decoder.decodeSingularUInt32Field(value: &self.height) }()
+      case 6: try { try decoder.decodeSingularUInt32Field(value: &self.dpi) }()
+      case 7: try { try decoder.decodeSingularUInt32Field(value: &self.rotationDegrees) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.isBlank) }()
+      case 9: try { try decoder.decodeSingularMessageField(value: &self._findings) }()
+      case 10: try { try decoder.decodeSingularMessageField(value: &self._notes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.text.isEmpty {
+      try visitor.visitSingularStringField(value: self.text, fieldNumber: 1)
+    }
+    try { if let v = self._confidence {
+      try visitor.visitSingularFloatField(value: v, fieldNumber: 2)
+    } }()
+    if self.wordCount != 0 {
+      try visitor.visitSingularUInt32Field(value: self.wordCount, fieldNumber: 3)
+    }
+    if self.width != 0 {
+      try visitor.visitSingularUInt32Field(value: self.width, fieldNumber: 4)
+    }
+    if self.height != 0 {
+      try visitor.visitSingularUInt32Field(value: self.height, fieldNumber: 5)
+    }
+    if self.dpi != 0 {
+      try visitor.visitSingularUInt32Field(value: self.dpi, fieldNumber: 6)
+    }
+    if self.rotationDegrees != 0 {
+      try visitor.visitSingularUInt32Field(value: self.rotationDegrees, fieldNumber: 7)
+    }
+    if self.isBlank != false {
+      try visitor.visitSingularBoolField(value: self.isBlank, fieldNumber: 8)
+    }
+    try { if let v = self._findings {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+    } }()
+    try { if let v = self._notes {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_PageMessage, rhs: Ocr_V1_PageMessage) -> Bool {
+    if lhs.text != rhs.text {return false}
+    if lhs._confidence != rhs._confidence {return false}
+    if lhs.wordCount != rhs.wordCount {return false}
+    if lhs.width != rhs.width {return false}
+    if lhs.height != rhs.height {return false}
+    if lhs.dpi != rhs.dpi {return false}
+    if lhs.rotationDegrees != rhs.rotationDegrees {return false}
+    if lhs.isBlank != rhs.isBlank {return false}
+    if lhs._findings != rhs._findings {return false}
+    if lhs._notes != rhs._notes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_NotesMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".NotesMessage"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}damage\0\u{3}unread_ink\0\u{1}unread\0\u{2}\u{5}care\0\u{3}text_origin\0\u{1}member\0\u{1}remark\0\u{4}\u{9}second_reading\0\u{1}doubt\0\u{3}other_readings\0")
+
   fileprivate class _StorageClass {
-    var _text: String = String()
-    var _confidence: Float? = nil
-    var _wordCount: UInt32 = 0
-    var _width: UInt32 = 0
-    var _height: UInt32 = 0
-    var _dpi: UInt32 = 0
-    var _rotationDegrees: UInt32 = 0
-    var _isBlank: Bool = false
-    var _findings: Ocr_V1_FindingsMessage? = nil
-    var _notes: Ocr_V1_NotesMessage? = nil
+    var _damage: String = String()
+    var _unreadInk: Bool = false
+    var _unread: Bool = false
+    var _care: Ocr_V1_CareMessage? = nil
+    var _textOrigin: String = String()
+    var _member: String = String()
+    var _remark: String = String()
+    var _secondReading: Ocr_V1_SecondReadingMessage? = nil
+    var _otherReadings: [Ocr_V1_SecondReadingMessage] = []
+    var _doubt: Ocr_V1_DoubtMessage? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -528,16 +616,16 @@ nonisolated extension Ocr_V1_PageMessage: SwiftProtobuf.Message, SwiftProtobuf._
     private init() {}
 
     init(copying source: _StorageClass) {
-      _text = source._text
-      _confidence = source._confidence
-      _wordCount = source._wordCount
-      _width = source._width
-      _height = source._height
-      _dpi = source._dpi
-      _rotationDegrees = source._rotationDegrees
-      _isBlank = source._isBlank
-      _findings = source._findings
-      _notes = source._notes
+      _damage = source._damage
+      _unreadInk = source._unreadInk
+      _unread = source._unread
+      _care = source._care
+      _textOrigin = source._textOrigin
+      _member = source._member
+      _remark = source._remark
+      _secondReading = source._secondReading
+      _otherReadings = source._otherReadings
+      _doubt = source._doubt
     }
   }
 
@@ -556,16 +644,16 @@ nonisolated extension Ocr_V1_PageMessage: SwiftProtobuf.Message, SwiftProtobuf._
         // allocates stack space for every case branch when no optimizations are
         // enabled. https://github.com/apple/swift-protobuf/issues/1034
         switch fieldNumber {
-        case 1: try { try decoder.decodeSingularStringField(value: &_storage._text) }()
-        case 2: try { try decoder.decodeSingularFloatField(value: &_storage._confidence) }()
-        case 3: try { try decoder.decodeSingularUInt32Field(value: &_storage._wordCount) }()
-        case 4: try { try decoder.decodeSingularUInt32Field(value: &_storage._width) }()
-        case 5: try { try decoder.decodeSingularUInt32Field(value: &_storage._height) }()
-        case 6: try { try decoder.decodeSingularUInt32Field(value: &_storage._dpi) }()
-        case 7: try { try decoder.decodeSingularUInt32Field(value: &_storage._rotationDegrees) }()
-        case 8: try { try decoder.decodeSingularBoolField(value: &_storage._isBlank) }()
-        case 9: try { try decoder.decodeSingularMessageField(value: &_storage._findings) }()
-        case 10: try { try decoder.decodeSingularMessageField(value: &_storage._notes) }()
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._damage) }()
+        case 2: try { try decoder.decodeSingularBoolField(value: &_storage._unreadInk) }()
+        case 3: try { try decoder.decodeSingularBoolField(value: &_storage._unread) }()
+        case 8: try { try decoder.decodeSingularMessageField(value: &_storage._care) }()
+        case 9: try { try decoder.decodeSingularStringField(value: &_storage._textOrigin) }()
+        case 10: try { try decoder.decodeSingularStringField(value: &_storage._member) }()
+        case 11: try { try decoder.decodeSingularStringField(value: &_storage._remark) }()
+        case 20: try { try decoder.decodeSingularMessageField(value: &_storage._secondReading) }()
+        case 21: try { try decoder.decodeSingularMessageField(value: &_storage._doubt) }()
+        case 22: try { try decoder.decodeRepeatedMessageField(value: &_storage._otherReadings) }()
         default: break
         }
       }
@@ -578,123 +666,59 @@ nonisolated extension Ocr_V1_PageMessage: SwiftProtobuf.Message, SwiftProtobuf._
       // allocates stack space for every if/case branch local when no optimizations
       // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
       // https://github.com/apple/swift-protobuf/issues/1182
-      if !_storage._text.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._text, fieldNumber: 1)
+      if !_storage._damage.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._damage, fieldNumber: 1)
       }
-      try { if let v = _storage._confidence {
-        try visitor.visitSingularFloatField(value: v, fieldNumber: 2)
+      if _storage._unreadInk != false {
+        try visitor.visitSingularBoolField(value: _storage._unreadInk, fieldNumber: 2)
+      }
+      if _storage._unread != false {
+        try visitor.visitSingularBoolField(value: _storage._unread, fieldNumber: 3)
+      }
+      try { if let v = _storage._care {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
       } }()
-      if _storage._wordCount != 0 {
-        try visitor.visitSingularUInt32Field(value: _storage._wordCount, fieldNumber: 3)
+      if !_storage._textOrigin.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._textOrigin, fieldNumber: 9)
       }
-      if _storage._width != 0 {
-        try visitor.visitSingularUInt32Field(value: _storage._width, fieldNumber: 4)
+      if !_storage._member.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._member, fieldNumber: 10)
       }
-      if _storage._height != 0 {
-        try visitor.visitSingularUInt32Field(value: _storage._height, fieldNumber: 5)
+      if !_storage._remark.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._remark, fieldNumber: 11)
       }
-      if _storage._dpi != 0 {
-        try visitor.visitSingularUInt32Field(value: _storage._dpi, fieldNumber: 6)
-      }
-      if _storage._rotationDegrees != 0 {
-        try visitor.visitSingularUInt32Field(value: _storage._rotationDegrees, fieldNumber: 7)
-      }
-      if _storage._isBlank != false {
-        try visitor.visitSingularBoolField(value: _storage._isBlank, fieldNumber: 8)
-      }
-      try { if let v = _storage._findings {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+      try { if let v = _storage._secondReading {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
       } }()
-      try { if let v = _storage._notes {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+      try { if let v = _storage._doubt {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 21)
       } }()
-    }
-    try unknownFields.traverse(visitor: &visitor)
-  }
-
-  package static func ==(lhs: Ocr_V1_PageMessage, rhs: Ocr_V1_PageMessage) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._text != rhs_storage._text {return false}
-        if _storage._confidence != rhs_storage._confidence {return false}
-        if _storage._wordCount != rhs_storage._wordCount {return false}
-        if _storage._width != rhs_storage._width {return false}
-        if _storage._height != rhs_storage._height {return false}
-        if _storage._dpi != rhs_storage._dpi {return false}
-        if _storage._rotationDegrees != rhs_storage._rotationDegrees {return false}
-        if _storage._isBlank != rhs_storage._isBlank {return false}
-        if _storage._findings != rhs_storage._findings {return false}
-        if _storage._notes != rhs_storage._notes {return false}
-        return true
+      if !_storage._otherReadings.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._otherReadings, fieldNumber: 22)
       }
-      if !storagesAreEqual {return false}
-    }
-    if lhs.unknownFields != rhs.unknownFields {return false}
-    return true
-  }
-}
-
-nonisolated extension Ocr_V1_NotesMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".NotesMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}damage\0\u{3}unread_ink\0\u{1}unread\0\u{2}\u{5}care\0\u{4}\u{c}second_reading\0\u{1}doubt\0\u{3}other_readings\0")
-
-  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.damage) }()
-      case 2: try { try decoder.decodeSingularBoolField(value: &self.unreadInk) }()
-      case 3: try { try decoder.decodeSingularBoolField(value: &self.unread) }()
-      case 8: try { try decoder.decodeSingularMessageField(value: &self._care) }()
-      case 20: try { try decoder.decodeSingularMessageField(value: &self._secondReading) }()
-      case 21: try { try decoder.decodeSingularMessageField(value: &self._doubt) }()
-      case 22: try { try decoder.decodeRepeatedMessageField(value: &self.otherReadings) }()
-      default: break
-      }
-    }
-  }
-
-  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.damage.isEmpty {
-      try visitor.visitSingularStringField(value: self.damage, fieldNumber: 1)
-    }
-    if self.unreadInk != false {
-      try visitor.visitSingularBoolField(value: self.unreadInk, fieldNumber: 2)
-    }
-    if self.unread != false {
-      try visitor.visitSingularBoolField(value: self.unread, fieldNumber: 3)
-    }
-    try { if let v = self._care {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
-    } }()
-    try { if let v = self._secondReading {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
-    } }()
-    try { if let v = self._doubt {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 21)
-    } }()
-    if !self.otherReadings.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.otherReadings, fieldNumber: 22)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_NotesMessage, rhs: Ocr_V1_NotesMessage) -> Bool {
-    if lhs.damage != rhs.damage {return false}
-    if lhs.unreadInk != rhs.unreadInk {return false}
-    if lhs.unread != rhs.unread {return false}
-    if lhs._care != rhs._care {return false}
-    if lhs._secondReading != rhs._secondReading {return false}
-    if lhs.otherReadings != rhs.otherReadings {return false}
-    if lhs._doubt != rhs._doubt {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._damage != rhs_storage._damage {return false}
+        if _storage._unreadInk != rhs_storage._unreadInk {return false}
+        if _storage._unread != rhs_storage._unread {return false}
+        if _storage._care != rhs_storage._care {return false}
+        if _storage._textOrigin != rhs_storage._textOrigin {return false}
+        if _storage._member != rhs_storage._member {return false}
+        if _storage._remark != rhs_storage._remark {return false}
+        if _storage._secondReading != rhs_storage._secondReading {return false}
+        if _storage._otherReadings != rhs_storage._otherReadings {return false}
+        if _storage._doubt != rhs_storage._doubt {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

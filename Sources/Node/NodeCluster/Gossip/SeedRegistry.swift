@@ -50,7 +50,7 @@ struct BucketRegistry: SeedRegistry {
     let folder: S3Location
 
     private func location(_ name: String) -> S3Location {
-        S3Location(bucket: folder.bucket, key: folder.key + Array(name.utf8))
+        folder.with(key: folder.key + Array(name.utf8))
     }
 
     func list(prefix: String) async throws -> [RegistryFile] {

@@ -55,6 +55,8 @@ package struct ReuseFigures: Hashable, Sendable {
 
 /// `@unchecked Sendable`: everything mutable is touched only between `lock` and `unlock` of `condition`.
 package final class ResultReuse: @unchecked Sendable {
+    private let digests = DigestCache()
+
     /// What a slot does with a job that it has taken up.
     package enum Answer: Hashable, Sendable {
         case recognise
@@ -115,7 +117,7 @@ package final class ResultReuse: @unchecked Sendable {
     func prepare(_ assignment: Assignment, _ source: ResolvedSource, cancellation: SourceCancellation) {
         let specification = assignment.specification
         guard isExpected(assignment), let models = surroundings.models(specification.language, assignment.profile),
-            let digest = source.digest(of: specification.source)
+            let digest = source.digest(of: specification.source, cache: digests)
         else { return }
         let content = ContentKeys.key(
             sourceSHA256: digest.bytes, pages: specification.pages, language: specification.language,

@@ -15,6 +15,7 @@ extension JobSpecification {
                 ? SourceFingerprint(
                     byteCount: job.byteCount, modifiedNanoseconds: job.modifiedNanoseconds,
                     tag: job.hasTag ? Array(job.tag) : nil) : nil,
-            origin: job.hasOriginID ? Bits128(hex: job.originID).map(NodeID.init) : nil)
+            origin: job.hasOriginID ? Bits128(hex: job.originID).map(NodeID.init) : nil,
+            signedURL: SignedURL(stored: job.signedURL))
     }
 }

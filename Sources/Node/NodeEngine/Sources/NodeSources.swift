@@ -48,6 +48,7 @@ package struct NodeSources: Sendable {
             node: node, maximumBytes: options.workers.limits.bytes, spool: spool, peers: peers,
             remotes: StoreSources(stores: options.stores), neighbourhood: neighbourhood)
         resolver.confinedRemotes = StoreSources(stores: options.stores, isConfined: true)
+        resolver.overflowFolder = options.dataDirectory
         self.resolver = resolver
         let parts = ReuseParts(
             node: node, layout: layout, loop: loop, cluster: cluster, reader: reader, peers: peers, logger: logger)

@@ -26,6 +26,9 @@ package struct Uploads: Sendable {
     let loop: StepLoop
     let layout: ShardLayout
 
+    /// Begins the names of the files that come by `POST /v1/jobs`.
+    package static let folder: String = "/uploads/"
+
     /// Replicas without which an upload is not acknowledged, if the cluster has as many nodes.
     private static let requiredReplicas: Int = 2
 
@@ -63,11 +66,19 @@ package struct Uploads: Sendable {
     func need(_ key: JobKey, _ fingerprint: SourceFingerprint?) throws -> Spool.Need {
         do {
             guard let job = try job(key), job.specification.fingerprint == fingerprint else { return .stale }
-            guard job.outcome == .done, spool.isCrowded else { return .pending }
+            guard job.outcome == .done, spool.isCrowded, try !isOriginal(job) else { return .pending }
             return try hasPart(of: job) { $0 != .done } ? .pending : .ended
         } catch is Unanswered {
             return .unknown
         }
+    }
+
+    /// Whether a searchable PDF is still to be made of the upload: by a node for a sink, or for a caller who has no copy here.
+    private func isOriginal(_ job: Job) throws -> Bool {
+        guard let batch = try reader.batches().first(where: { $0.id == job.specification.batch }),
+            batch.profile.outputs.contains(.pdfLayer)
+        else { return false }
+        return batch.sink != nil || job.specification.source.bytes.starts(with: Self.folder.utf8)
     }
 
     /// The job of a copy, if some page of its file is pending. Throws `Unanswered`.

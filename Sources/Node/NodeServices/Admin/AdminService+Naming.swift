@@ -25,7 +25,7 @@ extension AdminService {
         guard !header.sources.isEmpty else {
             return ("\(date)-\(String(UInt32.random(in: 0...0xFF_FFFF) | 0x100_0000, radix: 16).dropFirst())", nil)
         }
-        let sources = header.sources.map { SourceReference(bytes: Array($0)) }
+        let sources = header.sources.map { SourceReference(bytes: Array($0)).withoutSecrets }
         let origin = facts.id.bits.bytes
         let key = await own.reads.run {
             SubmissionKeys.text(

@@ -58,8 +58,12 @@ package struct RedoWish: Hashable, Sendable {
             language?.replacing("/", with: "-"), others.removeValue(forKey: "reader"), isTurned ? "turned" : nil,
         ]
         let parts: [String] = Profile.options.compactMap { option in
-            others[option.name].map {
-                option.kind == .flag ? ($0 == "true" ? "" : "no-") + option.flag : option.flag + $0
+            others[option.name].map { value in
+                switch option.kind {
+                case .flag: (value == "true" ? "" : "no-") + option.flag
+                case .assignments, .lines: option.flag + String(InventoryHash.of(Array(value.utf8)) >> 32, radix: 16)
+                case .integer, .choice, .list, .text: option.flag + value
+                }
             }
         }
         return (named.compactMap(\.self).filter { !$0.isEmpty } + parts).joined(separator: "-")

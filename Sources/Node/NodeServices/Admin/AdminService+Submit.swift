@@ -159,7 +159,7 @@ extension AdminService {
         if let complaint = own.languages.complaint(about: profile) {
             throw OperationError.refused("model-not-installed", complaint.message, hint: complaint.hint)
         }
-        try await requireReleases(for: profile, isFromRemoteCaller: header.isFromRemoteCaller)
+        try requireVariables(of: profile)
         let wanted = header.language.isEmpty ? existing?.language ?? facts.defaultLanguage : header.language
         var language = wanted
         for text in [wanted] + header.ruleLanguages {
@@ -169,6 +169,7 @@ extension AdminService {
             }
             if text == wanted { language = reading.specification }
         }
+        try await requireReleases(for: profile, language: language, isFromRemoteCaller: header.isFromRemoteCaller)
         let name = naming.name
         // Of a batch that is there its node may be away now.
         if let reader = profile.reader, existing?.profile.reader != reader {
@@ -222,8 +223,15 @@ extension AdminService {
         var readings: [String: (specification: String, complaint: String?)] = [:]
         // Not asked of self for each entry, which would copy all of it.
         let origin: NodeID = header.isFromRemoteCaller ? .remoteCaller : facts.id
+        var olderNode: String??
         for entry in entries {
-            let source = SourceReference(bytes: Array(entry.source))
+            let given = SourceReference(bytes: Array(entry.source))
+            var source: SourceReference = given.withoutSecrets
+            if source != given || given.remoteScheme == .gs, olderNode == nil {
+                olderNode = .some(await firstReleaseMember())
+            }
+            // Release 0.1 fetches a job from its name.
+            if case .some(.some) = olderNode { source = given }
             let written = entry.hasLanguage && !entry.language.isEmpty ? entry.language : batch.language
             let priority = min(
                 max(Int(entry.hasPriority ? entry.priority : header.priority), Limits.priorityRange.lowerBound),
@@ -247,18 +255,23 @@ extension AdminService {
                 reject(Failure(code ?? .sourceUnreadable, entry.failure.detail))
                 continue
             }
-            guard source.isPath || source.remoteScheme != nil, source.bytes.count <= Limits.sourceByteCount,
-                !source.bytes.contains(0)
+            guard source.isPath || source.remoteScheme != nil, given.bytes.count <= Limits.sourceByteCount,
+                !given.bytes.contains(0)
             else {
                 reject(
                     Failure(
                         .sourceMissing,
-                        "not an absolute path or an s3://, http:// or https:// URL of at most "
+                        "not an absolute path or an s3://, gs://, http:// or https:// URL of at most "
                             + "\(Limits.sourceByteCount) bytes"))
                 continue
             }
+            if source.remoteScheme == .gs, case .some(let name?) = olderNode {
+                reject(Failure(.sourceUnreadable, "node \(name) runs release 0.1, which cannot read gs://"))
+                continue
+            }
             if readings[written] == nil {
-                let (specification, complaint) = try await read(language: written, models: batch.profile.models)
+                let wanted: String = LanguageWords.isUndetermined(written) ? batch.language : written
+                let (specification, complaint) = try await read(language: wanted, models: batch.profile.models)
                 readings[written] = (specification, complaint.map { "\($0.message); \($0.hint)" })
             }
             let language = readings[written]?.specification ?? written
@@ -276,8 +289,9 @@ extension AdminService {
                     key: JobKeys.key(batch: batch.id, source: source, pages: .all),
                     specification: JobSpecification(
                         batch: batch.id, source: source, language: language, priority: priority,
-                        fingerprint: fingerprint, origin: origin)))
+                        fingerprint: fingerprint, origin: origin, signedURL: source == given ? nil : SignedURL(given))))
         }
+        if !header.dryRun { try await renewParts(of: submissions) }
         if !header.dryRun, batch.sink != nil { try await openSink(of: batch.id) }
         let adopted = try await adopt(submissions, of: batch, isDryRun: header.dryRun)
         submissions = adopted.entries

@@ -5,6 +5,7 @@
 import ClusterModel
 import Coordination
 import GRPCCore
+import ImageSources
 import Ledger
 import NodeCluster
 import NodeEngine
@@ -18,6 +19,7 @@ package struct AdminService: Ocr_V1_Admin.SimpleServiceProtocol {
     package let drainControl: DrainControl
     package let stores: RemoteStores
     let sinkIndexes: SinkIndexes
+    let resolver: SourceResolver
     package let sinkKeeper = SinkKeeper()
     /// Whether a fallback engine takes pages of a language.
     package let mayRead: @Sendable (_ language: String, _ reader: String) -> Bool
@@ -25,12 +27,13 @@ package struct AdminService: Ocr_V1_Admin.SimpleServiceProtocol {
 
     package init(
         questions: ClusterQuestions, drainControl: DrainControl, stores: RemoteStores, sinkIndexes: SinkIndexes,
-        mayRead: @escaping @Sendable (_ language: String, _ reader: String) -> Bool
+        resolver: SourceResolver, mayRead: @escaping @Sendable (_ language: String, _ reader: String) -> Bool
     ) {
         self.questions = questions
         self.drainControl = drainControl
         self.stores = stores
         self.sinkIndexes = sinkIndexes
+        self.resolver = resolver
         self.mayRead = mayRead
     }
 

@@ -155,6 +155,7 @@ extension NodeAnswers {
             var detail = Ocr_V1_JobDetail()
             detail.line = Self.line(places.explaining(record))
             detail.shard = UInt64(facts.layout.shard(of: record.key).rawValue)
+            if let signed = record.specification.signedURL { detail.signedURL = Data(signed.stored) }
             if let fingerprint = record.specification.fingerprint {
                 detail.byteCount = fingerprint.byteCount
                 detail.modifiedNanoseconds = fingerprint.modifiedNanoseconds

@@ -2,6 +2,7 @@
 
 import ClusterModel
 import Glibc
+import ImageSources
 import Results
 import SystemPackage
 import SystemSupport
@@ -76,16 +77,62 @@ struct SinkFolder: SinkStorage {
         }
     }
 
+    private static func requireLabel(in folder: String) throws(SinkError) {
+        guard access(folder + "/" + SinkLabel.name, F_OK) == 0 else {
+            throw SinkError(
+                "\(folder)/\(SinkLabel.name) is not visible on this node",
+                hint: "a folder sink must be shared by all nodes: mount it here")
+        }
+    }
+
     func write(_ name: String, _ bytes: [UInt8]) async throws(SinkError) {
         let folder = path
         try await queue.run { () throws(SinkError) in
-            guard access(folder + "/" + SinkLabel.name, F_OK) == 0 else {
-                throw SinkError(
-                    "\(folder)/\(SinkLabel.name) is not visible on this node",
-                    hint: "a folder sink must be shared by all nodes: mount it here")
-            }
+            try Self.requireLabel(in: folder)
             try Self.write(folder, name, bytes)
         }
+    }
+
+    func write(_ components: [[UInt8]], from file: OpenFile) async throws(SinkError) {
+        let root: String = path
+        // A queue of its own: a large file must not hold up the segments.
+        try await BlockingQueue("sink-file").run { () throws(SinkError) in
+            try Self.requireLabel(in: root)
+            try Self.trying("\(root) cannot be written") { () throws(Errno) in
+                var folder: [UInt8] = Array(root.utf8)
+                for name in components.dropLast() {
+                    let parent: [UInt8] = folder
+                    folder += [UInt8(ascii: "/")] + name
+                    if CPath.with(folder, { mkdir($0, 0o777) }) == 0 {
+                        try Self.withFolder(folder) { Self.adoptMode(of: root, $0.rawValue, 0o777) }
+                        try Self.withFolder(parent) { opened throws(Errno) in try opened.synchronise() }
+                    } else if errno != EEXIST {
+                        throw .latest
+                    }
+                }
+                let temporary: String = "/.\(String(UInt64.random(in: 0 ... .max), radix: 16)).partial"
+                let target = try AtomicFile(
+                    folder + [UInt8(ascii: "/")] + (components.last ?? []), temporary: folder + temporary.utf8,
+                    permissions: 0o666)
+                do throws(Errno) {
+                    Self.adoptMode(of: root, target.descriptor.rawValue, 0o666)
+                    try FileDescriptor(rawValue: file.descriptor).readPieces(failure: { $0 }) { piece throws(Errno) in
+                        try target.descriptor.write(all: piece)
+                    }
+                    try target.commit()
+                } catch {
+                    target.abandon()
+                    throw error
+                }
+                try Self.withFolder(folder) { opened throws(Errno) in try opened.synchronise() }
+            }
+        }
+    }
+
+    private static func withFolder(_ path: [UInt8], _ body: (FileDescriptor) throws(Errno) -> Void) throws(Errno) {
+        let folder = try FileDescriptor.open(bytes: path, options: .directory)
+        defer { folder.release() }
+        try body(folder)
     }
 
     private static func write(_ folder: String, _ name: String, _ bytes: [UInt8]) throws(SinkError) {

@@ -1,7 +1,10 @@
 // A sink in an object store.
 
 import ClusterModel
+import ImageSources
 import ObjectStorage
+import SystemPackage
+import SystemSupport
 
 /// A prefix; its files are the objects whose keys continue it with a slash and a name.
 struct SinkPrefix: SinkStorage {
@@ -14,7 +17,7 @@ struct SinkPrefix: SinkStorage {
 
     private func place(_ name: String) -> S3Location {
         let slash = location.key.isEmpty ? [] : [UInt8(ascii: "/")]
-        return S3Location(bucket: location.bucket, key: location.key + slash + Array(name.utf8))
+        return location.with(key: location.key + slash + Array(name.utf8))
     }
 
     func child(_ name: String) throws(SinkError) -> any SinkStorage {
@@ -48,13 +51,22 @@ struct SinkPrefix: SinkStorage {
 
     func names(_ body: ([String]) async throws -> Void) async throws {
         let base = place("")
-        var pages = S3Listing(s3, base).makeAsyncIterator()
+        var token: String?
+        var after: [UInt8]?
         while true {
-            let page: ListedPage?
-            do throws(StoreError) { page = try await pages.next() } catch { throw SinkError(error.text) }
-            guard let page else { return }
+            let page: ListedPage
+            do throws(StoreError) { page = try await s3.page(base, token: token, startAfter: after) } catch {
+                throw SinkError(error.text)
+            }
             let names = page.objects.map { $0.key.dropFirst(base.key.count) }
             try await body(names.filter { !$0.contains(UInt8(ascii: "/")) }.map { String(decoding: $0, as: UTF8.self) })
+            guard let next = page.continuationToken else { return }
+            guard next != token else { throw SinkError("the listing of \(text) repeats itself") }
+            (token, after) = (next, nil)
+            // A folder of PDFs may have millions, and is skipped: "0" follows "/".
+            if let last = names.last, let slash = last.firstIndex(of: UInt8(ascii: "/")) {
+                (token, after) = (nil, base.key + last[..<slash] + [UInt8(ascii: "0")])
+            }
         }
     }
 
@@ -83,6 +95,24 @@ struct SinkPrefix: SinkStorage {
 
     func write(_ name: String, _ bytes: [UInt8]) async throws(SinkError) {
         do throws(StoreError) { try await s3.put(place(name), bytes) } catch { throw SinkError(error.text) }
+    }
+
+    func write(_ components: [[UInt8]], from file: OpenFile) async throws(SinkError) {
+        let key: [UInt8] = place("").key + components.joined(separator: [UInt8(ascii: "/")])
+        let object = GrowingObject(s3, location.with(key: key))
+        let (disk, size) = (BlockingQueue("sink-file"), object.partByteCount)
+        do {
+            while true {
+                let piece: [UInt8] = try await disk.run {
+                    try FileDescriptor(rawValue: file.descriptor).read(upTo: size)
+                }
+                guard piece.count == size else { return try await object.finish(piece) }
+                try await object.append(piece)
+            }
+        } catch {
+            try? await object.abandon()
+            throw SinkError("\(error)")
+        }
     }
 
     func begin(_ label: [UInt8], name: String) async throws(SinkError) { try await write(name, label) }

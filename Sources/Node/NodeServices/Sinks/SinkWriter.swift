@@ -65,6 +65,8 @@ package final class SinkWriter: Service {
     private static let patience = Duration.seconds(300)
     /// Records of which the core is told at once: it rewrites the result of each in one transaction.
     private static let toldCount = 256
+    /// Jobs of one segment whose PDFs are made. All of them are made again if the segment cannot be written.
+    private static let documentCount: Int = 1_000
     /// Batches of which it is remembered how writing them went.
     private static let rememberedCount = 1_000
     /// Between two segments of a batch while the node drains.
@@ -79,6 +81,7 @@ package final class SinkWriter: Service {
     private let reader: LedgerReader
     private let stores: RemoteStores
     private let departure: Departure
+    private let documents: SinkDocuments
     private let nodeName: @Sendable (NodeID) -> String
     private let logger: Logger
     private let session: String
@@ -87,13 +90,14 @@ package final class SinkWriter: Service {
 
     package init(
         facts: NodeFacts, loop: StepLoop, reader: LedgerReader, stores: RemoteStores, departure: Departure,
-        logger: Logger, nodeName: @escaping @Sendable (NodeID) -> String
+        documents: SinkDocuments, logger: Logger, nodeName: @escaping @Sendable (NodeID) -> String
     ) {
         self.facts = facts
         self.loop = loop
         self.reader = reader
         self.stores = stores
         self.departure = departure
+        self.documents = documents
         self.logger = logger
         self.nodeName = nodeName
         var random = SystemRandomNumberGenerator()
@@ -230,15 +234,19 @@ package final class SinkWriter: Service {
             var afterSequence: Int64 = 0
             while !Task.isCancelled {
                 let after = afterSequence
-                let segment = try await queue.run { [self] in try makeSegment(batch.id, shards, afterSequence: after) }
+                let segment = try await queue.run { [self] in try makeSegment(batch, shards, afterSequence: after) }
                 guard let last = segment.lastSequence else { break }
                 afterSequence = last
-                if !segment.bytes.isEmpty {
+                let held: [JobKey: String] = try await documents.write(segment.layered, to: place)
+                if let problem = held.values.min() { trouble = problem }
+                let stamps: [RecordStamp] = segment.stamps.filter { held[$0.key] == nil }
+                // The same lines would be written again at each try.
+                if !segment.bytes.isEmpty, !stamps.isEmpty {
                     let name = nextName()
                     try await place.write(SegmentSummary.name(ofSegment: name), segment.summary)
                     try await place.write(name, segment.bytes)
                 }
-                try await tell(segment.stamps)
+                try await tell(stamps)
                 if let damage = segment.damage { trouble = damage }
             }
         } catch {
@@ -262,6 +270,8 @@ package final class SinkWriter: Service {
         var bytes: [UInt8] = []
         var summary: [UInt8] = []
         var stamps: [RecordStamp] = []
+        /// The jobs whose PDFs are to be made.
+        var layered: [SinkDocuments.Job] = []
         /// Nil when there was nothing left.
         var lastSequence: Int64?
         /// A result that cannot be read: it stays where it is.
@@ -269,13 +279,14 @@ package final class SinkWriter: Service {
     }
 
     /// Reads the next unsunk records, until there are enough for a segment. Blocks.
-    private func makeSegment(_ batch: BatchID, _ shards: ShardSet, afterSequence: Int64) throws -> Segment {
+    private func makeSegment(_ batch: Batch, _ shards: ShardSet, afterSequence: Int64) throws -> Segment {
         var segment = Segment()
         let writer = try SegmentWriter()
         var summary = SegmentSummary()
-        while writer.byteCount < Limits.segmentByteCount, !summary.isFull {
+        let hasLayers: Bool = batch.profile.outputs.contains(.pdfLayer)
+        while writer.byteCount < Limits.segmentByteCount, !summary.isFull, segment.layered.count < Self.documentCount {
             let page = try reader.unsunk(
-                batch, shards: shards, afterSequence: segment.lastSequence ?? afterSequence,
+                batch.id, shards: shards, afterSequence: segment.lastSequence ?? afterSequence,
                 limit: Limits.segmentReadCount, byteLimit: Limits.segmentReadByteCount)
             guard let last = page.last else { break }
             segment.lastSequence = last.sequence
@@ -298,6 +309,9 @@ package final class SinkWriter: Service {
                         SunkJob(
                             kind: result?.isWhole ?? true ? .whole : .readings, record: entry.record,
                             remainder: entry.result.flatMap(ResultCodec.remainder)))
+                }
+                if hasLayers, result?.isWhole ?? true {
+                    segment.layered.append(SinkDocuments.Job(entry.record, result))
                 }
                 segment.stamps.append(entry.record.stamp)
             }

@@ -30,6 +30,7 @@ actor PrefixListing {
 
     private let prefixes: [SourceReference]
     private let ruleTexts: [[UInt8]]
+    private let filter: SourceFilter
     private let surroundings: Surroundings
     private var cursor: Ocr_V1_SubmissionCursor
     private var errors: [Int: String] = [:]
@@ -40,6 +41,7 @@ actor PrefixListing {
     init(_ recipe: Ocr_V1_SubmitRecipe, from cursor: Ocr_V1_SubmissionCursor, _ surroundings: Surroundings) {
         prefixes = recipe.named
         ruleTexts = recipe.languageRules.map { Array($0) }
+        filter = recipe.filter
         self.surroundings = surroundings
         var cursor = cursor
         if cursor.lanes.count != Self.laneCount {
@@ -98,9 +100,10 @@ actor PrefixListing {
             try Task.checkCancellation()
             async let next = Self.page(after: page, from: lister)
             let items = page.objects.compactMap { object in
-                let source = S3Location(bucket: location.bucket, key: object.key).source
+                let source = location.with(key: object.key).source
                 return SourceFeed.item(
-                    for: RemoteObject(source: source, fingerprint: object.fingerprint), below: prefix, rules: rules)
+                    for: RemoteObject(source: source, fingerprint: object.fingerprint), below: prefix, rules: rules,
+                    filter: filter)
             }
             try await take(items)
             if let last = page.objects.last { cursor.lanes[lane].lastKey = Data(last.key) }

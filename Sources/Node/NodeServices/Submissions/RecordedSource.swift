@@ -82,10 +82,11 @@ struct RecordedSource: Sendable {
         send: ([LostJobs.Candidate]) -> Bool
     ) throws(SubmissionError) {
         guard let recipe else { return }
-        let feed = try SourceFeed(
+        var feed = try SourceFeed(
             sources: recipe.sources.map { Array($0) }, manifest: recipe.hasManifest ? Array(recipe.manifest) : nil,
             isNullSeparated: false, rules: try LanguageRules(recipe.languageRules.map { Array($0) }), remotes: remotes,
             base: Array("/".utf8))
+        feed.filter = recipe.filter
         // The rows of a manifest that was edited since may be new, however old their files are.
         let edited = feed.manifest.flatMap {
             SourceFeed.isRemote($0) ? nil : FolderFacts.statusChangeNanoseconds(of: $0)
@@ -112,14 +113,14 @@ struct RecordedSource: Sendable {
         switch item {
         case .skipped, .note: return nil
         case .failed(let name, let failure):
-            let key = JobKeys.key(batch: batch, source: RejectedInput.source(for: name), pages: .all)
+            let key = JobKeys.key(batch: batch, source: RejectedInput.source(for: name.withoutSecrets), pages: .all)
             guard shards.contains(key) else { return nil }
             var entry = Ocr_V1_SubmitEntry(name, RejectedInput.failure(failure, of: id))
             entry.language = recipe.language
             // This node may fail to read what the client could.
             return LostJobs.Candidate(key: key, entry: entry, time: horizon == nil ? 0 : .max, isLikely: false)
         case .entry(let found):
-            let key = JobKeys.key(batch: batch, source: found.source, pages: .all)
+            let key = JobKeys.key(batch: batch, source: found.source.withoutSecrets, pages: .all)
             guard shards.contains(key) else { return nil }
             let path = found.source.bytes
             if isWatch, found.source.isPath, let root = recipe.sources.first,

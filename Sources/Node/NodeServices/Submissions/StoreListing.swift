@@ -43,8 +43,9 @@ package struct StoreListing: RemoteListing {
             guard let page else { continue }
             running.append((index, pages))
             for object in page.objects {
-                let source = S3Location(bucket: locations[index].bucket, key: object.key).source
-                guard body(RemoteObject(source: source, fingerprint: object.fingerprint), index) else { return }
+                let source = locations[index].with(key: object.key).source
+                let found = RemoteObject(source: source, fingerprint: object.fingerprint, isArchived: object.isArchived)
+                guard body(found, index) else { return }
             }
         }
     }

@@ -13,7 +13,7 @@ extension Ocr_V1_SubmitHeader {
     ///
     /// - Parameter namesLocalFiles: its paths are files of this node, and were checked. Otherwise they name uploads.
     package mutating func confine(namesLocalFiles: Bool = false) {
-        let prefixes: [Data] = recipe.sources.filter { SourceReference(bytes: Array($0)).remoteScheme == .s3 }
+        let prefixes: [Data] = recipe.sources.filter { SourceReference(bytes: Array($0)).isInBucket }
         var confined = Ocr_V1_SubmitRecipe()
         confined.sources = prefixes
         confined.languageRules = recipe.languageRules

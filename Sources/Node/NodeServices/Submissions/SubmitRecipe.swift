@@ -52,11 +52,14 @@ extension Ocr_V1_SubmitRecipe {
     /// The local paths whose folders `folders` identifies.
     private var samplePaths: [[UInt8]] { named.filter(\.isPath).prefix(Self.folderLimit).map(\.bytes) }
 
+    /// Which of the files that the sources name are wanted.
+    var filter: SourceFilter { SourceFilter(include: include.map { Array($0) }, exclude: exclude.map { Array($0) }) }
+
     var hasPaths: Bool { named.contains(where: \.isPath) }
 
     /// The S3 prefixes, which the cluster can list, and everything else, which the client must send.
     package var split: (prefixes: Ocr_V1_SubmitRecipe?, rest: Ocr_V1_SubmitRecipe?) {
-        func isPrefix(_ source: Data) -> Bool { SourceReference(bytes: Array(source)).remoteScheme == .s3 }
+        func isPrefix(_ source: Data) -> Bool { SourceReference(bytes: Array(source)).isInBucket }
         guard sources.contains(where: isPrefix) else { return (nil, self) }
         var prefixes = self
         prefixes.sources = sources.filter(isPrefix)
@@ -67,10 +70,13 @@ extension Ocr_V1_SubmitRecipe {
         return (prefixes, rest.named.isEmpty && !rest.isList ? nil : rest)
     }
 
-    /// The same for the same inputs in any order. Options are left out: they do not change which jobs there are.
+    /// The same for the same inputs in any order. Recognition options are left out: they do not change which jobs there are.
     /// - Parameter first: the first input of a list.
     package func id(first: Data? = nil) -> UInt64 {
-        let names = named.sorted().map(\.bytes) + (first.map { [[UInt8]($0)] } ?? [])
+        let head: [SourceReference] = first.map { [SourceReference(bytes: Array($0))] } ?? []
+        let names: [[UInt8]] =
+            (named.map(\.withoutSecrets).sorted() + head.map(\.withoutSecrets)).map(\.bytes)
+            + include.map { Array("+".utf8) + $0 } + exclude.map { Array("-".utf8) + $0 }
         return Self.id(names.reduce(live ? 1 : 0) { InventoryHash.of($1, seed: $0) })
     }
 
@@ -105,9 +111,12 @@ extension Ocr_V1_SubmitRecipe {
 
     /// The command that submits the same inputs to `batch` again. The batch supplies its profile and sink.
     package func command(batch: String) -> String {
-        func word(_ bytes: Data) -> String { ShellWord.quoted(SourceReference(bytes: Array(bytes)).text) }
+        func word(_ bytes: Data) -> String {
+            ShellWord.quoted(SourceReference(bytes: Array(bytes)).withoutSecrets.text)
+        }
         var words = ["node submit --batch", ShellWord.quoted(batch), "--language", ShellWord.quoted(language)]
         words += languageRules.flatMap { ["--language-for", word($0)] }
+        words += include.flatMap { ["--include", word($0)] } + exclude.flatMap { ["--exclude", word($0)] }
         if priority != 0 { words.append("--priority \(priority)") }
         if nullSeparated { words.append("--null") }
         if hasManifest { words += ["--manifest", word(manifest)] }
@@ -148,7 +157,7 @@ extension Ocr_V1_SubmitEntry {
     /// An input to record as a failed job.
     package init(_ name: SourceReference, _ failure: Failure) {
         self.init()
-        source = Data(RejectedInput.source(for: name).bytes)
+        source = Data(RejectedInput.source(for: name.withoutSecrets).bytes)
         self.failure.code = failure.code.name
         self.failure.detail = failure.detail
     }

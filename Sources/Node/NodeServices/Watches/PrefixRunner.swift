@@ -43,7 +43,7 @@ struct StorePrefix: PrefixLister {
 
     func object(_ key: [UInt8]) async throws(StoreError) -> ListedObject? {
         // Of the keys that begin so it is the first.
-        try await s3.page(S3Location(bucket: prefix.bucket, key: key), limit: 1).objects.first { $0.key == key }
+        try await s3.page(prefix.with(key: key), limit: 1).objects.first { $0.key == key }
     }
 }
 
@@ -202,7 +202,7 @@ final class PrefixRunner: WatchRunner {
     private func entry(_ object: ListedObject) -> KnownBlocks.Entry? {
         guard isImage(object.key) else { return nil }
         return KnownBlocks.Entry(
-            source: S3Location(bucket: lister.prefix.bucket, key: object.key).source,
+            source: lister.prefix.with(key: object.key).source,
             fingerprint: object.fingerprint)
     }
 

@@ -1,4 +1,5 @@
-// A narrow C interface over poppler: pages of a PDF in memory as grey pixels, with no C++ type or exception in sight.
+// A narrow C interface over poppler and qpdf, with no C++ type or exception in sight: the pixels and the text of a PDF in
+// memory, and PDFs with a text layer.
 //
 // Nothing here opens a file; poppler itself opens fonts, fontconfig's configuration and character maps for reading where a
 // document does not embed them.
@@ -23,6 +24,8 @@ enum pdf_status {
     /// A password is needed to read it.
     PDF_LOCKED = 2,
     PDF_OUT_OF_MEMORY = 3,
+    /// poppler takes less than 2 GiB.
+    PDF_TOO_LARGE = 4,
 };
 
 /// Opens a document of at most 2 GiB; null with `*status` set if it cannot be read.
@@ -35,10 +38,33 @@ int pdf_page_count(const pdf_document *document);
 /// Size of a page as it is shown (crop box, turned), in points; false if there is no such page. `index` counts from 0.
 bool pdf_page_size(pdf_document *document, int index, double *width, double *height);
 
-/// Renders a page at a resolution into 8-bit grey rows, white behind it. `width` and `height` must be those of the page at
-/// that resolution, rounded up. Returns false, with the pixels undefined, if the page cannot be rendered.
-bool pdf_render_grey(
-    pdf_document *document, int index, double dpi, int width, int height, uint8_t *pixels, size_t row_byte_count);
+/// A part of a page, in pixels at a resolution.
+typedef struct pdf_region {
+    double dpi;
+    int left, top, width, height;
+} pdf_region;
+
+/// Renders a part of a page into 8-bit grey rows, white behind it. Returns false, with the pixels undefined, if the page
+/// cannot be rendered.
+bool pdf_render_grey(pdf_document *document, int index, pdf_region region, uint8_t *pixels, size_t row_byte_count);
+/// The same into rows without gaps of pixels 0xRRGGBB00.
+bool pdf_render_colour(pdf_document *document, int index, pdf_region region, uint32_t *pixels);
+
+/// A word that a page has as text, with its box on the page as it is shown, in units from the upper left corner.
+typedef struct pdf_word {
+    /// UTF-8, in the order in which its characters stand.
+    const char *text;
+    double left, top, right, bottom;
+    /// Clockwise, 0...3.
+    int quarter_turns;
+    bool has_space_after;
+} pdf_word;
+
+/// Loads what `pdf_page_words` needs and a sandbox would forbid.
+void pdf_prepare(void);
+
+/// The words of a page in reading order, visible or not, which live until the next call. Returns their number.
+size_t pdf_page_words(pdf_document *document, int index, const pdf_word **words);
 
 /// The first complaint of poppler since the last call of `pdf_open` or `pdf_render_grey` began, "" if there was none.
 void pdf_message(char *buffer, size_t capacity);
@@ -66,6 +92,11 @@ typedef struct pdf_look {
     double missing_share;
     /// Whether there is anything to see that is no image.
     bool has_other;
+    /// Whether it has text that is seen, and text that is not, such as an earlier OCR layer.
+    bool has_visible_text;
+    bool has_hidden_text;
+    /// Segments of its paths and inline images: letters that are drawn have many.
+    int stroke_count;
     /// Whether the page is one image and nothing else to see, whose pixels can be taken as they are once it was turned
     /// clockwise by `quarter_turns`.
     bool is_one_image;
@@ -73,6 +104,8 @@ typedef struct pdf_look {
     /// Of that image, pixels per inch along its rows and its columns.
     double row_dpi;
     double column_dpi;
+    /// Where that image is on the page as it is shown, in shares of its sides from the upper left corner.
+    double image_left, image_top, image_right, image_bottom;
 } pdf_look;
 
 /// Looks at a page, from 0, without drawing it. False where that cannot be told; the user unit is right all the same.
@@ -88,6 +121,74 @@ bool pdf_contents_image(
 const uint8_t *pdf_contents_picture(
     pdf_contents *contents, int page_index, int image_index, size_t pixel_limit, size_t *byte_count, char *words,
     size_t capacity);
+
+/// Whether the document is a portfolio; then `names` gets those of its files, separated by commas.
+bool pdf_contents_is_portfolio(pdf_contents *contents, char *names, size_t capacity);
+
+/// Whether the document has a digital signature, and whether it declares to be PDF/A.
+bool pdf_contents_is_signed(pdf_contents *contents);
+bool pdf_contents_is_archival(pdf_contents *contents);
+
+// MARK: Writing
+
+// A function that returns false leaves the reason for `pdf_writing_error`, and its writer or contents are to be freed.
+
+/// Takes the bytes of a file in order.
+typedef struct pdf_sink {
+    void (*take)(void *context, const uint8_t *bytes, size_t byte_count);
+    void *context;
+} pdf_sink;
+
+/// The side of the square in which a layer's operators see the page as it is shown; y counts downward.
+enum { PDF_LAYER_SIDE = 10000 };
+
+/// What is to be done to a page.
+typedef struct pdf_layer {
+    /// Operators for invisible text in the font /OCRLayer; "" for none.
+    const char *operators;
+    /// Whether text that is not seen is removed.
+    bool replaces_hidden_text;
+    /// Clockwise: by /Rotate, and by turning what is on the page.
+    int quarter_turns;
+    double skew_degrees;
+} pdf_layer;
+
+/// Changes a page, from 0, of the document in memory. `page_count` is what poppler counts: both must mean the same page.
+bool pdf_contents_add_layer(pdf_contents *contents, int index, int page_count, pdf_layer layer);
+
+/// Writes the document with its layers. Its own bytes, which are given again, come first and unchanged, unless it is damaged
+/// or encrypted.
+bool pdf_contents_write(pdf_contents *contents, const uint8_t *bytes, size_t byte_count, pdf_sink sink);
+
+/// A new document. Each page goes to the sink when it is added.
+typedef struct pdf_writer pdf_writer;
+
+/// Null if out of memory. With `is_archival` it becomes PDF/A-2b, unless a page of another PDF is copied into it.
+pdf_writer *pdf_writer_create(pdf_sink sink, bool is_archival);
+void pdf_writer_free(pdf_writer *writer);
+
+/// A page that is one image.
+typedef struct pdf_image {
+    /// In points.
+    double page_width, page_height;
+    /// From the image's unit square to that of the page.
+    double matrix[6];
+    /// The keys of its stream's dictionary; null for an empty page.
+    const char *keys;
+    const uint8_t *bytes;
+    size_t byte_count;
+    /// An ICC profile of so many components in place of its colour space; 0 components for none.
+    const uint8_t *profile;
+    size_t profile_byte_count;
+    int profile_component_count;
+} pdf_image;
+
+bool pdf_writer_add_image(pdf_writer *writer, const pdf_image *image, pdf_layer layer);
+/// Copies a page, from 0, with the layer that was added to it. References to other pages are dropped.
+bool pdf_writer_copy_page(pdf_writer *writer, pdf_contents *contents, int index);
+bool pdf_writer_finish(pdf_writer *writer);
+
+const char *pdf_writing_error(void);
 
 /// "22.12.0".
 const char *pdf_library_version(void);

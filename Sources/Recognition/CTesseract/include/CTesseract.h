@@ -72,6 +72,8 @@ ocr_image *ocr_image_decode(const uint8_t *bytes, size_t byte_count);
 // The stripped page of a TIFF whose directory is at `directory_offset`, as leptonica decodes it. What libtiff says of
 // pixels is among the messages of the decoders.
 ocr_image *ocr_image_decode_tiff(const uint8_t *bytes, size_t byte_count, uint64_t directory_offset);
+// The same for grey or RGB samples whose depth is no power of two, reduced to 8 bits. Null at the first damage.
+ocr_image *ocr_image_decode_tiff_packed(const uint8_t *bytes, size_t byte_count, uint64_t directory_offset);
 // The same by libtiff's RGBA reader, which also knows tiles, separate planes and the old way of JPEG. The orientation tag
 // must be 1. With `has_alpha` the page lies on white. Null at the first damage with `stops_at_damage`.
 ocr_image *ocr_image_decode_tiff_rgba(
@@ -131,6 +133,32 @@ ocr_image *ocr_image_scaled(ocr_image *image, float x, float y);
 // 0xRRGGBB of one pixel of an image of any depth; for tests.
 uint32_t ocr_image_pixel(const ocr_image *image, int x, int y);
 
+// Paints a rectangle in the colour of the paper around it.
+void ocr_image_erase(ocr_image *image, int left, int top, int right, int bottom);
+// An image of 32 bits without pixels set; null if out of memory. A pixel is 0xRRGGBBAA, and rows have no gaps.
+ocr_image *ocr_image_colour(int width, int height, uint32_t **pixels);
+
+// MARK: Formats whose libraries are optional
+
+typedef enum ocr_codec { OCR_CODEC_JPEG_XL, OCR_CODEC_HEIF, OCR_CODEC_DJVU } ocr_codec;
+
+// Loads the library of a codec, once; false if it is not installed. Inside the sandbox nothing can be loaded any more.
+bool ocr_codec_load(ocr_codec codec);
+
+// An opened file of such a format; its bytes belong to the caller and must outlive it.
+typedef struct ocr_coded ocr_coded;
+
+// Null, and a text in `error`, if it cannot be read. The codec must be loaded.
+ocr_coded *ocr_coded_open(ocr_codec codec, const uint8_t *bytes, size_t byte_count, char *error, size_t capacity);
+void ocr_coded_close(ocr_coded *file);
+int ocr_coded_page_count(const ocr_coded *file);
+// Whether it is an animation, of which only the first frame is a page.
+bool ocr_coded_has_more_frames(const ocr_coded *file);
+// The pixels of a page, from 0, without decoding it; false if it is damaged.
+bool ocr_coded_size(ocr_coded *file, int index, int *width, int *height);
+// A page, upright and on white. Null, and a text in `error`, on failure.
+ocr_image *ocr_coded_decode(ocr_coded *file, int index, char *error, size_t capacity);
+
 // MARK: How a page lies
 
 // A small copy of a page in black and white, from which the page's lines are found.
@@ -146,6 +174,13 @@ bool ocr_sketch_skew(const ocr_sketch *sketch, float *degrees, float *confidence
 // the page that the sketch is of and turned likewise: at most `capacity`, each to be freed. Gives their number.
 int ocr_sketch_lines(
     const ocr_sketch *sketch, const ocr_image *image, int quarter_turns, ocr_image **lines, int capacity);
+
+// The column of the page that lies between two facing pages, or between two columns of text; 0 if there is none.
+int ocr_sketch_gutter(const ocr_sketch *sketch);
+// The columns `left` to `right`, without the latter; null if out of memory.
+ocr_image *ocr_image_columns(const ocr_image *image, int left, int right);
+// Two images of one depth side by side, on white and level with each other's middle; null if out of memory.
+ocr_image *ocr_image_side_by_side(const ocr_image *left, const ocr_image *right);
 
 // `image` in grey, halved until its longer side has at most `side` pixels. Null if out of memory.
 ocr_image *ocr_image_reduced(const ocr_image *image, int side);
@@ -196,8 +231,12 @@ typedef struct ocr_engine ocr_engine;
 /// Lets Tesseract open its debug output (/dev/null), which it does at its first message and keeps for good.
 void ocr_open_debug_output(void);
 
-// Loads the models of `languages` ("deu+eng") from `directory`, LSTM only. Null, and a text in `error`, on failure.
-ocr_engine *ocr_engine_create(const char *directory, const char *languages, char *error, size_t capacity);
+// Loads the models of `languages` ("deu+eng") from `directory`, LSTM only. Null, and a text in `error`, on failure. `words`
+// and `patterns` are the contents of the files of --user-words and --user-patterns, or "".
+ocr_engine *ocr_engine_create(
+    const char *directory, const char *languages, const char *words, const char *patterns, char *error, size_t capacity);
+// Whether Tesseract has a variable of this name, and the value is of its type.
+bool ocr_is_variable(const char *name, const char *value);
 void ocr_engine_free(ocr_engine *engine);
 // The page segmentation mode that the models ask for (vertical scripts do); 6 if they do not.
 int ocr_engine_model_mode(const ocr_engine *engine);
@@ -217,19 +256,23 @@ enum {
     OCR_OUTPUT_ALTO = 2,
     OCR_OUTPUT_TSV = 4,
     OCR_OUTPUT_WORDS = 8,
+    OCR_OUTPUT_LAYER = 16,
 };
 
-// A PDF that grows by a page with each recognition. It is written in memory; the only file that is opened is pdf.ttf of the
-// model directory, in whose place Tesseract takes another font where it is missing.
-typedef struct ocr_document ocr_document;
+// An affine map: (u, v) goes to (a u + c v + x, b u + d v + y).
+typedef struct ocr_map {
+    double a, b, c, d, x, y;
+} ocr_map;
 
-// Begins a document of at most `byte_limit` bytes. Null, and a text in `error`, when that fails.
-ocr_document *ocr_document_create(const char *directory, size_t byte_limit, char *error, size_t capacity);
-// Whether it would have had more bytes than its limit.
-bool ocr_document_is_full(const ocr_document *document);
-// Ends the document. Gives its bytes, which live as long as the document; null when it is full or could not be written.
-const uint8_t *ocr_document_finish(ocr_document *document, size_t *byte_count);
-void ocr_document_free(ocr_document *document);
+// Where the pixels of a page that was prepared for recognition are in another picture of it.
+typedef struct ocr_placement {
+    // Of that picture.
+    int width, height;
+    // Facing pages are straightened separately: `right` holds where `side` maps a point to an x of 0 or more.
+    ocr_map left, right, side;
+    // Degrees by which the text of each side is turned counterclockwise in the file.
+    double left_degrees, right_degrees;
+} ocr_placement;
 
 // How the samples of an image become a picture for people, where they are no ordinary grey.
 typedef struct ocr_picture {
@@ -242,6 +285,9 @@ typedef struct ocr_picture {
 // `image` for people: a PNG where it is black and white, else a JPEG, whose longer side has at most `side` pixels. For
 // `ocr_picture_free`; null if out of memory.
 uint8_t *ocr_picture_encoded(const ocr_image *image, ocr_picture picture, int side, size_t *byte_count);
+// `image` as a file that a PDF can hold. With a `quality` of 0 it loses nothing: Group 4 TIFF or PNG. Otherwise it is a JPEG,
+// unless it is bitonal and keeps its size. For `ocr_picture_free`; null if out of memory.
+uint8_t *ocr_picture_for_document(const ocr_image *image, ocr_picture picture, int side, int quality, size_t *byte_count);
 // An image as PNG of at most `byte_limit` bytes, for `ocr_picture_free`; in grey and smaller where it would have more. Null
 // if out of memory.
 uint8_t *ocr_image_png(ocr_image *image, size_t byte_limit, size_t *byte_count);
@@ -249,19 +295,15 @@ void ocr_picture_free(uint8_t *bytes);
 
 // How a page is read that may be read several times.
 typedef struct ocr_look {
-    // The page as it was scanned, of which `image` is a copy in grey, of any size; null where it is the page itself. Boxes,
-    // resolution and the picture in a document are those of the page. Not consumed.
+    // The page as it was scanned, of which `image` is a copy in grey, of any size; null where it is the page itself. The
+    // placements and the resolution are those of the page. Not consumed.
     const ocr_image *page;
-    // Pixels per inch that the profile gives such a page; 0: those of the page.
-    int page_resolution;
     // Black is what is darker than its surroundings (Sauvola), not what is darker than one threshold.
     bool has_local_thresholds;
-    // The model frk reads: it takes `ch` for `<` and `ck` for `>`, which are mended. Not in a document.
+    // The model frk reads: it takes `ch` for `<` and `ck` for `>`, which are mended.
     bool is_fraktur;
     // Below this confidence of its characters, 0...100, a page is doubtful: lines of dirt are left out. 0: no page is.
     float certain_confidence;
-    // A doubtful page does not join the document.
-    bool document_waits;
 } ocr_look;
 
 typedef struct ocr_page {
@@ -274,12 +316,14 @@ typedef struct ocr_page {
     char *alto;
     char *tsv;
     char *words;
+    // PDF operators in one line that place the words in the pixels of the file, in the font /OCRLayer.
+    char *layer;
     // Over words that are not only white space.
     int word_count;
     double confidence_sum;
     // Pixels per inch that recognition assumed.
     int resolution;
-    // There is no word, and yet something is on the page.
+    // Something is on a page without words, or much that looks like letters gave none.
     bool has_ink;
     // Only with a look. Whether it was read with doubt, and how many lines of dirt were left out for that; then, without these,
     // the mean confidence of the characters, 0...100, and sure characters less unsure ones.
@@ -291,13 +335,26 @@ typedef struct ocr_page {
     char error[200];
 } ocr_page;
 
-// Recognises `image`, which is consumed. `resolution` 0 takes the image's own. `outputs` are made from the same
-// recognition, as those of page `number` of the file (from 1); so is a page of `document`, where it is not null. After any
-// status but DONE the engine is to be freed. A page full of specks of which no word was read is read once more without them.
-// `look` may be null: then Tesseract's own result counts as it is.
+// How a page is to be recognised.
+typedef struct ocr_request {
+    int mode;
+    // 0 takes the image's own.
+    int resolution;
+    int deadline_milliseconds;
+    // Of the page in its file, from 1.
+    int number;
+    // A sum of OCR_OUTPUT_*.
+    unsigned outputs;
+    // The pictures in which boxes are given, and the text layer.
+    ocr_placement boxes, file;
+    // Lines of NAME=VALUE, which hold for this page only; may be null.
+    const char *variables;
+} ocr_request;
+
+// Recognises `image`, which is consumed. After any status but DONE the engine is to be freed. A page full of specks of which
+// no word was read is read once more without them. `look` may be null: then Tesseract's own result counts as it is.
 void ocr_engine_recognise(
-    ocr_engine *engine, ocr_image *image, int mode, int resolution, int deadline_milliseconds, int number,
-    unsigned outputs, ocr_document *document, ocr_picture picture, const ocr_look *look, ocr_page *page);
+    ocr_engine *engine, ocr_image *image, const ocr_request *request, const ocr_look *look, ocr_page *page);
 void ocr_page_free(ocr_page *page);
 
 // What an engine makes of a line of text, to be compared with other engines and other ways to hold the page.

@@ -73,6 +73,9 @@ int worker_set_niceness(int niceness);
 /// Limits that hold for the life of the worker; `address_space_bytes` 0 leaves memory unlimited.
 int worker_limit_resources(uint64_t address_space_bytes, uint64_t descriptor_count);
 
+/// Raises or lowers the soft limit of the address space, if there is one.
+int worker_change_address_space(int64_t byte_count);
+
 /// SIGXCPU after `seconds` of processor time from now, counted in whole seconds; 0 takes the limit away.
 int worker_limit_cpu_from_now(uint64_t seconds);
 

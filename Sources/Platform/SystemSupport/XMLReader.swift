@@ -1,4 +1,4 @@
-// The XML that S3 writes, read as a sequence of events: elements, text, the five entities and character references.
+// The XML of object stores and of METS files, read as a sequence of events: elements, text, the five entities and character references.
 //
 // Invariants: no input traps; depth is bounded; declarations, comments, processing instructions and CDATA are understood
 // as far as they must be to be passed over; a document type is refused, for nothing good comes of one.
@@ -12,6 +12,8 @@ package struct XMLReader {
 
     package struct Malformed: Error, Hashable, Sendable {
         package let text: String
+
+        package init(text: String) { self.text = text }
     }
 
     package static let depthLimit = 32
@@ -23,10 +25,12 @@ package struct XMLReader {
     /// The end of an element that closed itself.
     private var pendingEnd: String?
     private var hasRoot = false
+    /// Where the attributes of the latest start tag are.
+    private var attributes: Range<Int> = 0..<0
 
     package init(_ bytes: [UInt8]) { self.bytes = bytes }
 
-    /// The next event, nil at the end. Text comes in pieces as it may; attributes are passed over.
+    /// The next event, nil at the end. Text comes in pieces as it may.
     package mutating func next() throws(Malformed) -> Event? {
         if let name = pendingEnd {
             pendingEnd = nil
@@ -65,6 +69,23 @@ package struct XMLReader {
         return nil
     }
 
+    /// The value of an attribute of the latest start tag, by its name without a prefix.
+    package func attribute(_ wanted: String) throws(Malformed) -> String? {
+        var rest: ArraySlice<UInt8> = bytes[attributes]
+        while let equals = rest.firstIndex(of: UInt8(ascii: "=")),
+            let open = rest[equals...].firstIndex(where: "\"'".utf8.contains),
+            let close = rest[(open + 1)...].firstIndex(of: rest[open])
+        {
+            let name = rest[..<equals].split { $0 <= 0x20 || $0 == UInt8(ascii: ":") }.last
+            if name?.elementsEqual(wanted.utf8) == true {
+                var value = XMLReader(Array(rest[(open + 1)..<close]))
+                return String(decoding: try value.text(), as: UTF8.self)
+            }
+            rest = rest[(close + 1)...]
+        }
+        return nil
+    }
+
     private mutating func start() throws(Malformed) -> Event {
         position += 1
         let name = try name()
@@ -72,6 +93,7 @@ package struct XMLReader {
         guard !open.isEmpty || !hasRoot else { throw Malformed(text: "a second root") }
         hasRoot = true
         var quote: UInt8?
+        let first = position
         while position < bytes.count {
             let byte = bytes[position]
             position += 1
@@ -85,6 +107,7 @@ package struct XMLReader {
                 } else {
                     open.append(name)
                 }
+                attributes = first..<position
                 return .start(name)
             } else if byte == UInt8(ascii: "<") {
                 break

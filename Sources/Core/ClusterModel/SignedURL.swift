@@ -1,0 +1,109 @@
+// Signatures and passwords in URLs. They serve only for fetching: a job is named by its URL without them.
+
+/// The URL from which a job's file is fetched, where that has a secret that the job's name lacks.
+package struct SignedURL: Hashable, Comparable, Sendable, CustomStringConvertible {
+    /// Counts the replacements, so that replicas agree on the latest.
+    package let renewal: UInt32
+    package let url: SourceReference
+
+    package init(_ url: SourceReference, renewal: UInt32 = 0) {
+        self.url = url
+        self.renewal = renewal
+    }
+
+    /// Reads `stored`; nil for anything else.
+    package init?(stored: some Collection<UInt8>) {
+        guard (5...(Limits.sourceByteCount + 4)).contains(stored.count) else { return nil }
+        self.init(
+            SourceReference(bytes: Array(stored.dropFirst(4))),
+            renewal: stored.prefix(4).reduce(0) { $0 << 8 | UInt32($1) })
+    }
+
+    /// As the ledger and messages have it.
+    package var stored: [UInt8] { withUnsafeBytes(of: renewal.bigEndian) { Array($0) } + url.bytes }
+
+    /// Keeps the secret out of whatever prints a job.
+    package var description: String { url.withoutSecrets.text }
+
+    package static func < (left: SignedURL, right: SignedURL) -> Bool {
+        left.stored.lexicographicallyPrecedes(right.stored)
+    }
+}
+
+extension SourceReference {
+    /// An http(s) URL without its user, password and signature; anything else as it is.
+    package var withoutSecrets: SourceReference {
+        guard let scheme = remoteScheme, !scheme.isObjectStore else { return self }
+        let rest: ArraySlice<UInt8> = bytes.dropFirst(scheme.prefix.utf8.count)
+        let authority: ArraySlice<UInt8> = rest.prefix { !"/?#".utf8.contains($0) }
+        let host: Int = authority.lastIndex(of: UInt8(ascii: "@")).map { $0 + 1 } ?? authority.startIndex
+        let place: ArraySlice<UInt8> = bytes[host...].prefix { $0 != UInt8(ascii: "?") }
+        var name: [UInt8] = Array(scheme.prefix.utf8) + place
+        guard place.endIndex < bytes.endIndex else { return SourceReference(bytes: name) }
+        let query: ArraySlice<UInt8> = bytes[(place.endIndex + 1)...].prefix { $0 != UInt8(ascii: "#") }
+        let kept: [[UInt8]] = SecretParameters.kept(of: query, namesFile: ImageFormat.hasExtension(place))
+        if !kept.isEmpty { name += [UInt8(ascii: "?")] + kept.joined(separator: [UInt8(ascii: "&")]) }
+        return SourceReference(bytes: name + bytes[query.endIndex...])
+    }
+}
+
+/// Which parameters of a query are secrets. Names are in lower case.
+private enum SecretParameters {
+    /// A way to sign URLs: it is in use if a query has all of `marks`. Then `others` belong to it too.
+    private struct Scheme {
+        let marks: Set<String>
+        var others: Set<String> = []
+        var prefix: String?
+    }
+
+    private static let schemes: [Scheme] = [
+        Scheme(marks: ["x-amz-signature"], prefix: "x-amz-"), Scheme(marks: ["x-goog-signature"], prefix: "x-goog-"),
+        Scheme(marks: ["x-oss-signature"], prefix: "x-oss-"), Scheme(marks: ["temp_url_sig"], prefix: "temp_url_"),
+        Scheme(
+            marks: ["signature", "expires"],
+            others: [
+                "awsaccesskeyid", "googleaccessid", "ossaccesskeyid", "key-pair-id", "keyname", "x-amz-security-token",
+            ]),
+        Scheme(marks: ["signature", "key-pair-id"], others: ["policy"]),
+        Scheme(marks: ["sig", "sv"], others: azure), Scheme(marks: ["sig", "se"], others: azure),
+    ]
+    private static let azure: Set<String> = [
+        "sv", "ss", "srt", "sp", "se", "st", "spr", "sip", "sr", "si", "skoid", "sktid", "skt", "ske", "sks", "skv",
+        "saoid", "suoid", "scid", "sdd", "ses",
+    ]
+    private static let certain: Set<String> = [
+        "access_token", "api_key", "apikey", "password", "passwd", "pwd", "client_secret",
+    ]
+    /// These may also say which file is meant, as the shelf mark in `?signature=Cod.12` does.
+    private static let ambiguous: Set<String> = [
+        "token", "sig", "signature", "auth", "authorization", "jwt", "hmac", "secret", "hdnts", "__token__",
+    ]
+    /// Shorter values of ambiguous parameters are no secrets.
+    private static let leastSecretByteCount: Int = 16
+    private static let hashMark: UInt8 = UInt8(ascii: "~")
+
+    /// The parameters that stay in a job's name.
+    ///
+    /// - Parameter namesFile: whether the path alone tells the file. Otherwise an ambiguous value is replaced by its hash,
+    ///   so that two files never become one job.
+    static func kept(of query: ArraySlice<UInt8>, namesFile: Bool) -> [[UInt8]] {
+        let parameters = query.split(separator: UInt8(ascii: "&"), omittingEmptySubsequences: false).map { text in
+            let name: ArraySlice<UInt8> = text.prefix { $0 != UInt8(ascii: "=") }
+            return (text: text, name: String(decoding: name, as: UTF8.self).lowercased(), end: name.endIndex)
+        }
+        let names = Set(parameters.map(\.name))
+        let used: [Scheme] = schemes.filter { $0.marks.isSubset(of: names) }
+        return parameters.compactMap { text, name, end in
+            let isSigning: Bool = used.contains { scheme in
+                scheme.marks.contains(name) || scheme.others.contains(name) || scheme.prefix.map(name.hasPrefix) == true
+            }
+            if isSigning || certain.contains(name) { return nil }
+            let value: ArraySlice<UInt8> = text[end...].dropFirst()
+            guard ambiguous.contains(name), value.count >= leastSecretByteCount, value.first != hashMark else {
+                return Array(text)
+            }
+            if namesFile { return nil }
+            return Array(text[...end]) + [hashMark] + String(InventoryHash.of(Array(value)), radix: 16).utf8
+        }
+    }
+}

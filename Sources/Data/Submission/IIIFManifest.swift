@@ -1,0 +1,66 @@
+// The images of a IIIF Presentation manifest, version 2 or 3.
+
+internal import ClusterModel
+internal import FoundationEssentials
+
+enum IIIFManifest {
+    /// As much of JSON as matters here.
+    private enum Node: Decodable {
+        case text(String)
+        case list([Node])
+        case object([String: Node])
+        case other
+
+        init(from decoder: any Decoder) throws {
+            let value = try decoder.singleValueContainer()
+            if let members = try? value.decode([String: Node].self) {
+                self = .object(members)
+            } else if let elements = try? value.decode([Node].self) {
+                self = .list(elements)
+            } else {
+                self = (try? value.decode(String.self)).map(Node.text) ?? .other
+            }
+        }
+
+        /// The values of a member, which JSON-LD writes as a list or alone.
+        subscript(name: String) -> [Node] {
+            guard case .object(let members) = self, let member = members[name] ?? members["@" + name] else { return [] }
+            if case .list(let elements) = member { return elements }
+            return [member]
+        }
+
+        func text(_ name: String) -> String? { if case .text(let text)? = self[name].first { text } else { nil } }
+    }
+
+    /// The URLs of the images on each canvas.
+    static func pages(_ document: [UInt8], name: String) throws(SubmissionError) -> [[[UInt8]]] {
+        guard let manifest = try? JSONDecoder().decode(Node.self, from: Data(document)) else {
+            throw SubmissionError("the IIIF manifest \(name) is not valid JSON", hint: "download it again")
+        }
+        if manifest.text("type")?.hasSuffix("Collection") == true {
+            throw SubmissionError("\(name) is a IIIF collection", hint: "submit each of its manifests")
+        }
+        let canvases: [Node] = manifest["sequences"].first?["canvases"] ?? manifest["items"]
+        return canvases.map { canvas in
+            let bodies: [Node] =
+                canvas["images"].flatMap { $0["resource"] }
+                + canvas["items"].flatMap { $0["items"] }.flatMap { $0["body"] }
+            return bodies.compactMap(url).map { Array($0.utf8) }
+        }
+    }
+
+    /// The image in full size: a resource itself is often a smaller copy.
+    private static func url(of body: Node) -> String? {
+        if let inner = (body["default"] + body["items"] + body["source"] + body["full"]).first { return url(of: inner) }
+        if case .text(let url) = body { return url }
+        guard body.text("type")?.hasSuffix("Image") ?? true else { return nil }
+        for service in body["service"] {
+            let kind: String = ["type", "context", "profile"].compactMap(service.text).joined(separator: " ")
+            guard var base = service.text("id"), kind.lowercased().contains("image") else { continue }
+            while base.hasSuffix("/") { base.removeLast() }
+            if kind.contains("ImageService3") || kind.contains("image/3") { return base + "/full/max/0/default.jpg" }
+            if kind.contains("ImageService2") || kind.contains("image/2") { return base + "/full/full/0/default.jpg" }
+        }
+        return body.text("id")
+    }
+}

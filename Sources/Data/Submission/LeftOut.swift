@@ -1,0 +1,25 @@
+// Files beside the scans that are not submitted.
+
+internal import ClusterModel
+
+/// Why files below a folder or prefix are passed over that nobody misses: reasons that are counted rather than listed.
+package enum LeftOut {
+    package static let sideFile = "a macOS, Windows or NAS metadata file"
+    package static let noImage = "not an image"
+    package static let noImageName = "not named like an image"
+    package static let filtered = "left out by --include or --exclude"
+
+    /// What to count a file as, "*.xml"; nil for a reason that is said of each.
+    package static func ending(of path: [UInt8], reason: String) -> String? {
+        let name = RawPath.name(of: path)
+        switch reason {
+        case sideFile: return SideFile.kind(inKey: path) ?? "other"
+        case noImage, noImageName, filtered: break
+        default: return nil
+        }
+        guard let dot = name.lastIndex(of: RawPath.dot), dot != name.startIndex, name.endIndex - dot <= 12 else {
+            return "without an extension"
+        }
+        return "*" + String(decoding: name[dot...], as: UTF8.self).lowercased()
+    }
+}

@@ -1,0 +1,182 @@
+// Between the rows of a batch and their writer: joins sources into documents, and has searchable PDFs put together.
+//
+// Invariant: every row is passed on exactly once. One whose PDF cannot be made is passed on as failed, so that it is counted
+// and listed like any other failure.
+
+import ClusterModel
+import NodeServices
+import Results
+import Submission
+import SystemSupport
+import WorkerPool
+
+/// Holds the rows of a document until its last has come.
+///
+/// `@unchecked Sendable`: each call is awaited before the next.
+final class DocumentStage: @unchecked Sendable {
+    typealias Forward = (ExportRecord) async throws -> Void
+
+    private let join: DocumentOptions.Join?
+    private let makesPDFs: Bool
+    private let context: OperationContext
+    private var originals: Originals
+    /// The documents whose rows may still come, outermost folder first.
+    private var open: [(name: SourceReference, rows: HeldRecords)] = []
+    /// The document of a manifest, and the places of its sources.
+    private var listed: (name: SourceReference, places: [SourceReference: Int])?
+    private var scratch: ScratchFolder?
+    private var workers: WorkerPoolConfiguration?
+    private let queue = BlockingQueue("documents")
+    /// Whether a document with pending pages gets its PDF too.
+    var acceptsUnfinished: Bool = true
+    /// Whether the writer has a document's PDF already, by its name, its first job and its recipe.
+    var hasPDF: (SourceReference, String, UInt64) -> Bool = { _, _, _ in false }
+
+    init(_ options: DocumentOptions, makesPDFs: Bool, context: OperationContext) {
+        (join, self.makesPDFs, self.context) = (options.join, makesPDFs, context)
+        originals = Originals(context: context, relocations: options.relocations)
+    }
+
+    /// Begins a pass over the rows.
+    ///
+    /// - Parameter admin: the node that fetches originals; nil without a cluster.
+    func begin(_ admin: AdminClient?) async throws {
+        open = []
+        originals.cluster = admin.map(Originals.through)
+        guard case .manifest(let path) = join, listed == nil else { return }
+        let feed: SourceFeed = try context.feed(SourceList([], manifest: path, rules: try LanguageRules([[UInt8]]())))
+        let places: [SourceReference: Int] = try await queue.run {
+            var places: [SourceReference: Int] = [:]
+            try feed.read { item in
+                switch item {
+                case .entry(let entry):
+                    places[entry.source.withoutSecrets] = places[entry.source.withoutSecrets] ?? places.count
+                case .failed(let source, _): places[source] = places[source] ?? places.count
+                case .skipped, .note: break
+                }
+                return places.count <= Limits.filePageCount
+            }
+            return places
+        }
+        guard places.count <= Limits.filePageCount else {
+            throw Self.tooLong(SourceReference(bytes: path).withoutSecrets)
+        }
+        listed = (SourceReference(bytes: try SourceFeed.absolute(path)).withoutSecrets, places)
+    }
+
+    private static func tooLong(_ name: SourceReference) -> OperationError {
+        OperationError(
+            "\(name.text) has more than \(Limits.filePageCount) parts to join", hint: "leave out --join", kind: .refused
+        )
+    }
+
+    /// Takes the next row, and passes on the documents that have ended.
+    func take(_ row: ExportRecord, _ forward: Forward) async throws {
+        guard makesPDFs || join != nil else { return try await forward(row) }
+        let name: SourceReference = document(of: row.source)
+        while let last = open.last, last.name != name, !mayContinue(last.name, after: row.source) {
+            try await close(open.removeLast(), forward)
+        }
+        let place: Int = open.lastIndex { $0.name == name } ?? open.count
+        while open.count > place + 1 { try await close(open.removeLast(), forward) }
+        if place == open.count { open.append((name, HeldRecords())) }
+        guard open[place].rows.figures.count < Limits.filePageCount else { throw Self.tooLong(name) }
+        try open[place].rows.add(row)
+    }
+
+    /// Passes on what is left, after the last row.
+    func finish(_ forward: Forward) async throws {
+        while let last = open.popLast() { try await close(last, forward) }
+    }
+
+    private func document(of source: SourceReference) -> SourceReference {
+        switch join {
+        case nil: return source
+        case .manifest: return listed.flatMap { $0.places[source] == nil ? nil : $0.name } ?? source
+        case .folder:
+            let path: ArraySlice<UInt8> = source.bytes.prefix {
+                source.isPath || source.isInBucket || $0 != UInt8(ascii: "?")
+            }
+            return SourceReference(bytes: Array(path[..<max(path.lastIndex(of: UInt8(ascii: "/")) ?? 0, 1)]))
+        }
+    }
+
+    /// Whether rows of a document may follow that of another source.
+    private func mayContinue(_ document: SourceReference, after source: SourceReference) -> Bool {
+        join == .folder ? source.bytes.starts(with: document.bytes + [UInt8(ascii: "/")]) : document == listed?.name
+    }
+
+    private func close(_ document: (name: SourceReference, rows: HeldRecords), _ forward: Forward) async throws {
+        let (name, rows) = document
+        var sources: [HeldSource] = rows.sources
+        let isJoined: Bool = sources.first?.source != name
+        if let listed, name == listed.name {
+            let known = Set(sources.map(\.source))
+            let missing: Int = listed.places.keys.count { !known.contains($0) }
+            if missing > 0, acceptsUnfinished {
+                context.report(
+                    .warning("\(name.text) names \(missing) files that are not in the batch; its document lacks them"))
+            }
+            sources.sort { listed.places[$0.source] ?? 0 < listed.places[$1.source] ?? 0 }
+        } else if isJoined {
+            sources = sources.map { (key: SourceOrder.natural.key(of: $0.source.bytes), source: $0) }
+                .sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.source)
+        }
+        let (pdf, failures) = makesPDFs ? try await assemble(name, rows, sources) : (nil, [:])
+        let pageCount: Int = sources.reduce(0) { $0 + $1.pageCount }
+        var offset: Int = 0
+        for source in sources {
+            for index in source.rows {
+                var row: ExportRecord = try rows.record(index)
+                row.pdf = pdf
+                if isJoined { row.joined = JoinedPlace(document: name, offset: offset, pageCount: pageCount) }
+                if let failure = failures[source.source], row.result != nil {
+                    (row.outcome, row.reason, row.result) = (
+                        Outcome.failed.name, "\(failure.code.name): \(failure.detail)", nil
+                    )
+                }
+                try await forward(row)
+            }
+            offset += source.pageCount
+        }
+    }
+
+    /// The PDF of a document, and why sources are missing in it. No PDF is needed of one self-contained result.
+    private func assemble(_ name: SourceReference, _ rows: HeldRecords, _ sources: [HeldSource]) async throws
+        -> (AssembledPDF?, [SourceReference: Failure])
+    {
+        var (recipe, hasLayer, hasAny) = (UInt64(0), false, false)
+        for index in sources.flatMap(\.rows) {
+            let result: JobResult? = try rows.record(index).result
+            recipe = InventoryHash.of(result?.sourceSHA256 ?? [], seed: recipe)
+            for output in result?.outputs ?? [] where output.kind == .pdf || output.kind == .pdfLayer {
+                recipe = InventoryHash.of(output.bytes, seed: recipe)
+                (hasLayer, hasAny) = (hasLayer || output.kind == .pdfLayer, true)
+            }
+        }
+        let isSingle: Bool = rows.figures.count == 1 && rows.figures[0].result?.filePageCount == nil
+        guard hasAny, hasLayer || !isSingle else { return (nil, [:]) }
+        guard acceptsUnfinished || rows.figures.areWhole,
+            !hasPDF(name, rows.figures[sources[0].rows.lowerBound].job, recipe)
+        else { return (AssembledPDF(path: nil, recipe: recipe), [:]) }
+        try Task.checkCancellation()
+        scratch = try scratch ?? ScratchFolder()
+        workers = try workers ?? NodeSettings.workers(try context.configuration(), slotCount: 1, tessdata: "")
+        guard let folder = scratch?.path, let workers else { return (nil, [:]) }
+        let path: [UInt8] = folder + Array("/document.pdf".utf8)
+        // nonisolated(unsafe): nothing else uses it until the call has returned.
+        nonisolated(unsafe) let assembly = PDFAssembly(rows, sources: sources)
+        do {
+            let report: PDFAssembly.Report = try await queue.run { [originals] in
+                try assembly.write(to: path, with: workers) { source throws(Failure) in
+                    try originals.open(source, scratch: folder)
+                }
+            }
+            for warning in report.warnings { context.report(.warning(HumanText.printable("\(name.text): \(warning)"))) }
+            // A document with empty pages is made again in the next pass.
+            return (AssembledPDF(path: path, recipe: report.lost.isEmpty ? recipe : 0), report.lost)
+        } catch let failure as Failure {
+            return (nil, Dictionary(sources.map { ($0.source, failure) }) { first, _ in first })
+        }
+    }
+}

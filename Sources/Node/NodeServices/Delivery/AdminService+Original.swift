@@ -1,0 +1,47 @@
+// The file of a job, for whoever adds its text layer to it.
+
+import ClusterModel
+import FoundationEssentials
+import GRPCCore
+import ImageSources
+import NodeEngine
+import SystemSupport
+import Wire
+
+extension AdminService {
+    package func original(
+        request: Ocr_V1_OriginalRequest, response: GRPCCore.RPCWriter<Ocr_V1_OriginalPiece>,
+        context: GRPCCore.ServerContext
+    ) async throws {
+        guard let key = Bits128(hex: request.job).map(JobKey.init) else {
+            throw OperationError.badUsage("not a job ID")
+        }
+        let file: FileJobs = try await file(ofJob: key)
+        // Only what a batch has made a layer of: this is no way to download any file that a node can read.
+        guard file.batch.profile.outputs.contains(.pdfLayer), let first = file.jobs.first,
+            first.line.outcome == Outcome.done.name
+        else { throw OperationError.notFound("job \(key) has no text layer") }
+        let job = JobSpecification(first, batch: file.batch.id)
+        let (queue, cancellation) = (BlockingQueue("original"), SourceCancellation())
+        let fetched: Result<ResolvedSource, Failure> = await withTaskCancellationHandler {
+            await queue.run { [resolver] in
+                resolver.original(
+                    of: JobKeys.key(batch: job.batch, source: job.source, pages: .all), job, cancellation: cancellation)
+            }
+        } onCancel: {
+            cancellation.cancel()
+        }
+        do {
+            let source: ResolvedSource = try fetched.get()
+            defer { withExtendedLifetime(source) {} }
+            let served = ServedSource(source.file, of: job.source)
+            while let bytes = try await queue.run({ served.next() }).get() {
+                var piece = Ocr_V1_OriginalPiece()
+                piece.data = Data(bytes)
+                try await response.write(piece)
+            }
+        } catch let failure as Failure {
+            throw OperationError(failure)
+        }
+    }
+}

@@ -1,0 +1,204 @@
+// A new document of images and of pages from other PDFs. Each object is written as soon as it is reached, so that memory does
+// not grow with the book.
+
+#include <lcms2.h>
+
+#include <deque>
+
+#include "writing.h"
+
+#include <qpdf/QPDFPageObjectHelper.hh>
+
+using Object = QPDFObjectHandle;
+
+namespace {
+
+constexpr int catalogue = 1, page_tree = 2;
+
+std::string reference(int number) { return std::to_string(number) + " 0 R"; }
+
+std::string_view view(const uint8_t *bytes, size_t count) { return {reinterpret_cast<const char *>(bytes), count}; }
+
+std::string srgb_profile() {
+    const std::unique_ptr<void, cmsBool (*)(void *)> profile(cmsCreate_sRGBProfile(), cmsCloseProfile);
+    cmsUInt32Number count = 0;
+    if (profile == nullptr || !cmsSaveProfileToMem(profile.get(), nullptr, &count)) throw std::bad_alloc();
+    std::string bytes(count, 0);
+    cmsSaveProfileToMem(profile.get(), bytes.data(), &count);
+    // 1 January 2000 in place of now: equal pages are equal bytes.
+    return bytes.replace(24, 12, std::string("\x07\xD0\0\1\0\1\0\0\0\0\0\0", 12));
+}
+
+const char *const archival_metadata =
+    "<?xpacket begin=\"\xEF\xBB\xBF\" id=\"W5M0MpCehiHzreSzNTczkc9d\"?>\n"
+    "<x:xmpmeta xmlns:x=\"adobe:ns:meta/\"><rdf:RDF xmlns:rdf=\"http://www.w3.org/1999/02/22-rdf-syntax-ns#\">\n"
+    "<rdf:Description rdf:about=\"\" xmlns:pdfaid=\"http://www.aiim.org/pdfa/ns/id/\">\n"
+    "<pdfaid:part>2</pdfaid:part><pdfaid:conformance>B</pdfaid:conformance>\n"
+    "</rdf:Description></rdf:RDF></x:xmpmeta>\n<?xpacket end=\"w\"?>";
+
+} // namespace
+
+struct pdf_writer {
+    pdf_writer(pdf_sink sink, bool is_archival) : output(sink), is_archival(is_archival) {
+        output.write("%PDF-1.7\n%\xE2\xE3\xCF\xD3\n");
+    }
+
+    void add_image(const pdf_image &image, const pdf_layer &layer) {
+        pdf_contents contents;
+        contents.document.emptyPDF();
+        use(contents);
+        std::string resources, drawing;
+        if (image.keys != nullptr) {
+            Object stand_in = pdf::add_object(contents, "<< >>");
+            numbers[stand_in.getObjGen()] = write_image(image);
+            resources = "/XObject << /Scan " + stand_in.unparse() + " >>";
+            QPDFMatrix place(image.page_width, 0, 0, image.page_height, 0, 0);
+            const double *m = image.matrix;
+            place.concat(QPDFMatrix(m[0], m[1], m[2], m[3], m[4], m[5]));
+            drawing = "q " + pdf::matrix_text(place) + "cm /Scan Do Q\n";
+        }
+        contents.pages.push_back(pdf::add_object(
+            contents,
+            "<< /Type /Page /MediaBox [0 0 " + pdf::number_text(image.page_width) + " " + pdf::number_text(image.page_height)
+                + "] /Resources << " + resources + " >> /Contents " + pdf::add_stream(contents, drawing).unparse() + " >>"));
+        // All pages of images share the font of the first.
+        if (font != 0) {
+            contents.font = pdf::add_object(contents, "<< >>");
+            numbers[contents.font.getObjGen()] = font;
+        }
+        pdf::add_layer(contents, 0, layer);
+        write_page(contents.pages[0]);
+        if (contents.font.isInitialized()) font = numbers[contents.font.getObjGen()];
+    }
+
+    void copy_page(pdf_contents &contents, int index) {
+        use(contents);
+        // Nobody has checked a foreign page against the standard.
+        is_archival = is_archival && pdf_contents_is_archival(&contents);
+        Object page = contents.pages.at(static_cast<size_t>(index));
+        // Some programs list the images of all pages in the resources of each.
+        QPDFPageObjectHelper(page).removeUnreferencedResources();
+        write_page(page);
+    }
+
+    void finish() {
+        std::string keys;
+        if (is_archival) {
+            const int profile = ++last_number, metadata = ++last_number;
+            output.write_stream(QPDFObjGen(profile, 0), " /N 3", srgb_profile());
+            output.write_stream(QPDFObjGen(metadata, 0), " /Type /Metadata /Subtype /XML", archival_metadata);
+            keys = " /Metadata " + reference(metadata)
+                   + " /OutputIntents [<< /Type /OutputIntent /S /GTS_PDFA1 /OutputConditionIdentifier (sRGB) /DestOutputProfile "
+                   + reference(profile) + " >>]";
+        }
+        output.write_object(
+            QPDFObjGen(page_tree, 0), "<< /Type /Pages /Count " + std::to_string(page_count) + " /Kids [" + kids + " ] >>");
+        output.write_object(QPDFObjGen(catalogue, 0), "<< /Type /Catalog /Pages " + reference(page_tree) + keys + " >>");
+        const std::string id = "<" + output.identifier() + ">";
+        output.finish(0, " /Root " + reference(catalogue) + " /ID [" + id + id + "]", false);
+    }
+
+  private:
+    // Objects of one document are copied once, however many of its pages have them.
+    void use(pdf_contents &contents) {
+        if (source != contents.document.getUniqueId()) numbers.clear();
+        source = contents.document.getUniqueId();
+    }
+
+    int write_image(const pdf_image &image) {
+        std::string keys = std::string(" /Type /XObject /Subtype /Image ") + image.keys;
+        if (image.profile_component_count > 0) {
+            const std::string profile(view(image.profile, image.profile_byte_count));
+            if (profile != last_profile.first) {
+                last_profile = {profile, ++last_number};
+                const std::string facts = " /Filter /FlateDecode /N " + std::to_string(image.profile_component_count);
+                output.write_stream(QPDFObjGen(last_number, 0), facts, pdf::deflated(profile));
+            }
+            keys += " /ColorSpace [/ICCBased " + reference(last_profile.second) + "]";
+        }
+        output.write_stream(QPDFObjGen(++last_number, 0), keys, view(image.bytes, image.byte_count));
+        return last_number;
+    }
+
+    void write_page(Object page) {
+        const int number = numbers[page.getObjGen()] = ++last_number;
+        Object own = page.shallowCopy();
+        for (const char *key : {"/Resources", "/MediaBox", "/CropBox", "/Rotate"}) {
+            own.replaceKey(key, QPDFPageObjectHelper(page).getAttribute(key, false));
+        }
+        for (const char *key : {"/Parent", "/StructParents", "/B"}) own.removeKey(key);
+        output.write_object(QPDFObjGen(number, 0), "<<" + keys_of(own, false) + " /Parent " + reference(page_tree) + " >>");
+        kids += (page_count++ % 16 == 0 ? "\n" : " ") + reference(number);
+        for (; !waiting.empty(); waiting.pop_front()) {
+            Object object = waiting.front();
+            const QPDFObjGen id(numbers[object.getObjGen()], 0);
+            if (object.isStream()) {
+                const auto bytes = object.getRawStreamData();
+                output.write_stream(id, keys_of(object.getDict(), true), view(bytes->getBuffer(), bytes->getSize()));
+            } else {
+                output.write_object(id, value_of(object));
+            }
+        }
+    }
+
+    std::string keys_of(Object dictionary, bool is_of_stream) {
+        std::string text;
+        for (auto [key, value] : dictionary.ditems()) {
+            if (!is_of_stream || key != "/Length") text += " " + Object::newName(key).unparse() + " " + text_of(value);
+        }
+        return text;
+    }
+
+    std::string value_of(Object object) {
+        if (object.isDictionary()) return "<<" + keys_of(object, false) + " >>";
+        if (!object.isArray()) return object.unparseResolved();
+        std::string text = "[";
+        for (auto element : object.aitems()) text += " " + text_of(element);
+        return text + " ]";
+    }
+
+    // A direct object, or the reference to an indirect one, which is then written too.
+    std::string text_of(Object object) {
+        if (!object.isIndirect()) return value_of(object);
+        auto known = numbers.find(object.getObjGen());
+        if (known == numbers.end()) {
+            if (object.isNull() || object.isDictionaryOfType("/Page") || object.isDictionaryOfType("/Pages")
+                || object.isDictionaryOfType("/Catalog")) {
+                return "null";
+            }
+            known = numbers.emplace(object.getObjGen(), ++last_number).first;
+            waiting.push_back(object);
+        }
+        return reference(known->second);
+    }
+
+    pdf::Output output;
+    bool is_archival;
+    int last_number = page_tree, font = 0, page_count = 0;
+    std::string kids;
+    std::pair<std::string, int> last_profile;
+    // The document that is being copied from, the new numbers of its objects, and those of them that are not written yet.
+    unsigned long long source = ~0ULL;
+    std::map<QPDFObjGen, int> numbers;
+    std::deque<Object> waiting;
+};
+
+pdf_writer *pdf_writer_create(pdf_sink sink, bool is_archival) {
+    pdf_writer *writer = nullptr;
+    pdf::attempt([&] { writer = new pdf_writer(sink, is_archival); });
+    return writer;
+}
+
+void pdf_writer_free(pdf_writer *writer) { delete writer; }
+
+bool pdf_writer_add_image(pdf_writer *writer, const pdf_image *image, pdf_layer layer) {
+    return pdf::attempt([&] { writer->add_image(*image, layer); });
+}
+
+bool pdf_writer_copy_page(pdf_writer *writer, pdf_contents *contents, int index) {
+    return pdf::attempt([&] { writer->copy_page(*contents, index); });
+}
+
+bool pdf_writer_finish(pdf_writer *writer) {
+    return pdf::attempt([&] { writer->finish(); });
+}

@@ -1,0 +1,64 @@
+// The optional formats behind C. No exception leaves this file.
+
+#include "codec.h"
+
+#include <cstdio>
+
+namespace {
+
+// The result of `body`; null, and why in `error`, if it throws.
+template <typename Body> auto guarded(char *error, size_t capacity, const Body &body) -> decltype(body()) {
+    try {
+        return body();
+    } catch (const std::exception &exception) {
+        std::snprintf(error, capacity, "%s", exception.what());
+    } catch (...) {
+        std::snprintf(error, capacity, "the file is damaged");
+    }
+    return {};
+}
+
+}  // namespace
+
+ocr::PixPointer ocr::new_page(int width, int height, int depth) {
+    PixPointer page(pixCreate(width, height, depth), [](Pix *pix) { pixDestroy(&pix); });
+    if (page == nullptr) throw std::bad_alloc();
+    return page;
+}
+
+Pix *ocr::from_rgba(PixPointer page) {
+    pixEndianByteSwap(page.get());
+    auto *image = reinterpret_cast<ocr_image *>(page.release());
+    ocr_image_note_alpha(image);
+    return reinterpret_cast<Pix *>(ocr_image_on_white(image, false));
+}
+
+extern "C" {
+
+bool ocr_codec_load(ocr_codec codec) {
+    return guarded(nullptr, 0, [&] {
+        if (codec == OCR_CODEC_JPEG_XL) return ocr::jpeg_xl_library().is_loaded();
+        return (codec == OCR_CODEC_HEIF ? ocr::heif_library() : ocr::djvu_library()).is_loaded();
+    });
+}
+
+ocr_coded *ocr_coded_open(ocr_codec codec, const uint8_t *bytes, size_t byte_count, char *error, size_t capacity) {
+    const auto open = codec == OCR_CODEC_JPEG_XL ? ocr::open_jpeg_xl : codec == OCR_CODEC_HEIF ? ocr::open_heif : ocr::open_djvu;
+    return guarded(error, capacity, [&] { return open(bytes, byte_count).release(); });
+}
+
+void ocr_coded_close(ocr_coded *file) { delete file; }
+
+int ocr_coded_page_count(const ocr_coded *file) { return file->page_count; }
+
+bool ocr_coded_has_more_frames(const ocr_coded *file) { return file->has_more_frames; }
+
+bool ocr_coded_size(ocr_coded *file, int index, int *width, int *height) {
+    return guarded(nullptr, 0, [&] { return file->size(index, *width, *height), true; });
+}
+
+ocr_image *ocr_coded_decode(ocr_coded *file, int index, char *error, size_t capacity) {
+    return guarded(error, capacity, [&] { return reinterpret_cast<ocr_image *>(file->decode(index)); });
+}
+
+}  // extern "C"

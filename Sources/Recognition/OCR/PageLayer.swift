@@ -1,0 +1,97 @@
+// What the cluster stores of a page for its searchable PDF (docs/internals/workers.md#text-layers).
+
+import CPoppler
+import CTesseract
+import ClusterModel
+
+/// The invisible text of one page, and how it joins the original. The default leaves a page as it is.
+struct PageLayer: Hashable {
+    /// Of the page for an image, in points. 0 for a page of a PDF, and for one that was not read.
+    var width: Double = 0
+    var height: Double = 0
+    /// Clockwise: by which the page was found to be upright, and level.
+    var quarterTurns: Int = 0
+    var skewDegrees: Double = 0
+    var replacesHiddenText: Bool = false
+    /// Whether the image is damaged, so that a viewer could not be trusted with its own bytes.
+    var isRepaired: Bool = false
+    var isArchival: Bool = false
+    /// As in `pdf_layer`.
+    var operators: String = ""
+
+    /// Longer sheets are scans whose resolution nobody wrote down.
+    private static let longestInches: Double = 25
+    private static let usualInches: Double = 11.8
+    /// The longest side that PDF allows.
+    private static let pointLimit: Double = 14_400
+
+    /// Gives the page the size of an image. Without a credible resolution that is taken for a sheet of A4 or less.
+    mutating func setSize(width pixelsAcross: Int, height pixelsDown: Int, resolution stated: Int) {
+        let side = Double(max(pixelsAcross, pixelsDown))
+        var resolution = Double(stated)
+        if side > Self.longestInches * resolution {
+            let usual: [Double] = [100, 150, 200, 300, 400, 600]
+            resolution = usual.first { side <= Self.usualInches * $0 } ?? (side / Self.usualInches).rounded(.down) + 1
+        }
+        (width, height) = (Double(pixelsAcross) * 72 / resolution, Double(pixelsDown) * 72 / resolution)
+    }
+
+    /// Takes the operators that Tesseract's words gave for the pixels of the file.
+    mutating func setText(_ found: UnsafeMutablePointer<CChar>?, shown: PageMap) {
+        guard let found, found.pointee != 0 else { return }
+        let map: PageMap = shown.then(.scale(Double(PDF_LAYER_SIDE), Double(PDF_LAYER_SIDE)))
+        operators =
+            [map.a, map.b, map.c, map.d, map.x, map.y].map { Self.text($0) + " " }.joined() + "cm "
+            + String(cString: found)
+    }
+
+    /// "WIDTH HEIGHT TURNS SKEW FLAGS OPERATORS", with its line feed.
+    var line: String {
+        let flags: String = "-" + (replacesHiddenText ? "h" : "") + (isRepaired ? "r" : "") + (isArchival ? "a" : "")
+        return
+            "\(Self.text(width)) \(Self.text(height)) \(quarterTurns) \(Self.text(skewDegrees)) \(flags) \(operators)\n"
+    }
+
+    /// With at most six decimals and never an exponent, which PDF does not have.
+    private static func text(_ value: Double) -> String {
+        let millionths = value.isFinite ? Int(min(abs(value) * 1e6, 1e18).rounded()) : 0
+        var decimals = String(1_000_000 + millionths % 1_000_000).dropFirst()
+        while decimals.last == "0" { decimals.removeLast() }
+        return (value < 0 && millionths > 0 ? "-" : "") + String(millionths / 1_000_000) + (decimals.isEmpty ? "" : ".")
+            + decimals
+    }
+
+    /// Calls `body` with the layer as the writer takes it.
+    ///
+    /// - Parameter straightens: whether the page is to be turned by its skew.
+    func with<Value>(straightens: Bool, _ body: (pdf_layer) -> Value) -> Value {
+        operators.withCString { operators in
+            body(
+                pdf_layer(
+                    operators: operators, replaces_hidden_text: replacesHiddenText, quarter_turns: Int32(quarterTurns),
+                    skew_degrees: straightens ? skewDegrees : 0))
+        }
+    }
+}
+
+extension PageLayer {
+    /// Reads a `line` without its line feed. An empty one is the default.
+    ///
+    /// - Throws: `engineError` for anything else.
+    init(line: some Collection<UInt8>) throws(Failure) {
+        self.init()
+        guard !line.isEmpty else { return }
+        let fields: [String] = line.split(separator: 0x20, maxSplits: 5, omittingEmptySubsequences: false).map {
+            String(decoding: $0, as: UTF8.self)
+        }
+        guard fields.count == 6, let width = Double(fields[0]), let height = Double(fields[1]),
+            let turns = Int(fields[2]),
+            let skew = Double(fields[3]), [width, height].allSatisfy((0...Self.pointLimit).contains),
+            (0...3).contains(turns), abs(skew) <= 90
+        else { throw Failure(.engineError, "the stored text layer is damaged") }
+        self.init(
+            width: width, height: height, quarterTurns: turns, skewDegrees: skew,
+            replacesHiddenText: fields[4].contains("h"), isRepaired: fields[4].contains("r"),
+            isArchival: fields[4].contains("a"), operators: fields[5])
+    }
+}

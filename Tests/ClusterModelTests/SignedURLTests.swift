@@ -1,0 +1,27 @@
+import ClusterModel
+import Testing
+
+@Suite struct SignedURLTests {
+    @Test(arguments: [
+        ("https://user:p@ss@host/a.tif", "https://host/a.tif"),
+        ("https://host/a@b.tif?page=2", "https://host/a@b.tif?page=2"),
+        ("https://host/a?versionId=7&X-Amz-Credential=k&X-Amz-Signature=s", "https://host/a?versionId=7"),
+        ("https://host/a?X-Goog-Date=1&X-Goog-Signature=s", "https://host/a"),
+        ("https://host/a?sv=1&se=2&sp=r&sig=s", "https://host/a"),
+        ("https://host/a?Expires=1&Signature=s&Key-Pair-Id=k", "https://host/a"),
+        ("https://host/a.tif?token=0123456789abcdef", "https://host/a.tif"),
+        ("https://host/get?signature=Cod.12&access_token=s", "https://host/get?signature=Cod.12"),
+        ("/scans/a?password=b.tif", "/scans/a?password=b.tif"),
+    ])
+    func `a name has no secret and keeps what identifies the file`(url: String, name: String) {
+        #expect(SourceReference(bytes: Array(url.utf8)).withoutSecrets.text == name)
+    }
+
+    @Test func `a token that may identify the file is hidden, and still tells files apart`() {
+        let names = ["0123456789abcdef", "0123456789abcdeg"].map {
+            SourceReference(bytes: Array("https://host/get?token=\($0)".utf8)).withoutSecrets
+        }
+        #expect(names[0] != names[1] && !names[0].text.contains("0123456789"))
+        #expect(names[0].withoutSecrets == names[0])
+    }
+}
