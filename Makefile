@@ -34,13 +34,13 @@ demo: toolchain packages-build ## recognise the sample scans (or SCANS=DIR LANGU
 	$(RELEASE) --product node
 	@scripts/demo.sh
 
-test: toolchain packages-test ## build everything and run the tests
+test: toolchain packages-test ## build everything and run the tests, or the Swift tests that match FILTER=REGEX
 	$(DEBUG)
-	@scripts/run-tests.sh
+	@scripts/run-tests.sh $(if $(FILTER),'$(FILTER)')
 
 test-long: toolchain packages-test ## the tests with the whole corpus and more crashes and random operations
 	$(DEBUG)
-	@OCR_LONG=1 scripts/run-tests.sh
+	@OCR_LONG=1 scripts/run-tests.sh $(if $(FILTER),'$(FILTER)')
 
 fuzz: toolchain packages-build ## decoders of bytes from the network under libFuzzer for FUZZ_SECONDS=600
 	@scripts/fuzz.sh

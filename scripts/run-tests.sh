@@ -55,6 +55,12 @@ if [ -z "${TMPDIR-}${OCR_LONG-}" ] && has_memory; then
     export TMPDIR=$memory
 fi
 
+# With an argument, only the Swift tests that match it run.
+if [ "$#" != 0 ]; then
+    "$bundle" --testing-library swift-testing --no-parallel --filter "$1"
+    exit
+fi
+
 exchanges='^(TransportTests|ObjectStorageTests|ObjectStorageCredentialsTests|CloudMetadataTests)\.'
 services='^NodeTests\.(BrowserTests|BrowserFileTests|PreemptionTests|PrefixWatchTests|ContentPostTests|SourcePeerTests|FaultyStoreTests|GrowingObjectTests|PassOverTests)/'
 clusters='^ClusterTests\.'
@@ -94,8 +100,9 @@ launch benchmarks python3 -B -m unittest discover -v -s Benchmarks/tests
 launch manual scripts/test-docs.py
 finish benchmarks manual
 launch deployment .build/moto/bin/python -B -m unittest discover -v -s Tests/Deployment
-launch api .build/api/bin/python -B -m unittest discover -v -s Tests/API
-finish deployment api
+launch api .build/api/bin/python -B -m unittest discover -v -s Tests/API -p 'test_api_*.py'
+launch documents .build/api/bin/python -B -m unittest discover -v -s Tests/API -p 'test_documents_*.py'
+finish deployment api documents
 # Chaos and drains with real nodes: a short round of each, or with OCR_LONG a long one.
 start faults --no-parallel --filter "$faults"
 finish faults

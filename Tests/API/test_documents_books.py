@@ -1,0 +1,120 @@
+"""Archives, folders of pages, library manifests, further image formats and coordinates."""
+
+from __future__ import annotations
+
+import io
+import json
+import tarfile
+from xml.etree import ElementTree
+
+from api_nodes import NOTICE, SCAN, SCAN_WORD, WebServer
+from documents import WORDS, DocumentTest, archive, image, scanned, tool, words_in, words_of
+
+METS = """<mets xmlns="http://www.loc.gov/METS/" xmlns:xlink="http://www.w3.org/1999/xlink"><fileSec>
+<fileGrp USE="THUMBS"><file ID="t1" MIMETYPE="image/png"><FLocat xlink:href="small.png"/></file></fileGrp>
+<fileGrp USE="MAX"><file ID="m1" MIMETYPE="image/png"><FLocat xlink:href="z.png"/></file>
+<file ID="m2" MIMETYPE="image/png"><FLocat xlink:href="a.png"/></file></fileGrp></fileSec>
+<structMap TYPE="PHYSICAL"><div><div ORDER="2"><fptr FILEID="m2"/></div>
+<div ORDER="1"><fptr FILEID="t1"/><fptr FILEID="m1"/></div></div></structMap></mets>"""
+
+
+class BookTests(DocumentTest):
+    def test_a_zip_is_split_and_read_in_natural_order(self) -> None:
+        members = {f"page{number}.png": image(word) for number, word in enumerate(WORDS, 1)}
+        book = self.write("book.cbz", archive(dict(sorted(members.items())) | {"__MACOSX/._page1.png": b"x"}))
+        rows = self.rows(book, "--outputs", "pdf-layer")
+        self.assertEqual([row["page"] for row in rows], [1, 5, 9])
+        self.assertEqual([page["member"] for row in rows for page in row["page_results"]], list(members))
+        self.ocr("export", *self.batch, "--format", "pdf", "-o", "out")
+        self.assertEqual(words_of(next((self.folder / "out").glob("*.pdf"))), WORDS)
+
+    def test_a_tar_of_pdfs_gives_the_text_of_all(self) -> None:
+        with tarfile.open(self.folder / "three.tar", "w") as written:
+            for word in WORDS[:3]:
+                member, content = tarfile.TarInfo(f"{word}.pdf"), scanned(word)
+                member.size = len(content)
+                written.addfile(member, io.BytesIO(content))
+        self.assertEqual(words_in(self.ocr("run", "three.tar").stdout), WORDS[:3])
+
+    def test_an_unreadable_member_is_reported(self) -> None:
+        book = self.write("book.zip", archive({"1.png": image("anchor"), "2.png": image("barrel")[:99]}))
+        ran = self.ocr("run", book, status=1)
+        self.assertEqual(words_in(ran.stdout), ["anchor"])
+        self.assertIn("2.png", ran.stderr)
+
+    def test_archives_beyond_the_limits_are_refused(self) -> None:
+        self.write("in/many.zip", archive({f"{number}.png": b"" for number in range(20_001)}))
+        self.write("in/office.zip", archive({"[Content_Types].xml": b"<a/>", "word/media/1.png": image("anchor")}))
+        self.write("in/deep.zip", archive({"a.zip": archive({"b.zip": archive({"1.png": image("anchor")})})}))
+        rows = self.rows("in", status=1)
+        self.assertEqual([row["outcome"] for row in rows], ["failed"] * 3)
+        self.assertIn("20000", rows[1]["reason"].replace(",", ""))
+
+    def test_a_folder_becomes_one_document_of_the_selected_pages(self) -> None:
+        for name, word in {"2.png": "anchor", "10.png": "barrel", "thumbs/2.png": "cargo"}.items():
+            self.write(f"books/log/{name}", image(word))
+        self.write("books/log/3.jpg", image("dinghy", "-jpeg"))
+        selected = ["run", "books", "--include", "*.png", "--exclude", "thumbs/"]
+        self.ocr(*selected, "--join", "folder", "--format", "pdf", "--to", "joined")
+        self.assertEqual([words_of(path) for path in (self.folder / "joined").rglob("*.pdf")], [["anchor", "barrel"]])
+        self.ocr(*selected, "--strip-extension", "--to", "pages")
+        self.assertEqual(sorted(path.name for path in (self.folder / "pages").rglob("*.txt")), ["10.txt", "2.txt"])
+
+    def test_mets_gives_the_best_images_in_page_order(self) -> None:
+        for name, word in {"z.png": "anchor", "a.png": "barrel", "small.png": "cargo"}.items():
+            self.write(name, image(word))
+        mets = self.write("mets.xml", METS.encode())
+        self.assertEqual(len(self.rows("--manifest", mets)), 2)
+        self.ocr("export", *self.batch, "--format", "text", "--join", mets, "-o", "out")
+        (text,) = (self.folder / "out").rglob("*.txt")
+        self.assertEqual(words_in(text.read_text()), ["anchor", "barrel"])
+
+    def test_iiif_gives_full_size_images(self) -> None:
+        server = WebServer(self.addCleanup)
+        context = "http://iiif.io/api/presentation/{}/context.json"
+        old = {
+            "@id": f"{server.url}/small.jpg",
+            "service": {"@id": f"{server.url}/two", "@context": "http://iiif.io/api/image/2/context.json"},
+        }
+        new = {
+            "id": f"{server.url}/small.jpg",
+            "type": "Image",
+            "service": [{"id": f"{server.url}/three", "type": "ImageService3"}],
+        }
+        manifests = {
+            2: {"@type": "sc:Manifest", "sequences": [{"canvases": [{"images": [{"resource": old}]}]}]},
+            3: {"type": "Manifest", "items": [{"type": "Canvas", "items": [{"items": [{"body": new}]}]}]},
+        }
+        for version, manifest in manifests.items():
+            path = self.write(f"{version}.json", json.dumps({"@context": context.format(version)} | manifest).encode())
+            self.assertIn(SCAN_WORD, self.rows("--manifest", path)[0]["text"])
+        self.assertEqual(server.paths, ["/two/full/full/0/default.jpg", "/three/full/max/0/default.jpg"])
+
+    def test_further_image_formats_are_read(self) -> None:
+        png, grey = self.write("page.png", image("anchor")), self.write("page.pgm", image("anchor", "-gray"))
+        header, _, samples = grey.read_bytes().partition(b"\n255\n")
+        deep = b"".join((16 * sample).to_bytes(2, "big") for sample in samples)
+        folder = self.write("in/twelve-bits.pgm", header + b"\n4095\n" + deep).parent
+        tool("cjxl", png, folder / "page.jxl")
+        tool("avifenc", "--speed", "10", png, folder / "page.avif")
+        tool("heif-enc", png, "-o", folder / "page.heic")
+        tool("c44", "-dpi", "200", grey, folder / "page.djvu")
+        self.assertEqual([words_in(row["text"]) for row in self.rows(folder)], [["anchor"]] * 5)
+        self.assertIn(SCAN_WORD, self.ocr("run", self.write("no-trailer.gif", SCAN[:-1])).stdout)
+
+    def test_source_coordinates_are_pixels_of_the_turned_file(self) -> None:
+        # Detecting the orientation needs a page of text.
+        upright = self.write("upright.pdf", self.node.call("POST", "/v1/ocr?format=pdf", data=NOTICE).content)
+        turned = tool("qpdf", "--rotate=180", upright, "-")
+        source = self.write("turned.png", tool("pdftoppm", "-scale-to", "1400", "-gray", "-png", "-", given=turned))
+        pages = {}
+        for system in ("upright", "source"):
+            alto = self.ocr("run", source, "--rotate-pages", "--coordinates", system, "--format", "alto").stdout
+            self.assertIn('ROTATION="180', alto)
+            (pages[system],) = ElementTree.fromstring(alto).findall(".//{*}Page")
+        level, stored = (page.findall(".//{*}String")[0].attrib for page in pages.values())
+        self.assertEqual(level["CONTENT"], stored["CONTENT"])
+        for start, size in (("HPOS", "WIDTH"), ("VPOS", "HEIGHT")):
+            whole = int(pages["source"].attrib[size])
+            self.assertAlmostEqual(int(stored[start]), whole - int(level[start]) - int(level[size]), delta=1)
+        self.assertTrue(0 < float(stored["WC"]) <= 1)

@@ -1,0 +1,101 @@
+"""Tesseract's options, and sources that need secrets."""
+
+from __future__ import annotations
+
+import base64
+import os
+import threading
+from collections.abc import Callable
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from typing import Any
+from unittest import mock
+
+from api_nodes import ENVIRONMENT, NOTICE, SCAN, SCAN_WORD, Node
+from documents import DocumentTest, tool
+
+LISTING = (
+    "<ListBucketResult><IsTruncated>false</IsTruncated><Contents><Key>scans/1.gif</Key>"
+    f'<Size>{len(SCAN)}</Size><ETag>"1"</ETag><LastModified>2026-01-01T00:00:00.000Z</LastModified>'
+    "</Contents></ListBucketResult>"
+)
+
+
+def guarded(add_cleanup: Callable[..., object], *secrets: str) -> str:
+    """Starts a server that has the scan for requests with one of the secrets, and returns its address."""
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            is_allowed = any(secret in self.path + self.headers.get("Authorization", "") for secret in secrets)
+            body = b"" if not is_allowed else LISTING.encode() if "list-type" in self.path else SCAN
+            self.send_response(200 if is_allowed else 403)
+            self.send_header("Content-Length", str(len(body)))
+            self.send_header("ETag", '"1"')
+            self.end_headers()
+            self.wfile.write(body)
+
+        def log_message(self, *_: Any) -> None:
+            pass
+
+    server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    add_cleanup(server.server_close)
+    add_cleanup(server.shutdown)
+    return f"127.0.0.1:{server.server_port}"
+
+
+class SourceTests(DocumentTest):
+    def test_text_equals_that_of_the_tesseract_command(self) -> None:
+        notice = self.write("notice.webp", NOTICE)
+        words, patterns = self.write("words", b"newspapens\n"), self.write("patterns", b"\\d\\d-\\c\\c\n")
+        texts = []
+        for options in (
+            ["--oem", "1"],
+            ["-c", "tessedit_char_blacklist=e", "-c", "preserve_interword_spaces=1"],
+            ["-c", "load_system_dawg=0", "--user-words", words, "--user-patterns", patterns],
+        ):
+            texts.append(self.ocr("run", notice, *options).stdout.strip())
+            with mock.patch.dict(os.environ, OMP_THREAD_LIMIT="1"):
+                self.assertEqual(texts[-1], tool("tesseract", notice, "-", *options).decode().strip())
+        self.assertNotEqual(texts[0], texts[1])
+        for variable, status in (("no_such_variable", 3), ("debug_file", 64)):
+            self.assertIn(variable, self.ocr("submit", notice, "-c", f"{variable}=1", status=status).stderr)
+
+    def test_a_custom_model_may_have_any_name(self) -> None:
+        models = Path(tool("tesseract", "--list-langs").decode().split('"')[1])
+        self.write("models/Own-0.9_v2.traineddata", (models / "eng.traineddata").read_bytes())
+        configuration = f'[ocr]\ntessdata = "{self.folder}/models"\nlanguage = "Own-0.9_v2"\n'
+        node = Node(self.folder / "node", self.addCleanup, configuration)
+        self.assertIn(SCAN_WORD, node.run("run", self.write("scan.gif", SCAN), "-l", "Own-0.9_v2"))
+
+    def test_a_renewed_signature_is_the_same_job_and_is_shown_nowhere(self) -> None:
+        url = f"http://{guarded(self.addCleanup, 'SECRET2')}/1.gif"
+        (expired,) = self.rows(f"{url}?X-Amz-Expires=1&X-Amz-Signature=SECRET1", status=1)
+        (renewed,) = self.rows(f"{url}?X-Amz-Expires=9&X-Amz-Signature=SECRET2")
+        self.assertEqual((renewed["job"], renewed["source"]), (expired["job"], url))
+        self.assertIn(SCAN_WORD, renewed["text"])
+        self.ocr("export", *self.batch, "--format", "text", "-o", "out")
+        shown = [str(expired), str(renewed), (self.node.folder / "log").read_text()]
+        shown += [self.ocr(*command, "--json").stdout for command in (["status"], ["batches"], ["show", url])]
+        shown += [f"{path} {path.read_text()}" for path in (self.folder / "out").rglob("*.*") if path.is_file()]
+        self.assertNotIn("SECRET", "".join(shown))
+
+    def test_credentials_go_to_their_host_only(self) -> None:
+        account = base64.b64encode(b"reader:SECRET").decode()
+        named, other, inline = (guarded(self.addCleanup, account) for _ in range(3))
+        store = guarded(self.addCleanup, "Credential=GOOG1/")
+        file = self.write("credentials", f"http://{named} reader:SECRET\n".encode())
+        configuration = f'[http]\ncredentials_file = "{file}"\n[s3]\ngs_endpoint = "http://{store}"\n'
+        with mock.patch.dict(ENVIRONMENT, GS_ACCESS_KEY_ID="GOOG1", GS_SECRET_ACCESS_KEY="SECRET"):
+            self.node = Node(self.folder / "node", self.addCleanup, configuration)  # type: ignore[misc]
+            sources = [f"http://{named}/1.gif", f"http://{other}/1.gif", f"http://reader:SECRET@{inline}/1.gif"]
+            rows = self.rows(*sources, "gs://bucket/scans/", "--config", self.node.folder / "cluster.conf", status=1)
+        self.assertEqual(
+            {row["source"]: row["outcome"] for row in rows},
+            {
+                sources[0]: "done",
+                sources[1]: "failed",
+                f"http://{inline}/1.gif": "done",
+                "gs://bucket/scans/1.gif": "done",
+            },
+        )
