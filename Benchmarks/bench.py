@@ -24,6 +24,7 @@ import export_jobs
 import fleet_jobs
 import output_jobs
 import page_jobs
+import pdf_documents
 import reuse_jobs
 import s3_jobs
 import search_jobs
@@ -207,7 +208,7 @@ def add_image_rows(settings: Settings, report: Report, parts: list[str]) -> None
 
 
 PARTS = ["images", "smallest", "exact", "engine", "cluster", "submit", "pages", "s3", "reuse", "outputs", "quality",
-         "export", "search", "web", "api", "fleet"]
+         "pdf", "export", "search", "web", "api", "fleet"]
 
 
 def main() -> int:
@@ -247,6 +248,8 @@ def main() -> int:
         output_jobs.add_rows(settings, report)
     if "quality" in parts:
         text_quality.add_rows(settings, report)
+    if "pdf" in parts:
+        pdf_documents.add_rows(settings, report)
     if "export" in parts:
         export_jobs.add_rows(settings, report)
     if "search" in parts:
