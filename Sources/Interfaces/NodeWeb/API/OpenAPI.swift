@@ -55,7 +55,7 @@ enum OpenAPI {
         case .json(let fields): bodies["application/json"] = json(.object(fields), &schemas)
         case .files:
             bodies["application/octet-stream"] = json(.file, &schemas)
-            bodies["multipart/form-data"] = json(.object([.required("file", .file)]), isOpen: true, &schemas)
+            bodies["multipart/form-data"] = json(.object([.required("file", .file)]), &schemas)
         }
         if !bodies.isEmpty {
             members.append(("requestBody", .object([("required", .bool(true)), ("content", content(bodies))])))
