@@ -19,7 +19,7 @@ from harness import (
     say,
     system_tool,
 )
-from images import Image, installed_languages, load_images, smallest, tessdata_folder, within_budget
+from images import Image, installed_languages, load_images, tessdata_folder, within_budget
 from node_process import Node
 
 CPU_TARGET = 5.0
@@ -104,6 +104,7 @@ def book_row(settings: Settings, page: Image, scratch: Path, tessdata: str) -> R
         our_cpu_seconds(settings, tessdata, {book: page.language}) / count
         for book, count in zip(books, counts, strict=True)
     )
+    say(f"the longer book has {books[1].stat().st_size / 1e6:.0f} MB")
     what = f"CPU time per page in a PDF of {counts[1]} pages against {counts[0]}"
     return Row(what, f"{long:.3f} s", f"{short:.3f} s", long / short, "≤", BOOK_TARGET)
 
@@ -116,11 +117,12 @@ def add_rows(settings: Settings, report: Report) -> None:
         photographs = [image for image in scans if image.path.suffix.lower() == ".jpg"]
         if not photographs:
             raise Unavailable("no JPEG file")
+        typical = sorted(photographs, key=lambda image: image.size_bytes)[len(photographs) // 2]
         with Scratch() as scratch:
             report.rows += comparison_rows(
                 settings, within_budget(scans, settings.corpus_cpu_seconds), scratch, tessdata
             )
-            report.rows.append(book_row(settings, smallest(photographs, 1)[0], scratch, tessdata))
+            report.rows.append(book_row(settings, typical, scratch, tessdata))
     except (Unavailable, Failed, OSError) as error:
         say(str(error))
         report.unmeasured("PDFs: OCRmyPDF's CPU time against ours", "≥", CPU_TARGET, str(error))
