@@ -16,7 +16,7 @@ test)
     wanted=("${build[@]}" chromium curl g++-aarch64-linux-gnu gzip iproute2 jq libxml2-utils nftables poppler-utils python3
         python3-venv python3-yaml qemu-user-static qpdf shellcheck sqlite3 systemd zstd)
     # The optional formats: their libraries come with the programs that write the tests' inputs.
-    wanted+=(djvulibre-bin libavif-bin libheif-examples libjxl-tools tesseract-ocr)
+    wanted+=(djvulibre-bin fonts-urw-base35 libavif-bin libheif-examples libjxl-tools tesseract-ocr)
     for language in spa frk ita nld lat heb ara hin jpn chi-sim por script-frak; do
         wanted+=("tesseract-ocr-$language")
     done

@@ -11,8 +11,8 @@ from pathlib import Path
 from typing import Any
 from unittest import mock
 
-from api_nodes import ENVIRONMENT, NOTICE, SCAN, SCAN_WORD, Node
-from documents import DocumentTest, tool
+from api_nodes import ENVIRONMENT, SCAN, SCAN_WORD, Node
+from documents import DocumentTest, tool, typeset
 
 LISTING = (
     "<ListBucketResult><IsTruncated>false</IsTruncated><Contents><Key>scans/1.gif</Key>"
@@ -46,20 +46,21 @@ def guarded(add_cleanup: Callable[..., object], *secrets: str) -> str:
 
 class SourceTests(DocumentTest):
     def test_text_equals_that_of_the_tesseract_command(self) -> None:
-        notice = self.write("notice.webp", NOTICE)
-        words, patterns = self.write("words", b"newspapens\n"), self.write("patterns", b"\\d\\d-\\c\\c\n")
+        # So coarse that the odd word is misread without the list.
+        page = self.write("page.png", tool("pdftoppm", "-r", "75", "-gray", "-png", "-", given=typeset("Ilmlrn")))
+        words, patterns = self.write("words", b"Ilmlrn\n"), self.write("patterns", b"\\d\\d-\\c\\c\n")
         texts = []
         for options in (
             ["--oem", "1"],
             ["-c", "tessedit_char_blacklist=e", "-c", "preserve_interword_spaces=1"],
-            ["-c", "load_system_dawg=0", "--user-words", words, "--user-patterns", patterns],
+            ["--user-words", str(words), "--user-patterns", str(patterns)],
         ):
-            texts.append(self.ocr("run", notice, *options).stdout.strip())
+            texts.append(self.ocr("run", page, *options).stdout.strip())
             with mock.patch.dict(os.environ, OMP_THREAD_LIMIT="1"):
-                self.assertEqual(texts[-1], tool("tesseract", notice, "-", *options).decode().strip())
-        self.assertNotEqual(texts[0], texts[1])
+                self.assertEqual(texts[-1], tool("tesseract", page, "-", *options).decode().strip())
+        self.assertEqual(len(set(texts)), 3, texts)
         for variable, status in (("no_such_variable", 3), ("debug_file", 64)):
-            self.assertIn(variable, self.ocr("submit", notice, "-c", f"{variable}=1", status=status).stderr)
+            self.assertIn(variable, self.ocr("submit", page, "-c", f"{variable}=1", status=status).stderr)
 
     def test_a_custom_model_may_have_any_name(self) -> None:
         models = Path(tool("tesseract", "--list-langs").decode().split('"')[1])

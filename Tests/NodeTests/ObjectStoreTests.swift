@@ -230,7 +230,9 @@ struct ObjectStoreTests {
         #expect(
             doctor("--source", "s3://nowhere/")["source"]?.message
                 == "the listing of s3://nowhere/: there is no bucket nowhere")
-        #expect(doctor("--source", "ftp://x")["source"]?.message == "ftp://x is not an s3://, http:// or https:// URL")
+        #expect(
+            doctor("--source", "ftp://x")["source"]?.message
+                == "ftp://x is not an s3://, gs://, http:// or https:// URL")
         moto.stop()
         #expect(doctor()["s3 endpoint"]?.message == "\(moto.address) does not answer: connection refused")
         node.environment = [:]

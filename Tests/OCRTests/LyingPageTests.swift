@@ -38,8 +38,8 @@ struct LyingPageTests {
             #expect(page.findings?.language == nil)
             #expect(try #require(page.findings?.orientationConfidence) > 8)
             // Boxes are those of the upright page. The other outputs also have the angle.
-            let boxes = recognition.outputs.filter { [.tsv, .words].contains($0.kind) }
-            #expect(boxes.count == 2 && boxes.allSatisfy(expected.outputs.contains), "\(turns) quarter turns")
+            let boxes = try #require(recognition.outputs.first { $0.kind == .words })
+            #expect(expected.outputs.contains(boxes), "\(turns) quarter turns")
             var upright = page
             upright.rotationDegrees = 0
             upright.findings = nil

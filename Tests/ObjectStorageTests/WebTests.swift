@@ -82,7 +82,7 @@ struct WebTests {
                 == Failure(
                     .sourceUnreadable,
                     "\(server.address)/0: more than 2 redirects (max_redirects), the last to "
-                        + "//127.0.0.1:\(server.port)/y/3?q=1"))
+                        + "//127.0.0.1:\(server.port)/y/3"))
     }
 
     @Test("is not followed to where it must not be")
@@ -129,7 +129,10 @@ struct WebTests {
         arguments: [
             (404, Failure.Code.objectMissing, "there is no such file (status 404)"),
             (410, .objectMissing, "there is no such file (status 410)"),
-            (403, .sourceUnreadable, "access is denied (status 403): the server must serve it without authentication"),
+            (
+                403, .sourceUnreadable,
+                "access is denied (status 403): submit it with a valid signature, or check [http] credentials_file"
+            ),
             (418, .sourceUnreadable, "status 418"),
         ])
     func refusals(status: Int, code: Failure.Code, text: String) async throws {

@@ -49,12 +49,14 @@ import Wire
         records[2].result?.pages.append(.unread(Failure(.tooManyPixels, "9 × 9 pixels")))
         records[2].result?.pages[0].notes.care = PageCare(readings: 2)
         for index in 3...4 where records[index].result?.pages.count == 1 {
-            records[index].result?.pages[0].isBlank = true
-            records[index].result?.pages[0].wordCount = 0
             records[index].result?.pages[0].notes = PageNotes(
                 damage: "a \"row\"", hasUnreadInk: true, care: PageCare(scale: 2, readings: 3, droppedLines: 1),
                 secondReading: SecondReading(reader: "qwen", isKept: true, costMicros: 2_500, milliseconds: 4_200))
         }
+        // Unread ink on a page without words, and above on one with some.
+        records[4].result?.pages[0].isBlank = true
+        records[4].result?.pages[0].wordCount = 0
+        records[4].result?.pages[0].confidence = nil
         records[2].result?.pages[1].notes.secondReading = SecondReading(reader: "qwen", trouble: "refused: I'm sorry")
         for index in [2, 5] {
             records[index].result?.pages[0].notes.secondReading = SecondReading(

@@ -36,7 +36,7 @@ import Testing
         try scratch.file("d/IMG_1.HEIC", [0, 0, 0, 0x24] + Array("ftypheic".utf8) + [0, 0, 0, 0])
         var entryCount = 0
         _ = DirectoryWalk.walk(scratch.full("d")) { item in
-            if case .entry = item { entryCount += 1 }
+            if case .file = item { entryCount += 1 }
             return true
         }
         #expect(entryCount == 1)
