@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 from unittest import mock
 
-from api_nodes import ENVIRONMENT, SCAN, SCAN_WORD, Node
+from api_nodes import ENVIRONMENT, SCAN, SCAN_WORD, Node, until
 from documents import DocumentTest, tool, typeset
 
 LISTING = (
@@ -80,6 +80,17 @@ class SourceTests(DocumentTest):
         shown += [self.ocr(*command, "--json").stdout for command in (["status"], ["batches"], ["show", url])]
         shown += [f"{path} {path.read_text()}" for path in (self.folder / "out").rglob("*.*") if path.is_file()]
         self.assertNotIn("SECRET", "".join(shown))
+
+    def test_a_signed_url_finds_its_job_and_stays_out_of_the_sink(self) -> None:
+        url = f"http://{guarded(self.addCleanup, 'SECRET')}/1.gif?sv=1&sig=SECRET"
+        sink = self.folder / "sink"
+        sink.mkdir()
+        (row,) = self.rows(url, "--sink", sink, "--outputs", "pdf-layer")
+        self.assertIn(row["job"], self.ocr("show", url, *self.batch).stdout)
+        until("the sink has a segment", lambda: any(sink.rglob("*.zst")))
+        self.assertLessEqual({".summary", ".pdf"}, {path.suffix for path in sink.rglob("*")})
+        for path in filter(Path.is_file, sink.rglob("*")):
+            self.assertNotIn(b"SECRET", bytes(path) + tool("zstdcat", "-f", path))
 
     def test_credentials_go_to_their_host_only(self) -> None:
         account = base64.b64encode(b"reader:SECRET").decode()

@@ -80,7 +80,7 @@ extension AdminService {
         let batches = try await own.batches(named: name).map(\.id)
         var candidates = jobs.map { (text: $0, keys: Bits128(hex: $0).map { [JobKey($0)] } ?? []) }
         for source in sources {
-            candidates.append((source.text, try await questions.keys(of: source, in: batches)))
+            candidates.append((source.withoutSecrets.text, try await questions.keys(of: source, in: batches)))
         }
         return candidates
     }

@@ -145,7 +145,7 @@ extension ClusterQuestions {
         }
         guard !jobs.isEmpty else {
             let wanted =
-                request.hasSource ? SourceReference(bytes: Array(request.source)).text : request.job
+                request.hasSource ? SourceReference(bytes: Array(request.source)).withoutSecrets.text : request.job
             throw OperationError.notFound("there is no job \(wanted)", hint: "see `node jobs`")
         }
         var response = Ocr_V1_ShowResponse()

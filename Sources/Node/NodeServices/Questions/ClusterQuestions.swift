@@ -138,7 +138,15 @@ extension ClusterQuestions {
 
     /// The keys that a source has, or would have, in some batches: of each that of the job that was submitted, then those of
     /// its further parts in page order. Batches come first that have it.
+    ///
+    /// A URL is looked up without its secrets, and with them: release 0.1 keeps them in the name.
     func keys(of source: SourceReference, in batches: [BatchID]) async throws -> [JobKey] {
+        let name: SourceReference = source.withoutSecrets
+        let named: [JobKey] = try await keys(named: name, in: batches)
+        return name == source ? named : named + (try await keys(named: source, in: batches))
+    }
+
+    private func keys(named source: SourceReference, in batches: [BatchID]) async throws -> [JobKey] {
         func key(_ batch: BatchID, _ pages: PageRange) -> JobKey {
             JobKeys.key(batch: batch, source: source, pages: pages)
         }

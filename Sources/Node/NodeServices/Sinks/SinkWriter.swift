@@ -305,9 +305,12 @@ package final class SinkWriter: Service {
                 let lineCount = writer.lineCount
                 try writer.add(SegmentRecord(entry.record, result, node: result.map { nodeName($0.node) }))
                 if writer.lineCount > lineCount {
+                    // A sink is read by others. The submission that resumes from it brings its own signature.
+                    var record: Record = entry.record
+                    record.specification.signedURL = nil
                     try summary.add(
                         SunkJob(
-                            kind: result?.isWhole ?? true ? .whole : .readings, record: entry.record,
+                            kind: result?.isWhole ?? true ? .whole : .readings, record: record,
                             remainder: entry.result.flatMap(ResultCodec.remainder)))
                 }
                 if hasLayers, result?.isWhole ?? true {
