@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import io
 import json
+import math
 import tarfile
 from xml.etree import ElementTree
 
 from api_nodes import NOTICE, SCAN, SCAN_WORD, WebServer
-from documents import WORDS, DocumentTest, archive, image, scanned, tool, words_in, words_of
+from documents import WORDS, DocumentTest, archive, image, pdf, scanned, tool, words_in, words_of
 
 METS = """<mets xmlns="http://www.loc.gov/METS/" xmlns:xlink="http://www.w3.org/1999/xlink"><fileSec>
 <fileGrp USE="THUMBS"><file ID="t1" MIMETYPE="image/png"><FLocat xlink:href="small.png"/></file></fileGrp>
@@ -16,6 +17,16 @@ METS = """<mets xmlns="http://www.loc.gov/METS/" xmlns:xlink="http://www.w3.org/
 <file ID="m2" MIMETYPE="image/png"><FLocat xlink:href="a.png"/></file></fileGrp></fileSec>
 <structMap TYPE="PHYSICAL"><div><div ORDER="2"><fptr FILEID="m2"/></div>
 <div ORDER="1"><fptr FILEID="t1"/><fptr FILEID="m1"/></div></div></structMap></mets>"""
+
+
+def spread(degrees: float) -> bytes:
+    """An open book whose pages lean apart. Each has a line for every word of `WORDS`."""
+    content = ""
+    for left, angle in ((20, math.radians(degrees)), (310, -math.radians(degrees))):
+        cos, sin = math.cos(angle), math.sin(angle)
+        lines = " ".join(f"(The register of the port lists the {word} and its owner) '" for word in WORDS)
+        content += f"BT /F 10 Tf 14 TL {cos:f} {sin:f} {-sin:f} {cos:f} {left} 190 Tm {lines} ET "
+    return tool("pdftoppm", "-r", "200", "-gray", "-png", "-", given=pdf(content, size="576 216"))
 
 
 class BookTests(DocumentTest):
@@ -118,3 +129,19 @@ class BookTests(DocumentTest):
             whole = int(pages["source"].attrib[size])
             self.assertAlmostEqual(int(stored[start]), whole - int(level[start]) - int(level[size]), delta=1)
         self.assertTrue(0 < float(stored["WC"]) <= 1)
+
+    def test_facing_pages_are_deskewed_separately(self) -> None:
+        (row,) = self.rows(self.write("spread.png", spread(3)), "--deskew")
+        self.assertEqual(sorted(words_in(row["text"])), sorted(2 * WORDS))
+        self.assertNotIn("unread_ink", row)
+
+    def test_a_page_with_much_unread_ink_is_flagged(self) -> None:
+        # Tesseract finds few lines at this angle.
+        (row,) = self.rows(self.write("spread.png", spread(9)))
+        self.assertLess(len(words_in(row["text"])), len(WORDS))
+        self.assertTrue(row["unread_ink"])
+
+    def test_a_manifest_in_windows_1252_is_read(self) -> None:
+        self.write("Bücher €.png", image("anchor"))
+        manifest = self.write("list.csv", "Datei;Sprache\r\nBücher €.png;eng\r\n".encode("cp1252"))
+        self.assertEqual(words_in(self.rows("--manifest", manifest)[0]["text"]), ["anchor"])
