@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gzip
 import io
 import json
 import math
@@ -46,6 +47,9 @@ class BookTests(DocumentTest):
                 member.size = len(content)
                 written.addfile(member, io.BytesIO(content))
         self.assertEqual(words_in(self.ocr("run", "three.tar").stdout), WORDS[:3])
+        for name in ("in/a.tar.gz", "in/b.tgz", "in/log.gz"):
+            self.write(name, gzip.compress((self.folder / "three.tar").read_bytes()))
+        self.assertEqual([words_in(row["text"]) for row in self.rows("in")], [WORDS[:3]] * 2)
 
     def test_an_unreadable_member_is_reported(self) -> None:
         book = self.write("book.zip", archive({"1.png": image("anchor"), "2.png": image("barrel")[:99]}))

@@ -26,7 +26,7 @@ package enum ImageFormat: String, Hashable, CaseIterable, Sendable {
     private static let extensions: Set<String> = [
         "png", "jpg", "jpeg", "jpe", "jfif", "tif", "tiff", "gif", "bmp", "dib", "pnm", "pbm", "pgm", "ppm", "webp",
         "jp2", "j2k", "jpf", "jpx", "j2c", "jpc", "pdf", "jph", "ptif", "ptiff", "btf", "tf8", "jxl", "heic", "heif",
-        "hif", "avif", "djvu", "djv", "zip", "cbz", "tar", "cbt",
+        "hif", "avif", "djvu", "djv", "zip", "cbz", "tar", "tgz", "cbt",
     ]
 
     /// Whether a name ends like that of an image, in any case.
@@ -34,7 +34,9 @@ package enum ImageFormat: String, Hashable, CaseIterable, Sendable {
         guard let dot = name.lastIndex(of: UInt8(ascii: ".")), dot != name.startIndex else { return false }
         let ending = name[name.index(after: dot)...]
         guard ending.count <= 5, !ending.isEmpty else { return false }
-        return extensions.contains(String(decoding: ending, as: UTF8.self).lowercased())
+        let text: String = String(decoding: ending, as: UTF8.self).lowercased()
+        guard text == "gz" else { return extensions.contains(text) }
+        return String(decoding: name[..<dot].suffix(4), as: UTF8.self).lowercased() == ".tar"
     }
 
     /// A PDF begins within so many bytes: a web server's script may have put others before it, and readers accept them.
