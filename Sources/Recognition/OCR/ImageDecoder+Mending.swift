@@ -21,6 +21,11 @@ extension ImageDecoder {
         return Attempt(image: image, complaint: text(message))
     }
 
+    /// Gives leptonica a file that was corrected here.
+    private static func attempt(corrected file: [UInt8]) -> Attempt {
+        file.withUnsafeBytes { attempt($0) { ocr_image_decode($0, $1) } }
+    }
+
     /// Decodes a page of a TIFF: by leptonica where it can, whose pixels are those of ever; else by libtiff.
     func decodeTIFF(_ directory: TIFFDirectory, from source: UnsafeRawBufferPointer) throws(Failure) -> DecodedPage {
         let offset = UInt64(directory.offset)
@@ -73,8 +78,7 @@ extension ImageDecoder {
     func decodeSingle(_ header: ImageHeader) throws(Failure) -> DecodedPage {
         if format == .jpeg2000 { return try decodeJPEG2000(header) }
         if format == .gif, let opaque = GIFTransparency.onWhite(bytes) {
-            let attempt = opaque.withUnsafeBytes { copy in Self.attempt(copy) { ocr_image_decode($0, $1) } }
-            return try page(attempt, orientation: header.orientation, damage: nil)
+            return try page(Self.attempt(corrected: opaque), orientation: header.orientation, damage: nil)
         }
         if format == .png, let key = PNGColourKey(ByteView(bytes)) {
             try Self.reserve(header.neededByteCount + bytes.count)
@@ -145,21 +149,17 @@ extension ImageDecoder {
             }.image
         case .bmp:
             guard let plain = BitmapFile(source, header)?.plain(&damage) else { return nil }
-            return plain.withUnsafeBytes { copy in Self.attempt(copy) { ocr_image_decode($0, $1) } }.image
+            return Self.attempt(corrected: plain).image
         case .pnm:
             let whole: [UInt8]? = ImageHeader.pnmWhole(ByteView(source), header, &damage)
-            func mended(_ file: UnsafeRawBufferPointer) -> OpaquePointer? {
-                Self.attempt(file) { ocr_image_decode($0, $1) }.image
-                    ?? ImageHeader.pnmOfEightBits(ByteView(file), header)?.withUnsafeBytes { copy in
-                        Self.attempt(copy) { ocr_image_decode($0, $1) }.image
-                    }
-            }
-            if let whole { return whole.withUnsafeBytes(mended) }
-            return mended(source)
+            if let whole, let image = Self.attempt(corrected: whole).image { return image }
+            let scaled: [UInt8]? =
+                whole.map { $0.withUnsafeBytes { ImageHeader.pnmOfEightBits(ByteView($0), header) } }
+                ?? ImageHeader.pnmOfEightBits(ByteView(source), header)
+            return scaled.flatMap { Self.attempt(corrected: $0).image }
         case .gif:
             // Decodes only if nothing but the trailer is missing.
-            let ended: [UInt8] = Array(source) + [0x3B]
-            return ended.withUnsafeBytes { copy in Self.attempt(copy) { ocr_image_decode($0, $1) } }.image
+            return Self.attempt(corrected: Array(source) + [0x3B]).image
         case .tiff, .jpeg2000, .pdf, .jpegXL, .heic, .avif, .djvu, .zip, .tar, .gzip: return nil
         }
     }
