@@ -7,6 +7,7 @@ import io
 import json
 import math
 import tarfile
+from pathlib import Path
 from xml.etree import ElementTree
 
 from api_nodes import NOTICE, SCAN, SCAN_WORD, WebServer
@@ -83,6 +84,17 @@ class BookTests(DocumentTest):
         self.ocr("export", *self.batch, "--format", "text", "--join", mets, "-o", "out")
         (text,) = (self.folder / "out").rglob("*.txt")
         self.assertEqual(words_in(text.read_text()), ["anchor", "barrel"])
+
+    def test_a_joined_document_that_lacks_a_listed_file_is_incomplete(self) -> None:
+        self.write("z.png", image("anchor"))
+        self.write("a.png", image("barrel"))
+        joined: list[str | Path] = ["--format", "text", "--join", self.write("mets.xml", METS.encode())]
+        self.rows("z.png")
+        self.assertIn("lacks 1 of", self.ocr("export", *self.batch, *joined, "-o", "out", status=2).stderr)
+        self.assertFalse((self.folder / "out").exists())
+        self.assertIn("lacks 1 of", self.ocr("export", *self.batch, *joined, "-o", "out", "--partial").stderr)
+        self.assertIn("lacks 1 of", self.ocr("run", "z.png", *joined, "--to", "run", status=2).stderr)
+        self.ocr("run", "--manifest", "mets.xml", *joined, "--to", "whole")
 
     def test_iiif_gives_full_size_images(self) -> None:
         server = WebServer(self.addCleanup)

@@ -24,6 +24,8 @@ final class DocumentStage: @unchecked Sendable {
     private var open: [(name: SourceReference, rows: HeldRecords)] = []
     /// The document of a manifest, and the places of its sources.
     private var listed: (name: SourceReference, places: [SourceReference: Int])?
+    /// Sources of the manifest that had a row in this pass.
+    private var joinedCount: Int = 0
     private var scratch: ScratchFolder?
     private var workers: WorkerPoolConfiguration?
     private let queue = BlockingQueue("documents")
@@ -41,7 +43,7 @@ final class DocumentStage: @unchecked Sendable {
     ///
     /// - Parameter admin: the node that fetches originals; nil without a cluster.
     func begin(_ admin: AdminClient?) async throws {
-        open = []
+        (open, joinedCount) = ([], 0)
         originals.cluster = admin.map(Originals.through)
         guard case .manifest(let path) = join, listed == nil else { return }
         let feed: SourceFeed = try context.feed(SourceList([], manifest: path, rules: try LanguageRules([[UInt8]]())))
@@ -89,6 +91,19 @@ final class DocumentStage: @unchecked Sendable {
         while let last = open.popLast() { try await close(last, forward) }
     }
 
+    /// Throws, after `finish`, if the manifest to join names files that had no row.
+    ///
+    /// - Parameter acceptsPartial: only warns.
+    func requireListed(acceptsPartial: Bool) throws {
+        guard let listed, joinedCount < listed.places.count else { return }
+        let problem: String =
+            "the batch lacks \(listed.places.count - joinedCount) of the files that \(listed.name.text) names"
+        guard acceptsPartial else {
+            throw OperationError(problem, hint: "submit them with --manifest", kind: .incomplete)
+        }
+        context.report(.warning(problem))
+    }
+
     private func document(of source: SourceReference) -> SourceReference {
         switch join {
         case nil: return source
@@ -111,12 +126,7 @@ final class DocumentStage: @unchecked Sendable {
         var sources: [HeldSource] = rows.sources
         let isJoined: Bool = sources.first?.source != name
         if let listed, name == listed.name {
-            let known = Set(sources.map(\.source))
-            let missing: Int = listed.places.keys.count { !known.contains($0) }
-            if missing > 0, acceptsUnfinished {
-                context.report(
-                    .warning("\(name.text) names \(missing) files that are not in the batch; its document lacks them"))
-            }
+            joinedCount += Set(sources.map(\.source)).count
             sources.sort { listed.places[$0.source] ?? 0 < listed.places[$1.source] ?? 0 }
         } else if isJoined {
             sources = sources.map { (key: SourceOrder.natural.key(of: $0.source.bytes), source: $0) }

@@ -82,6 +82,7 @@ private final class ExportReception: RecordConsumer, @unchecked Sendable {
                 }
             }
             guard let run else { throw OperationError("the export did not begin") }
+            try stage.requireListed(acceptsPartial: acceptsPartial)
             if let counts { try check(run.tally, against: counts) }
             try run.finish()
             try await afterRow?()

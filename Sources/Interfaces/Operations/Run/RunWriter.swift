@@ -4,6 +4,7 @@ import ClusterModel
 import GRPCCore
 import Reports
 import Results
+import Submission
 import Wire
 
 /// Writes what has ended, and sums up the last pass.
@@ -27,6 +28,8 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     var history = RunBatch.History()
     /// The source of the previous row, and whether its further rows are left out.
     private var previous: (source: SourceReference, isClosed: Bool)?
+    /// Whether `--include` or `--exclude` leave files out on purpose.
+    private let isFiltered: Bool
     /// Sources of the selection that had a row in this pass.
     private var namedCount: Int = 0
     /// Time between two passes is so many times what one takes: reading results again must not slow down the work.
@@ -43,6 +46,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
         self.selection = selection
         stage = DocumentStage(request.documents, makesPDFs: request.kinds.contains(.pdf), context: context)
         stage.acceptsUnfinished = false
+        isFiltered = !request.list.filter.isEmpty
         file = try request.file.map { try OutputFile(path: $0) }
         if let folder = request.folder {
             // The document of a folder stands beside the others' folders, and that of the whole input needs a name too.
@@ -103,6 +107,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     }
 
     private func requireAllSources() throws {
+        try stage.requireListed(acceptsPartial: isFiltered)
         if let sinkProblem {
             throw OperationError(
                 sinkProblem, hint: "restore the sink, or remove the batch (node batch rm) and rerun the command",
