@@ -21,10 +21,10 @@ METS = """<mets xmlns="http://www.loc.gov/METS/" xmlns:xlink="http://www.w3.org/
 <div ORDER="1"><fptr FILEID="t1"/><fptr FILEID="m1"/></div></div></structMap></mets>"""
 
 
-def spread(degrees: float) -> bytes:
-    """An open book whose pages lean apart. Each has a line for every word of `WORDS`."""
+def spread(left_degrees: float, right_degrees: float) -> bytes:
+    """An open book whose pages lean. Each has a line for every word of `WORDS`."""
     content = ""
-    for left, angle in ((20, math.radians(degrees)), (310, -math.radians(degrees))):
+    for left, angle in ((20, math.radians(left_degrees)), (310, math.radians(right_degrees))):
         cos, sin = math.cos(angle), math.sin(angle)
         lines = " ".join(f"(The register of the port lists the {word} and its owner) '" for word in WORDS)
         content += f"BT /F 10 Tf 14 TL {cos:f} {sin:f} {-sin:f} {cos:f} {left} 190 Tm {lines} ET "
@@ -147,14 +147,14 @@ class BookTests(DocumentTest):
         self.assertTrue(0 < float(stored["WC"]) <= 1)
 
     def test_facing_pages_are_deskewed_separately(self) -> None:
-        (row,) = self.rows(self.write("spread.png", spread(3)), "--deskew")
+        (row,) = self.rows(self.write("spread.png", spread(3, -3)), "--deskew")
         self.assertEqual(sorted(words_in(row["text"])), sorted(2 * WORDS))
         self.assertNotIn("unread_ink", row)
 
     def test_a_page_with_much_unread_ink_is_flagged(self) -> None:
-        # Tesseract finds few lines at this angle.
-        (row,) = self.rows(self.write("spread.png", spread(9)))
-        self.assertLess(len(words_in(row["text"])), len(WORDS))
+        # Tesseract reads the level page, and passes over the other.
+        (row,) = self.rows(self.write("spread.png", spread(0, -6)))
+        self.assertIn(len(words_in(row["text"])), range(len(WORDS), 2 * len(WORDS)))
         self.assertTrue(row["unread_ink"])
 
     def test_a_manifest_in_windows_1252_is_read(self) -> None:
