@@ -151,6 +151,7 @@ let package = Package(
             linkerSettings: [.linkedLibrary("tesseract"), leptonica, .linkedLibrary("m")]),
         .target(
             name: "CTesseract", dependencies: ["CFastEngine"], path: "Sources/Recognition/CTesseract",
+            cxxSettings: [.unsafeFlags(["-O2"], .when(configuration: .debug))],
             linkerSettings: [
                 .linkedLibrary("tesseract"), leptonica, .linkedLibrary("tiff"), .linkedLibrary("jpeg"),
                 .linkedLibrary("webp"), .linkedLibrary("z"),

@@ -14,6 +14,7 @@ from pathlib import Path
 
 import fixtures
 import pages
+import registers
 from PIL import Image
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -67,6 +68,8 @@ def main() -> None:
         write(FIXTURES / "images" / name, content)
     for name, content in fixtures.formats():
         write(FIXTURES / "formats" / name, content)
+    for name, content in registers.files():
+        write(FIXTURES / "tables" / name, content)
     rows = []
     for name, expected, content in fixtures.hostile():
         write(FIXTURES / "hostile" / "files" / name, content)

@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "letters.h"
-#include "outputs.h"
 
 namespace tesseract {
 
@@ -108,25 +107,6 @@ Line line_at(const tesseract::LTRResultIterator &place) {
 }
 
 }  // namespace
-
-ocr::Sureness ocr::sureness(tesseract::TessBaseAPI &api) {
-    Sureness result;
-    long long characters = 0;
-    const std::unique_ptr<tesseract::ResultIterator> words(api.GetIterator());
-    if (words == nullptr) return result;
-    do {
-        if (words->Empty(tesseract::RIL_WORD)) continue;
-        const std::unique_ptr<const char[]> text(words->GetUTF8Text(tesseract::RIL_WORD));
-        if (text == nullptr || is_blank(text.get())) continue;
-        const int count = character_count(text.get());
-        const double confidence = words->Confidence(tesseract::RIL_WORD);
-        characters += count;
-        result.confidence += confidence * count;
-        result.score += (confidence - 50) / 50 * count;
-    } while (words->Next(tesseract::RIL_WORD));
-    if (characters > 0) result.confidence /= static_cast<double>(characters);
-    return result;
-}
 
 int ocr::drop_dirt(tesseract::TessBaseAPI &api) {
     if (!WordEraser::is_possible()) return 0;

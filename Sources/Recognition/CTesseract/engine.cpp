@@ -9,7 +9,6 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
-#include <ctime>
 #include <exception>
 #include <memory>
 #include <new>
@@ -22,43 +21,22 @@
 #include "engine.h"
 #include "letters.h"
 #include "outputs.h"
+#include "pix.h"
+#include "reading/completion.h"
 #include "settings.h"
+#include "unread_ink.h"
+
+using ocr::copied;
+using ocr::PixOwner;
+using ocr::ProcessorMonitor;
 
 namespace {
-
-// Ends a recognition when its thread has had so much processor time, however busy the machine is. Tesseract asks between words.
-class ProcessorMonitor : public tesseract::ETEXT_DESC {
-public:
-    ProcessorMonitor() {
-        cancel = [](void *monitor, int) { return static_cast<ProcessorMonitor *>(monitor)->deadline_exceeded(); };
-        cancel_this = this;
-    }
-
-    void set_deadline_msecs(int milliseconds) { end = now() + milliseconds * 1'000'000LL; }
-    bool deadline_exceeded() const { return now() > end; }
-
-private:
-    long long end = 0;
-
-    static long long now() {
-        timespec time{};
-        clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
-        return time.tv_sec * 1'000'000'000LL + time.tv_nsec;
-    }
-};
 
 // The name of a file that is nowhere, to make Tesseract say so.
 const char *const no_such_file = "/nonexistent/config";
 
 void copy_text(const std::string &text, char *buffer, size_t capacity) {
     if (capacity > 0) std::snprintf(buffer, capacity, "%s", text.c_str());
-}
-
-char *copied(const char *text) {
-    const size_t count = std::strlen(text);
-    auto *copy = static_cast<char *>(std::malloc(count + 1));
-    if (copy != nullptr) std::memcpy(copy, text, count + 1);
-    return copy;
 }
 
 // Words, confidence and text after a successful Recognize, with one walk over the words. Asking a page without a word
@@ -79,11 +57,10 @@ void collect(tesseract::TessBaseAPI &api, bool mends_fraktur, ocr_page &page) {
     std::unique_ptr<const char[]> text;
     if (has_word) text.reset(api.GetUTF8Text());
     if (text != nullptr && mends_fraktur) {
-        page.text = copied(ocr::mended_fraktur(text.get(), "<", ">").c_str());
+        page.text = copied(ocr::mended_fraktur(text.get(), "<", ">"));
     } else {
         page.text = copied(text != nullptr ? text.get() : "");
     }
-    page.status = page.text != nullptr ? OCR_STATUS_DONE : OCR_STATUS_OUT_OF_MEMORY;
 }
 
 // Pixels of an 8-bit image that differ from its most frequent grey, as one of so many; the margins, where scanners leave
@@ -111,11 +88,6 @@ double ink_share(Pix *grey) {
     return sum > 0 ? ink / sum : 0;
 }
 
-struct PixDeleter {
-    void operator()(Pix *pix) const { pixDestroy(&pix); }
-};
-using PixOwner = std::unique_ptr<Pix, PixDeleter>;
-
 // A page of which no word was read, without specks; null where it has few of them.
 PixOwner without_specks(Pix *grey) {
     // Of all pixels so many are specks on a page that hides its text behind them.
@@ -131,7 +103,7 @@ PixOwner without_specks(Pix *grey) {
 // Recognises a page of which no word was read once more, cleaned, where that may help; leaves the engine with the reading that
 // counts. What a second try finds in a photograph is read without confidence.
 void read_cleaned(
-    tesseract::TessBaseAPI &api, tesseract::ETEXT_DESC &monitor, bool needs_state, bool mends_fraktur, ocr_page &page) {
+    tesseract::TessBaseAPI &api, ProcessorMonitor &monitor, bool needs_state, bool mends_fraktur, ocr_page &page) {
     const float credible = 60;
     const PixOwner grey(pixConvertTo8(api.GetInputImage(), 0));
     if (grey == nullptr || pixGetWidth(grey.get()) < 100 || pixGetHeight(grey.get()) < 100) return;
@@ -155,47 +127,55 @@ void read_cleaned(
     if (api.Recognize(&monitor) != 0) throw std::runtime_error("no time to read the page again");
 }
 
-// A copy of an output; the page has failed where there is none.
-char *kept(const std::string &text, ocr_page &page) {
-    char *copy = copied(text.c_str());
-    if (copy == nullptr) page.status = OCR_STATUS_OUT_OF_MEMORY;
-    return copy;
-}
-
 // What is wanted besides the text, after `collect`.
 void collect_outputs(
-    tesseract::TessBaseAPI &api, int number, unsigned outputs, const ocr::Corrections &corrections, ocr_page &page) {
-    if (outputs & OCR_OUTPUT_HOCR) page.hocr = kept(ocr::hocr(api, number, corrections), page);
-    if (outputs & OCR_OUTPUT_ALTO) page.alto = kept(ocr::alto(api, number, corrections), page);
-    if (outputs & OCR_OUTPUT_TSV) page.tsv = kept(ocr::tsv(api, number, corrections), page);
-    if (outputs & OCR_OUTPUT_WORDS) page.words = kept(ocr::words(api, corrections), page);
+    tesseract::TessBaseAPI &api, const ocr_request &request, const ocr::Corrections &corrections, const ocr::PageText &text,
+    const ocr::Frame &file, ocr_page &page) {
+    if (request.outputs & OCR_OUTPUT_HOCR) page.hocr = copied(ocr::hocr(api, request.number, corrections));
+    if (request.outputs & OCR_OUTPUT_ALTO) page.alto = copied(ocr::alto(api, request.number, corrections));
+    if (request.outputs & OCR_OUTPUT_TSV) page.tsv = copied(ocr::tsv(api, request.number, corrections));
+    if (request.outputs & OCR_OUTPUT_WORDS) page.words = copied(ocr::words(text, corrections.frame));
+    if (request.outputs & OCR_OUTPUT_LAYER) page.layer = copied(ocr::layer(text, file));
 }
 
-void measure(tesseract::TessBaseAPI &api, const ocr_look &look, ocr_page &page) {
-    const ocr::Sureness sureness = ocr::sureness(api);
-    page.character_confidence = sureness.confidence;
-    page.score = sureness.score;
-    page.is_doubtful = sureness.confidence < static_cast<double>(look.certain_confidence);
-}
-
-// Measures a page that was recognised with a look, and leaves out of a doubtful one what is no line.
+// Leaves out of a doubtful page what is no line. That does not make the rest of it certain.
 void judge(tesseract::TessBaseAPI &api, const ocr_look &look, ocr_page &page) {
-    measure(api, look, page);
-    if (!page.is_doubtful) return;
-    page.dropped_line_count = ocr::drop_dirt(api);
-    if (page.dropped_line_count > 0) measure(api, look, page);
-    // What was left out does not make the rest of it certain.
-    page.is_doubtful = true;
+    page.is_doubtful = ocr::sureness(ocr::page_text(api, false)).confidence() < static_cast<double>(look.certain_confidence);
+    if (page.is_doubtful) page.dropped_line_count = ocr::drop_dirt(api);
 }
 
-// Whatever a job before may have left behind: variables stick to a handle, and so do learnt words.
-void prepare(
-    tesseract::TessBaseAPI &api, int resolution, tesseract::PageSegMode mode, bool has_local_thresholds = false) {
-    api.ClearAdaptiveClassifier();
-    api.SetVariable("debug_file", "/dev/null");
-    api.SetVariable("user_defined_dpi", std::to_string(resolution).c_str());
-    api.SetVariable("thresholding_method", has_local_thresholds ? "2" : "0");
-    api.SetPageSegMode(mode);
+void recognise(tesseract::TessBaseAPI &api, PixOwner pix, const ocr_request &request, const ocr_look *look, ocr_page &page) {
+    ocr::prepare(api, request.resolution, static_cast<tesseract::PageSegMode>(request.mode), look != nullptr && look->has_local_thresholds);
+    const ocr::Variables variables(api, request.variables);
+    const bool is_copied = look != nullptr && look->page != nullptr;
+    Pix *original = is_copied ? reinterpret_cast<Pix *>(const_cast<ocr_image *>(look->page)) : pix.get();
+    const int width = pixGetWidth(original), height = pixGetHeight(original);
+    const double scale_x = static_cast<double>(width) / pixGetWidth(pix.get());
+    const double scale_y = static_cast<double>(height) / pixGetHeight(pix.get());
+    const ocr::Corrections corrections{{request.boxes, scale_x, scale_y}, look != nullptr && look->is_fraktur};
+    // Copies the pixels: ours are not needed any longer.
+    api.SetImage(pix.get());
+    pix.reset();
+    ProcessorMonitor monitor(request.deadline_milliseconds);
+    monitor.recognise(api);
+    if (look != nullptr) judge(api, *look, page);
+    collect(api, corrections.mends_fraktur, page);
+    const bool has_words = page.word_count > 0;
+    if (!has_words && page.dropped_line_count > 0) {
+        page.has_ink = true;
+    } else if (!has_words && (look == nullptr || look->tables == nullptr)) {
+        read_cleaned(api, monitor, request.outputs != 0, corrections.mends_fraktur, page);
+        // That a blank page has no text is certain.
+        if (page.word_count == 0 && !page.has_ink) page.is_doubtful = false;
+    }
+    ocr::PageText text = page.word_count > 0 ? ocr::page_text(api, corrections.mends_fraktur) : ocr::PageText();
+    if (has_words) page.has_ink = ocr::has_unread_letters(PixOwner(api.GetThresholdedImage()).get(), text);
+    collect_outputs(api, request, corrections, text, {request.file, scale_x, scale_y}, page);
+    page.resolution = static_cast<int>(std::lround(scale_y * api.GetSourceYResolution()));
+    api.Clear();
+    if (look == nullptr) return;
+    text.scale(scale_x, scale_y);
+    ocr::keep_layout(std::move(text), {request.number, width, height, page.resolution}, *look, page);
 }
 
 // Letters of a word, roughly: ASCII letters, and whatever begins a character beyond ASCII.
@@ -226,10 +206,18 @@ void read(tesseract::TessBaseAPI &api, ocr_reading &reading) {
             if (letters > 2 && words->WordIsFromDictionary()) reading.known_letters += letters * confidence;
         } while (words->Next(tesseract::RIL_WORD));
     }
-    reading.text = copied(text.c_str());
+    reading.text = copied(text);
 }
 
 }  // namespace
+
+void ocr::prepare(tesseract::TessBaseAPI &api, int resolution, tesseract::PageSegMode mode, bool has_local_thresholds) {
+    api.ClearAdaptiveClassifier();
+    api.SetVariable("debug_file", "/dev/null");
+    api.SetVariable("user_defined_dpi", std::to_string(resolution).c_str());
+    api.SetVariable("thresholding_method", has_local_thresholds ? "2" : "0");
+    api.SetPageSegMode(mode);
+}
 
 extern "C" {
 
@@ -299,84 +287,23 @@ void ocr_engine_languages(const ocr_engine *engine, char *buffer, size_t capacit
 void ocr_engine_recognise(
     ocr_engine *engine, ocr_image *image, const ocr_request *request, const ocr_look *look, ocr_page *page) {
     *page = ocr_page{};
-    page->status = OCR_STATUS_FAILED;
-    Pix *pix = reinterpret_cast<Pix *>(image);
-    try {
-        tesseract::TessBaseAPI &api = engine->api;
-        const auto mode = static_cast<tesseract::PageSegMode>(request->mode);
-        prepare(api, request->resolution, mode, look != nullptr && look->has_local_thresholds);
-        const ocr::Variables variables(api, request->variables);
-        const bool is_copied = look != nullptr && look->page != nullptr;
-        Pix *original = is_copied ? reinterpret_cast<Pix *>(const_cast<ocr_image *>(look->page)) : pix;
-        const double scale_x = static_cast<double>(pixGetWidth(original)) / pixGetWidth(pix);
-        const double scale_y = static_cast<double>(pixGetHeight(original)) / pixGetHeight(pix);
-        const ocr::Corrections corrections{{request->boxes, scale_x, scale_y}, look != nullptr && look->is_fraktur};
-        // Copies the pixels: ours are not needed any longer.
-        api.SetImage(pix);
-        pixDestroy(&pix);
-        ProcessorMonitor monitor;
-        monitor.set_deadline_msecs(request->deadline_milliseconds > 0 ? request->deadline_milliseconds : 1);
-        if (api.Recognize(&monitor) == 0) {
-            if (look != nullptr) judge(api, *look, *page);
-            collect(api, corrections.mends_fraktur, *page);
-            if (page->dropped_line_count > 0 && page->word_count == 0) {
-                page->has_ink = true;
-            } else if (page->status == OCR_STATUS_DONE && page->word_count == 0) {
-                read_cleaned(api, monitor, request->outputs != 0, corrections.mends_fraktur, *page);
-                if (look != nullptr && page->word_count > 0) measure(api, *look, *page);
-                // That a blank page has no text is certain.
-                if (page->word_count == 0 && !page->has_ink) page->is_doubtful = false;
-            } else if (page->status == OCR_STATUS_DONE) {
-                page->has_ink = ocr::has_unread_letters(api);
-            }
-            collect_outputs(api, request->number, request->outputs, corrections, *page);
-            if (request->outputs & OCR_OUTPUT_LAYER) {
-                page->layer = kept(ocr::layer(api, {{request->file, scale_x, scale_y}, corrections.mends_fraktur}), *page);
-            }
-        } else if (monitor.deadline_exceeded()) {
-            page->status = OCR_STATUS_TIMEOUT;
-        } else {
-            copy_text("Tesseract gave up on the page", page->error, sizeof page->error);
-        }
-        page->resolution = static_cast<int>(std::lround(scale_y * api.GetSourceYResolution()));
-        api.Clear();
-    } catch (const std::bad_alloc &) {
-        page->status = OCR_STATUS_OUT_OF_MEMORY;
-    } catch (const std::exception &exception) {
-        page->status = OCR_STATUS_FAILED;
-        copy_text(exception.what(), page->error, sizeof page->error);
-    } catch (...) {
-        page->status = OCR_STATUS_FAILED;
-        copy_text("unknown exception", page->error, sizeof page->error);
-    }
+    PixOwner pix(reinterpret_cast<Pix *>(image));
+    page->status = ocr::status_of([&] { recognise(engine->api, std::move(pix), *request, look, *page); }, page->error, sizeof page->error);
     if (page->status != OCR_STATUS_DONE) ocr_page_free(page);
-    pixDestroy(&pix);
 }
 
 ocr_status ocr_engine_read_line(
     ocr_engine *engine, const ocr_image *line, int deadline_milliseconds, ocr_reading *reading) {
     *reading = ocr_reading{};
-    ocr_status status = OCR_STATUS_FAILED;
-    try {
+    return ocr::status_of([&] {
         tesseract::TessBaseAPI &api = engine->api;
-        prepare(api, 0, tesseract::PSM_SINGLE_LINE);
+        ocr::prepare(api, 0, tesseract::PSM_SINGLE_LINE);
         // Copies the pixels, and changes none.
         api.SetImage(reinterpret_cast<Pix *>(const_cast<ocr_image *>(line)));
-        ProcessorMonitor monitor;
-        monitor.set_deadline_msecs(deadline_milliseconds > 0 ? deadline_milliseconds : 1);
-        if (api.Recognize(&monitor) == 0) {
-            read(api, *reading);
-            status = reading->text != nullptr ? OCR_STATUS_DONE : OCR_STATUS_OUT_OF_MEMORY;
-        } else if (monitor.deadline_exceeded()) {
-            status = OCR_STATUS_TIMEOUT;
-        }
+        ProcessorMonitor(deadline_milliseconds).recognise(api);
+        read(api, *reading);
         api.Clear();
-    } catch (const std::bad_alloc &) {
-        status = OCR_STATUS_OUT_OF_MEMORY;
-    } catch (...) {
-        status = OCR_STATUS_FAILED;
-    }
-    return status;
+    });
 }
 
 void ocr_page_free(ocr_page *page) {
@@ -384,6 +311,8 @@ void ocr_page_free(ocr_page *page) {
         std::free(*text);
         *text = nullptr;
     }
+    delete page->layout;
+    page->layout = nullptr;
 }
 
 }  // extern "C"

@@ -209,6 +209,10 @@ std::string ocr::Frame::alto_tag(std::string tag) const {
     set_value(tag, "VPOS", at.top);
     set_value(tag, "WIDTH", at.right - at.left);
     set_value(tag, "HEIGHT", at.bottom - at.top);
+    if (const size_t place = value_of(tag, "ROTATION"); place != std::string::npos) {
+        const Number own = number_at(tag, place);
+        return tag.replace(place, own.end - place, written(normalised(degrees + own.value)));
+    }
     if (normalised(degrees) != 0) tag.insert(tag.size() - 1, " ROTATION=\"" + written(normalised(degrees)) + "\"");
     return tag;
 }

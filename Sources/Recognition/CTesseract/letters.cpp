@@ -18,17 +18,6 @@ unsigned character_at(const std::string &text, size_t place) {
     return character;
 }
 
-bool is_letter(unsigned character) {
-    if (character < 0x80) {
-        return (character >= '0' && character <= '9') || character == '_'
-            || ((character | 0x20) >= 'a' && (character | 0x20) <= 'z');
-    }
-    // Signs of Latin-1, punctuation, arrows and drawings, punctuation of East Asia.
-    if (character < 0xC0) return character == 0xAA || character == 0xB5 || character == 0xBA;
-    return character != 0xD7 && character != 0xF7 && !(character >= 0x2000 && character < 0x2C00)
-        && !(character >= 0x3000 && character < 0x3005);
-}
-
 // Puts `c` and `tail` in the place of `mark`, which has swallowed one or the other here and there.
 std::string with_letters(const std::string &text, const std::string &mark, char tail, bool may_begin_word) {
     std::string result;
@@ -51,6 +40,42 @@ std::string with_letters(const std::string &text, const std::string &mark, char 
 }
 
 }  // namespace
+
+bool ocr::is_blank(const char *text) {
+    for (; *text != 0; text++) {
+        if (*text != ' ' && *text != '\n' && *text != '\t' && *text != '\r' && *text != '\f') return false;
+    }
+    return true;
+}
+
+std::u32string ocr::decoded(const std::string &text) {
+    std::u32string result;
+    for (size_t place = 0; place < text.size(); place++) {
+        if (place == 0 || !continues(text[place])) result += static_cast<char32_t>(character_at(text, place));
+    }
+    return result;
+}
+
+std::string ocr::encoded(const std::u32string &text) {
+    std::string result;
+    for (const char32_t code : text) {
+        const int more = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
+        result += static_cast<char>(more == 0 ? code : (0xFF80u >> more & 0xFF) | code >> 6 * more);
+        for (int shift = 6 * (more - 1); shift >= 0; shift -= 6) result += static_cast<char>(0x80 | (code >> shift & 0x3F));
+    }
+    return result;
+}
+
+bool ocr::is_letter(char32_t character) {
+    if (character < 0x80) {
+        return (character >= '0' && character <= '9') || character == '_'
+            || ((character | 0x20) >= 'a' && (character | 0x20) <= 'z');
+    }
+    // Signs of Latin-1, punctuation, arrows and drawings, punctuation of East Asia.
+    if (character < 0xC0) return character == 0xAA || character == 0xB5 || character == 0xBA;
+    return character != 0xD7 && character != 0xF7 && !(character >= 0x2000 && character < 0x2C00)
+        && !(character >= 0x3000 && character < 0x3005);
+}
 
 int ocr::character_count(const std::string &text) {
     int count = 0;

@@ -7,6 +7,15 @@
 
 namespace ocr {
 
+// Whether a text is only white space: such a word is none.
+bool is_blank(const char *text);
+
+// The code points of a text, and the text of code points.
+std::u32string decoded(const std::string &text);
+std::string encoded(const std::u32string &text);
+// Whether a code point is a letter, a digit or the underscore, as `letter_count` counts them.
+bool is_letter(char32_t character);
+
 // Characters of a text.
 int character_count(const std::string &text);
 // Letters, digits and underscores of a text, roughly: beyond ASCII whatever is no sign or punctuation of Latin print.

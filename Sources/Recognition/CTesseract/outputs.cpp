@@ -1,10 +1,7 @@
-// hOCR, ALTO, TSV and words of a page, from the recognition that gave its text.
+// hOCR, ALTO and TSV of a page as Tesseract renders them.
 
 #include "outputs.h"
 
-#include <tesseract/resultiterator.h>
-
-#include <cmath>
 #include <memory>
 #include <stdexcept>
 
@@ -37,40 +34,7 @@ std::string with_ids_of_page(const std::string &alto, int number) {
     return result.append(alto, position, std::string::npos);
 }
 
-void append_json(std::string &json, const char *text) {
-    static const char digits[] = "0123456789abcdef";
-    json += '"';
-    for (; *text != 0; text++) {
-        const auto byte = static_cast<unsigned char>(*text);
-        if (byte == '"' || byte == '\\') {
-            json += '\\';
-            json += *text;
-        } else if (byte < 0x20) {
-            json += "\\u00";
-            json += digits[byte >> 4];
-            json += digits[byte & 15];
-        } else {
-            json += *text;
-        }
-    }
-    json += '"';
-}
-
-// A confidence with two decimal places, whatever the locale.
-std::string confidence_text(float confidence) {
-    const long hundredths = std::lround(std::fmin(std::fmax(confidence, 0.0f), 100.0f) * 100);
-    const long rest = hundredths % 100;
-    return std::to_string(hundredths / 100) + (rest < 10 ? ".0" : ".") + std::to_string(rest);
-}
-
 }  // namespace
-
-bool ocr::is_blank(const char *text) {
-    for (; *text != 0; text++) {
-        if (*text != ' ' && *text != '\n' && *text != '\t' && *text != '\r' && *text != '\f') return false;
-    }
-    return true;
-}
 
 std::string ocr::hocr(tesseract::TessBaseAPI &api, int number, const Corrections &corrections) {
     // Counts from 0, and writes from 1.
@@ -90,31 +54,4 @@ std::string ocr::tsv(tesseract::TessBaseAPI &api, int number, const Corrections 
     std::string text = taken(api.GetTSVText(number - 1), "TSV");
     if (corrections.mends_fraktur) text = mended_fraktur(text, "<", ">");
     return corrections.frame.tsv(text);
-}
-
-std::string ocr::words(tesseract::TessBaseAPI &api, const Corrections &corrections) {
-    std::string json = "[";
-    int block = 0, line = 0;
-    const std::unique_ptr<tesseract::ResultIterator> place(api.GetIterator());
-    if (place != nullptr) {
-        do {
-            if (place->Empty(tesseract::RIL_WORD)) continue;
-            if (block == 0 || place->IsAtBeginningOf(tesseract::RIL_BLOCK)) block += 1;
-            if (line == 0 || place->IsAtBeginningOf(tesseract::RIL_TEXTLINE)) line += 1;
-            const std::unique_ptr<const char[]> text(place->GetUTF8Text(tesseract::RIL_WORD));
-            int left = 0, top = 0, right = 0, bottom = 0;
-            if (text == nullptr || is_blank(text.get())
-                || !place->BoundingBox(tesseract::RIL_WORD, &left, &top, &right, &bottom)) {
-                continue;
-            }
-            json += json.size() > 1 ? ",{\"text\":" : "{\"text\":";
-            append_json(json, corrections.mends_fraktur ? mended_fraktur(text.get(), "<", ">").c_str() : text.get());
-            json += ",\"confidence\":" + confidence_text(place->Confidence(tesseract::RIL_WORD));
-            const Rectangle box = corrections.frame.box({left, top, right, bottom});
-            json += ",\"box\":[" + std::to_string(box.left) + "," + std::to_string(box.top) + ","
-                    + std::to_string(box.right) + "," + std::to_string(box.bottom) + "]";
-            json += ",\"line\":" + std::to_string(line) + ",\"block\":" + std::to_string(block) + "}";
-        } while (place->Next(tesseract::RIL_WORD));
-    }
-    return json + "]\n";
 }

@@ -19,20 +19,10 @@ struct Corrections {
     bool mends_fraktur = false;
 };
 
-// Whether a text is only white space: such a word is none.
-bool is_blank(const char *text);
-
 // Of the page that `api` has recognised last, as page `number` of its file, from 1. An empty page gives an empty page.
 std::string hocr(tesseract::TessBaseAPI &api, int number, const Corrections &corrections);
 std::string alto(tesseract::TessBaseAPI &api, int number, const Corrections &corrections);
 std::string tsv(tesseract::TessBaseAPI &api, int number, const Corrections &corrections);
-std::string words(tesseract::TessBaseAPI &api, const Corrections &corrections);
-
-// The words as PDF operators for invisible text, in the pixels that the frame leads to.
-std::string layer(tesseract::TessBaseAPI &api, const Corrections &corrections);
-
-// Whether much on the page that looks like letters lies outside of its words.
-bool has_unread_letters(tesseract::TessBaseAPI &api);
 
 }  // namespace ocr
 

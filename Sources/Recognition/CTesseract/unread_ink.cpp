@@ -1,19 +1,19 @@
 // Text that layout analysis has passed over: ink outside of all words, in pieces of the size of the letters that were read.
 
-#include <leptonica/allheaders.h>
-#include <tesseract/resultiterator.h>
+#include "unread_ink.h"
 
 #include <algorithm>
-#include <memory>
 #include <vector>
 
-#include "outputs.h"
+#include "layout/ink.h"
 
 namespace {
 
 // Fewer unread letters, or a smaller share of those that were read, are a stamp, a signature or a caption.
 constexpr int least_letter_count = 80;
 constexpr double least_share = 0.3;
+// Text that lies the wrong way is read as words of less confidence.
+constexpr float legible_confidence = 35;
 // Only every so many rows are looked at for edges.
 constexpr int row_step = 4;
 
@@ -30,17 +30,14 @@ long long edge_count(Pix *black) {
 }
 
 // Pieces that are as high as letters and stand in a row with the next one. Dots of a photograph are smaller, or scattered.
-int letter_count(Pix *black, int word_height) {
-    Boxa *pieces = pixConnCompBB(black, 8);
+int letter_count(const std::vector<ocr::Rectangle> &pieces, int word_height) {
     std::vector<ocr::Rectangle> letters;
-    for (int index = 0; pieces != nullptr && index < boxaGetCount(pieces); index++) {
-        int x = 0, y = 0, width = 0, height = 0;
-        boxaGetBoxGeometry(pieces, index, &x, &y, &width, &height);
+    for (const ocr::Rectangle &piece : pieces) {
+        const int width = piece.width(), height = piece.height();
         if (5 * height >= 2 * word_height && 2 * height <= 3 * word_height && width <= 3 * height && 8 * width >= height) {
-            letters.push_back({x, y, x + width, y + height});
+            letters.push_back(piece);
         }
     }
-    boxaDestroy(&pieces);
     std::sort(letters.begin(), letters.end(), [](const auto &a, const auto &b) { return a.left < b.left; });
     int count = 0;
     for (auto letter = letters.begin(); letter != letters.end(); ++letter) {
@@ -55,35 +52,30 @@ int letter_count(Pix *black, int word_height) {
 
 }  // namespace
 
-bool ocr::has_unread_letters(tesseract::TessBaseAPI &api) {
-    const std::unique_ptr<tesseract::ResultIterator> place(api.GetIterator());
-    Pix *shared = place != nullptr ? api.GetThresholdedImage() : nullptr;
-    const auto destroy = [](Pix *pix) { pixDestroy(&pix); };
-    const std::unique_ptr<Pix, decltype(destroy)> rest(shared != nullptr ? pixCopy(nullptr, shared) : nullptr, destroy);
-    pixDestroy(&shared);
-    if (rest == nullptr || pixGetDepth(rest.get()) != 1) return false;
+bool ocr::has_unread_letters(Pix *black, const PageText &text) {
+    if (black == nullptr || pixGetDepth(black) != 1) return false;
+    const PixOwner rest = owned(pixCopy(nullptr, black));
     const long long all_edges = edge_count(rest.get());
-    std::vector<int> heights;
+    std::vector<double> heights;
     double read_count = 0;
-    do {
-        Rectangle box;
-        // Pictures and rules are words too, without a letter.
-        if (place->Empty(tesseract::RIL_WORD) || !PTIsTextType(place->BlockType())
-            || !place->BoundingBox(tesseract::RIL_WORD, &box.left, &box.top, &box.right, &box.bottom)) {
-            continue;
+    text.each_line([&](const Line &line, const Block &) {
+        if (sureness(line.words).confidence() < legible_confidence) return;
+        for (const Word &word : line.words) {
+            const int width = word.box.width(), height = word.box.height();
+            if (width <= 0 || height <= 0) continue;
+            heights.push_back(std::min(width, height));
+            read_count += 1.5 * std::max(width, height) / std::min(width, height);
+            pixRasterop(rest.get(), word.box.left, word.box.top, width, height, PIX_CLR, nullptr, 0, 0);
         }
-        const int width = box.right - box.left, height = box.bottom - box.top;
-        const std::unique_ptr<const char[]> text(place->GetUTF8Text(tesseract::RIL_WORD));
-        if (text == nullptr || is_blank(text.get()) || width <= 0 || height <= 0) continue;
-        heights.push_back(std::min(width, height));
-        read_count += 1.5 * std::max(width, height) / std::min(width, height);
-        pixRasterop(rest.get(), box.left, box.top, width, height, PIX_CLR, nullptr, 0, 0);
-    } while (place->Next(tesseract::RIL_WORD));
+    });
     // Finding the pieces would add a tenth to the time of every page.
     const auto unread_edges = static_cast<double>(edge_count(rest.get()));
     if (heights.empty() || unread_edges < least_share * (static_cast<double>(all_edges) - unread_edges)) return false;
-    const auto median = heights.begin() + static_cast<long>(heights.size() / 2);
-    std::nth_element(heights.begin(), median, heights.end());
-    const int count = letter_count(rest.get(), *median);
+    const int height = static_cast<int>(quantile(std::move(heights), 0.5));
+    std::vector<Rectangle> pieces = components(rest.get());
+    int count = letter_count(pieces, height);
+    // The body of a page may be sideways beside an upright running head.
+    for (Rectangle &piece : pieces) piece = {piece.top, piece.left, piece.bottom, piece.right};
+    count = std::max(count, letter_count(pieces, height));
     return count >= least_letter_count && count >= least_share * read_count;
 }

@@ -94,27 +94,70 @@ final class Engine {
         _ image: OpaquePointer?, of page: borrowing DecodedPage, number: Int, profile: Profile, remaining: Duration,
         look: ocr_look? = nil, resolution: Int? = nil
     ) throws(Failure) -> PageReading {
-        // A model of a vertical script brings its own mode; like the tesseract program, "auto" leaves it that.
-        let modelMode = Int(ocr_engine_model_mode(handle))
-        let automatic = Profile.standard.pageSegmentationMode
-        let mode =
-            profile.pageSegmentationMode == automatic && modelMode != Self.libraryMode
-            ? modelMode : profile.pageSegmentationMode
         let reading = PageReading()
-        let (boxes, file) = (page.placement(profile.coordinates), page.inFile)
-        func recognise(_ look: UnsafePointer<ocr_look>?) {
-            profile.variables.withCString { variables in
-                var request = ocr_request(
-                    mode: Int32(mode), resolution: Int32(resolution ?? profile.dpi ?? 0),
-                    deadline_milliseconds: Self.milliseconds(remaining), number: Int32(clamping: number),
-                    outputs: PageOutputs.flags(profile.outputs), boxes: boxes, file: file, variables: variables)
-                ocr_engine_recognise(handle, image, &request, look, &reading.page)
+        withRequest(for: page, number: number, profile: profile, remaining: remaining, resolution: resolution) {
+            if var look {
+                ocr_engine_recognise(handle, image, $0, &look, &reading.page)
+            } else {
+                ocr_engine_recognise(handle, image, $0, nil, &reading.page)
             }
         }
-        if var look { recognise(&look) } else { recognise(nil) }
-        switch reading.page.status {
+        try Self.check(reading.page.status, page, message: reading.message)
+        return reading
+    }
+
+    /// Reads the tables of a page into its survey.
+    ///
+    /// - Returns: the clockwise quarter turns by which the survey was turned; the page must follow.
+    /// - Throws: as `read`.
+    func readTables(_ survey: PageSurvey, of page: borrowing DecodedPage, _ looks: PageLooks) throws(Failure) -> Int {
+        var turns: Int32 = 0
+        let status: ocr_status = withRequest(
+            for: page, number: looks.number, profile: looks.profile, remaining: looks.remaining
+        ) { ocr_survey_read_tables(survey.handle, handle, $0, looks.hasFrakturModel, &turns) }
+        try Self.check(status, page, message: "Tesseract gave up on a row of a table")
+        return Int(turns)
+    }
+
+    /// Adds to a reading what it has missed, and rereads its doubtful words.
+    ///
+    /// - Throws: as `read`. After `timeout` the reading has the steps that were finished.
+    func complete(
+        _ reading: PageReading, of page: borrowing DecodedPage, _ wish: ocr_completion, _ looks: PageLooks
+    ) throws(Failure) {
+        var wish: ocr_completion = wish
+        let status: ocr_status = withRequest(
+            for: page, number: looks.number, profile: looks.profile, remaining: looks.remaining
+        ) { ocr_page_complete(&reading.page, handle, $0, &wish) }
+        try Self.check(status, page, message: reading.message)
+    }
+
+    /// The page segmentation mode of a job. A model of a vertical script brings its own, which "auto" leaves it, as the
+    /// tesseract program does.
+    func mode(of profile: Profile) -> Int {
+        let modelMode = Int(ocr_engine_model_mode(handle))
+        let isAutomatic: Bool = profile.pageSegmentationMode == Profile.standard.pageSegmentationMode
+        return isAutomatic && modelMode != Self.libraryMode ? modelMode : profile.pageSegmentationMode
+    }
+
+    private func withRequest<Value>(
+        for page: borrowing DecodedPage, number: Int, profile: Profile, remaining: Duration, resolution: Int? = nil,
+        _ body: (UnsafePointer<ocr_request>) -> Value
+    ) -> Value {
+        let (boxes, file) = (page.placement(profile.coordinates), page.inFile)
+        return profile.variables.withCString { variables in
+            var request = ocr_request(
+                mode: Int32(mode(of: profile)), resolution: Int32(resolution ?? profile.dpi ?? 0),
+                deadline_milliseconds: Self.milliseconds(remaining), number: Int32(clamping: number),
+                outputs: PageOutputs.flags(profile.outputs), boxes: boxes, file: file, variables: variables)
+            return body(&request)
+        }
+    }
+
+    private static func check(_ status: ocr_status, _ page: borrowing DecodedPage, message: String) throws(Failure) {
+        switch status {
         case OCR_STATUS_DONE:
-            return reading
+            return
         case OCR_STATUS_TIMEOUT:
             throw Failure(
                 .timeout,
@@ -122,9 +165,6 @@ final class Engine {
         case OCR_STATUS_OUT_OF_MEMORY:
             throw Failure(.outOfMemory, "no memory to recognise \(page.width) × \(page.height) pixels")
         default:
-            let message = withUnsafeBytes(of: &reading.page.error) {
-                String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self)
-            }
             throw Failure(.engineError, message)
         }
     }
@@ -171,6 +211,11 @@ final class PageReading {
     fileprivate(set) var page = ocr_page()
 
     deinit { ocr_page_free(&page) }
+
+    /// What went wrong, if something did.
+    fileprivate var message: String {
+        withUnsafeBytes(of: &page.error) { String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self) }
+    }
 
     func result(of decoded: borrowing DecodedPage, _ coordinates: Profile.Coordinates) -> PageResult {
         let words = Int(page.word_count)

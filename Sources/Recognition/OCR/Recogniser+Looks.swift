@@ -1,40 +1,20 @@
-// Pages that are read with care: large letters at a smaller size, and a doubtful page again, prepared better. The best reading is
-// kept (docs/guides/accuracy.md).
+// Pages that are read with care: large letters at a smaller size, tables row by row, and a doubtful page again in other ways.
+// The best reading is kept and completed (docs/guides/accuracy.md).
 //
 // Invariants:
-// - A page that was read with certainty keeps the engine's own text.
 // - What is kept depends on the page, the options and the models only, unless the page's time runs out.
 // - A look that fails costs the page nothing: the best reading before it stays.
 
 import CTesseract
 import ClusterModel
 
-/// One page, and how it is to be looked at.
-struct PageLooks {
-    /// In its file, from 1.
-    let number: Int
-    /// Of the models, never automatic.
-    let language: String
-    let directory: String
-    let profile: Profile
-    let limits: RecognitionLimits
-    /// Until when the page may be read.
-    let deadline: ProcessorClock.Instant
-
-    /// Whether the model is read that takes `ch` for `<`.
-    var hasFrakturModel: Bool { names.contains("frk") }
-    /// Fraktur loses what tells its letters apart when it becomes smaller.
-    var mayShrink: Bool { profile.shrinks && !names.contains { Self.frakturModels.contains($0) } }
-
-    private var names: [String] { LanguageSpecification.names(in: language) ?? [] }
-    private static let frakturModels: Set<String> = [
-        "frk", "deu_latf", "deu_frak", "dan_frak", "slk_frak", "Fraktur", "script/Fraktur",
-    ]
-}
-
 /// One way to look at a page.
-private struct Look: Hashable {
-    /// Size of the copy in grey that is read, as a share of the page's; nil: the page itself is read.
+private struct Look {
+    /// The survey whose flattened page is read; nil: the page as it was scanned.
+    var survey: PageSurvey?
+    /// Whether the survey's tables stand in for their part of the page.
+    var usesTables: Bool = false
+    /// Size of the copy in grey that is read, as a share of the page's; nil: no copy is made.
     var scale: Float?
     /// Pixels per inch that are told; nil: those of the page.
     var resolution: Int?
@@ -45,19 +25,33 @@ private struct Look: Hashable {
 private struct BestReading {
     var reading: PageReading
     var look: Look
+    /// Of the page as it lies now.
+    var survey: PageSurvey
+    /// How often the page has been read.
+    var count: Int = 1
 
-    var score: Double { reading.page.score }
     /// Mean of the characters, 0...100.
     var confidence: Double { reading.page.character_confidence }
+
+    /// The one rule that chooses between readings: sure characters less unsure ones, less those that `other` separates from
+    /// their rows and this reading does not.
+    func isBeaten(by other: PageReading, margin: Double) -> Bool {
+        let torn = Double(max(other.page.torn_character_count - reading.page.torn_character_count, 0))
+        let score: Double = reading.page.score
+        return other.page.score - torn > (margin > 1 ? margin * max(score, 0) : score)
+    }
 }
 
 extension Recogniser {
-    /// Chosen on 108 pages of 10 collections, and tried on others.
     private enum Rules {
         /// From this mean confidence of its characters on a page is read with certainty.
         static let certain = 85.0
         /// Pages that are turned have less, upright ones more.
         static let turned = 50.0
+        /// Tables that are read with less confidence must stand up to an ordinary reading.
+        static let certainTables: Double = 70
+        /// A page with more of its letters in tables is not read again for the sake of the rest.
+        static let tablePage: Double = 0.75
         /// Pixels of small letters: up to that they are enlarged, from that on they are reduced, to that.
         static let smallLetters = 12
         static let largeLetters = 32
@@ -69,128 +63,159 @@ extension Recogniser {
         static let resolutions = 100...600
         /// By how much a reading with local thresholds must be surer.
         static let margin = 1.1
+        /// Page segmentation modes in which tables are sought, and those in which missed lines are.
+        static let tableModes: Set<Int> = [1, 3, 4, 6]
+        static let pageModes: Set<Int> = [1, 3, 4, 6, 11, 12]
     }
 
     /// Recognises a page as `Profile.quality` and `Profile.shrinks` ask for it.
     ///
-    /// - Throws: as `Engine.read`, where not even the first reading succeeds.
+    /// - Throws: as `Engine.read`, where not even the first reading succeeds or the line model fails.
     func recognise(_ page: inout DecodedPage, _ looks: PageLooks) throws(Failure) -> (PageReading, PageCare) {
-        var first = Look()
-        if looks.mayShrink {
-            let shrunk = preparedLook(page, letterHeight(page), looks)
-            if let scale = shrunk.scale, scale < 1 { first = shrunk }
+        guard looks.profile.quality != .plain else {
+            let look: Look = shrunk(Look(), page, looks)
+            return (try read(page, look, looks), PageCare(scale: look.scale ?? 1, readings: 1, droppedLines: 0))
         }
-        var best = BestReading(reading: try read(page, first, looks), look: first)
-        let readingCount: Int = 1 + (best.reading.page.is_doubtful ? lookAgain(&page, looks, best: &best) : 0)
+        let survey: PageSurvey = try self.survey(&page, looks)
+        let first: Look = shrunk(Look(survey: survey, usesTables: survey.facts.table_count > 0), page, looks)
+        var best = BestReading(reading: try read(page, first, looks), look: first, survey: survey)
+        // The reading that is there counts.
+        try? lookAgain(&page, looks, best: &best)
+        try complete(best, page, looks)
         let care = PageCare(
-            scale: best.look.scale ?? 1, readings: readingCount, droppedLines: Int(best.reading.page.dropped_line_count)
-        )
+            scale: best.look.scale ?? 1, readings: best.count, droppedLines: Int(best.reading.page.dropped_line_count))
         return (best.reading, care)
     }
 
-    /// Looks at a doubtful page in other ways: prepared, then upright, then with local thresholds. Returns how often it was read.
-    private func lookAgain(_ page: inout DecodedPage, _ looks: PageLooks, best: inout BestReading) -> Int {
-        var count = 0
-        do throws(Failure) {
-            var letters = letterHeight(page)
-            var look = preparedLook(page, letters, looks)
-            // In the same greys and of the same size it would be the same reading.
-            let isPlain = page.image.map { ocr_image_is_plain($0) } ?? true
-            let wasPrepared = best.look.scale == look.scale || (best.look.scale == nil && look.scale == 1 && isPlain)
-            if !wasPrepared {
-                count += 1
-                try tryLook(page, look, looks, above: best.score, best: &best)
-            }
-            if best.confidence < Rules.turned, !looks.profile.rotatesPages {
-                let turns = try turnUpright(
-                    &page, reader: looks.language, in: looks.directory, deadline: looks.deadline)
-                if turns != 0 {
-                    count += 1
-                    if try tryTurned(&page, by: turns, looks, best: &best) {
-                        // On its side the widths of the letters were measured.
-                        letters = letterHeight(page)
-                        look = best.look
-                    }
-                }
-            }
-            let isTwoValued = page.image.map { ocr_image_is_two_valued($0) } ?? false
-            guard best.confidence < Rules.certain, look.scale != 1 || !isTwoValued else { return count }
-            look.hasLocalThresholds = true
-            look.resolution = resolution(look, letters, looks.profile)
-            count += 1
-            try tryLook(page, look, looks, above: Rules.margin * max(best.score, 0), best: &best)
-        } catch {
-            // The reading that is there counts.
+    /// Flattens a page and reads its tables, which may turn it.
+    private func survey(_ page: inout DecodedPage, _ looks: PageLooks) throws(Failure) -> PageSurvey {
+        let survey = try PageSurvey(page)
+        let turns: Int = try withEngine(looks) { engine throws(Failure) in
+            Rules.tableModes.contains(engine.mode(of: looks.profile)) ? try engine.readTables(survey, of: page, looks) : 0
         }
-        return count
+        try page.turn(quarterTurns: turns)
+        return survey
     }
 
-    /// Reads a page that was turned, and turns it back where that is no better. Returns whether it stays as it is.
-    private func tryTurned(
-        _ page: inout DecodedPage, by quarterTurns: Int, _ looks: PageLooks, best: inout BestReading
-    ) throws(Failure) -> Bool {
+    /// Looks at a doubtful page in other ways: upright, enlarged, as it was scanned, and with local thresholds.
+    private func lookAgain(_ page: inout DecodedPage, _ looks: PageLooks, best: inout BestReading) throws(Failure) {
+        let facts: ocr_survey_facts = best.survey.facts
+        if facts.table_count > 0, facts.table_confidence < Rules.certainTables {
+            try tryLook(page, shrunk(Look(survey: best.survey), page, looks), looks, best: &best)
+        }
+        if best.look.usesTables, facts.table_share >= Rules.tablePage { return }
+        let isUnread: Bool = best.reading.page.has_ink
+        guard best.reading.page.is_doubtful || isUnread else { return }
+        if best.confidence < Rules.turned || facts.is_sideways, !best.look.usesTables, !looks.profile.rotatesPages {
+            try tryUpright(&page, looks, best: &best)
+        }
+        let letters = Int(ocr_image_letter_height(best.survey.image(withoutTables: false)))
+        var look: Look = best.look
+        if (1...Rules.smallLetters).contains(letters), canEnlarge(page, looks.limits) {
+            look.scale = Rules.enlargement
+            look.resolution = resolution(look, letters, looks.profile)
+            try tryLook(page, look, looks, best: &best)
+        }
+        let isTwoValued = page.image.map { ocr_image_is_two_valued($0) } ?? false
+        // Flattening takes light letters on a dark ground for background.
+        if best.confidence < Rules.turned || best.reading.page.has_ink, !isTwoValued, !look.usesTables {
+            var scanned: Look = look
+            (scanned.survey, scanned.scale) = (nil, look.scale ?? 1)
+            try tryLook(page, scanned, looks, margin: Rules.margin, best: &best)
+        }
+        guard best.confidence < Rules.certain, look.scale != nil || !isTwoValued else { return }
+        look.hasLocalThresholds = true
+        look.resolution = resolution(look, letters, looks.profile)
+        try tryLook(page, look, looks, margin: Rules.margin, best: &best)
+    }
+
+    /// Turns a page that lies the wrong way, and turns it back where it reads no better then.
+    private func tryUpright(_ page: inout DecodedPage, _ looks: PageLooks, best: inout BestReading) throws(Failure) {
+        let turns: Int = try turnUpright(&page, reader: looks.language, in: looks.directory, deadline: looks.deadline)
+        guard turns != 0 else { return }
         do throws(Failure) {
-            let look = preparedLook(page, letterHeight(page), looks)
-            if try tryLook(page, look, looks, above: best.score, best: &best) { return true }
+            let survey = try PageSurvey(page)
+            if try tryLook(page, shrunk(Look(survey: survey), page, looks), looks, best: &best) {
+                best.survey = survey
+                return
+            }
         } catch {
-            try page.turn(quarterTurns: 4 - quarterTurns)
+            try page.turn(quarterTurns: 4 - turns)
             throw error
         }
-        try page.turn(quarterTurns: 4 - quarterTurns)
-        return false
+        try page.turn(quarterTurns: 4 - turns)
     }
 
-    /// Reads a page in another way, and keeps that where its score is above a bound. Returns whether it was kept.
+    /// Reads a page in another way, and keeps that where it is better. Returns whether it was kept.
     @discardableResult
     private func tryLook(
-        _ page: borrowing DecodedPage, _ look: Look, _ looks: PageLooks, above score: Double, best: inout BestReading
+        _ page: borrowing DecodedPage, _ look: Look, _ looks: PageLooks, margin: Double = 1, best: inout BestReading
     ) throws(Failure) -> Bool {
+        best.count += 1
         let reading = try read(page, look, looks)
-        guard reading.page.score > score else { return false }
-        best = BestReading(reading: reading, look: look)
+        guard best.isBeaten(by: reading, margin: margin) else { return false }
+        (best.reading, best.look) = (reading, look)
         return true
     }
 
     private func read(
         _ page: borrowing DecodedPage, _ look: Look, _ looks: PageLooks
     ) throws(Failure) -> PageReading {
-        let remaining = ProcessorClock.now.duration(to: looks.deadline)
-        guard remaining > .zero else { throw Failure(.timeout, "no time is left to read the page again") }
-        let isCareful = looks.profile.quality == .better
+        guard looks.remaining > .zero else { throw Failure(.timeout, "no time is left to read the page again") }
+        let isCareful = looks.profile.quality != .plain
         var wish = ocr_look()
         wish.has_local_thresholds = look.hasLocalThresholds
         wish.is_fraktur = isCareful && looks.hasFrakturModel
         wish.certain_confidence = isCareful ? Float(Rules.certain) : 0
-        let engine = try self.engine(for: looks.language, in: looks.directory)
-        let image: OpaquePointer?
-        if let scale = look.scale, let original = page.image {
-            image = ocr_image_prepared(original, scale)
-            wish.page = original
-        } else {
-            image = page.shared()
-        }
-        guard let image else { throw Failure(.outOfMemory, "no memory for a copy of the page") }
-        do throws(Failure) {
+        wish.tables = look.usesTables ? look.survey?.handle : nil
+        wish.page = page.image
+        let source: OpaquePointer? = look.survey?.image(withoutTables: look.usesTables) ?? page.image
+        return try withEngine(looks) { engine throws(Failure) in
+            let image = source.flatMap { source in
+                look.scale.map { ocr_image_prepared(source, $0) } ?? ocr_image_shared(source)
+            }
+            guard let image else { throw Failure(.outOfMemory, "no memory for a copy of the page") }
             return try engine.read(
-                image, of: page, number: looks.number, profile: looks.profile, remaining: remaining,
-                look: wish,
+                image, of: page, number: looks.number, profile: looks.profile, remaining: looks.remaining, look: wish,
                 resolution: look.resolution)
+        }
+    }
+
+    /// Adds the lines that the best reading has missed, and at `best` rereads its doubtful words.
+    private func complete(_ best: BestReading, _ page: borrowing DecodedPage, _ looks: PageLooks) throws(Failure) {
+        let model: OpaquePointer? = looks.profile.quality == .best && looks.suitsLineModel ? try lineModel().handle : nil
+        do throws(Failure) {
+            try withEngine(looks) { engine throws(Failure) in
+                let wish = ocr_completion(
+                    survey: best.survey.handle, line_model: model,
+                    seeks_lines: Rules.pageModes.contains(engine.mode(of: looks.profile)),
+                    is_fraktur: looks.hasFrakturModel, keeps_accents: looks.keepsAccents)
+                try engine.complete(best.reading, of: page, wish, looks)
+            }
         } catch {
-            // A handle that was interrupted is not trusted again.
+            guard error.code == .timeout else { throw error }
+        }
+    }
+
+    /// A handle that was interrupted is not trusted again.
+    private func withEngine<Value>(_ looks: PageLooks, _ body: (Engine) throws(Failure) -> Value) throws(Failure) -> Value {
+        let engine: Engine = try self.engine(for: looks.language, in: looks.directory)
+        do {
+            return try body(engine)
+        } catch {
             forget(engine)
             throw error
         }
     }
 
-    /// In grey, with letters of a size that the engine likes.
-    private func preparedLook(_ page: borrowing DecodedPage, _ letters: Int, _ looks: PageLooks) -> Look {
-        var look = Look(scale: 1)
-        if (1...Rules.smallLetters).contains(letters), canEnlarge(page, looks.limits) {
-            look.scale = Rules.enlargement
-        } else if looks.mayShrink, letters >= Rules.largeLetters {
-            look.scale = Rules.reducedLetters / Float(letters)
-        }
-        if look.scale != 1 { look.resolution = resolution(look, letters, looks.profile) }
+    /// A look at a smaller size, where the job allows it and the letters are large.
+    private func shrunk(_ look: Look, _ page: borrowing DecodedPage, _ looks: PageLooks) -> Look {
+        guard looks.mayShrink, let image = page.image else { return look }
+        let letters = Int(ocr_image_letter_height(image))
+        guard letters >= Rules.largeLetters else { return look }
+        var look: Look = look
+        look.scale = Rules.reducedLetters / Float(letters)
+        look.resolution = resolution(look, letters, looks.profile)
         return look
     }
 
@@ -203,11 +228,6 @@ extension Recogniser {
         }
         let copied = letters > 0 ? Int((Float(letters) * scale).rounded()) : Rules.usualLetters
         return min(max(Rules.resolutionOfLetter * copied, Rules.resolutions.lowerBound), Rules.resolutions.upperBound)
-    }
-
-    /// Pixels of most small letters; 0 where they are too few to tell.
-    private func letterHeight(_ page: borrowing DecodedPage) -> Int {
-        page.image.map { Int(ocr_image_letter_height($0)) } ?? 0
     }
 
     private func canEnlarge(_ page: borrowing DecodedPage, _ limits: RecognitionLimits) -> Bool {

@@ -311,6 +311,11 @@ uint8_t *ocr_picture_for_document(const ocr_image *image, ocr_picture picture, i
 uint8_t *ocr_image_png(ocr_image *image, size_t byte_limit, size_t *byte_count);
 void ocr_picture_free(uint8_t *bytes);
 
+// A page with its background flattened and its ink analysed.
+typedef struct ocr_survey ocr_survey;
+// The words of a reading with their layout.
+typedef struct ocr_layout ocr_layout;
+
 // How a page is read that may be read several times.
 typedef struct ocr_look {
     // The page as it was scanned, of which `image` is a copy in grey, of any size; null where it is the page itself. The
@@ -322,6 +327,8 @@ typedef struct ocr_look {
     bool is_fraktur;
     // Below this confidence of its characters, 0...100, a page is doubtful: lines of dirt are left out. 0: no page is.
     float certain_confidence;
+    // The survey whose tables are missing in `image`, and become part of the reading; or null.
+    const ocr_survey *tables;
 } ocr_look;
 
 typedef struct ocr_page {
@@ -349,6 +356,9 @@ typedef struct ocr_page {
     int dropped_line_count;
     double character_confidence;
     double score;
+    // Characters of table cells that were separated from their rows.
+    int torn_character_count;
+    ocr_layout *layout;
     // What went wrong, if something did.
     char error[200];
 } ocr_page;
@@ -374,6 +384,45 @@ typedef struct ocr_request {
 void ocr_engine_recognise(
     ocr_engine *engine, ocr_image *image, const ocr_request *request, const ocr_look *look, ocr_page *page);
 void ocr_page_free(ocr_page *page);
+
+// Null if out of memory.
+ocr_survey *ocr_survey_create(const ocr_image *page);
+void ocr_survey_free(ocr_survey *survey);
+// The flattened page, which belongs to the survey; perhaps with white in the place of the tables that were read.
+const ocr_image *ocr_survey_image(const ocr_survey *survey, bool without_tables);
+
+typedef struct ocr_survey_facts {
+    // Pixels of most capitals; 0 where there are too few letters to tell.
+    int capital_height;
+    // The lines of the page's body run up or down.
+    bool is_sideways;
+    // Of the tables that were read: their share of the page's letters, 0...1, and the mean confidence of their characters, 0...100.
+    int table_count;
+    double table_share, table_confidence;
+} ocr_survey_facts;
+
+ocr_survey_facts ocr_survey_facts_of(const ocr_survey *survey);
+// Finds tables in whichever way they lie, and reads them row by row. The survey may turn clockwise by `*quarter_turns`, and the
+// caller must then turn its page. After any status but DONE the engine is to be freed.
+ocr_status ocr_survey_read_tables(
+    ocr_survey *survey, ocr_engine *engine, const ocr_request *request, bool is_fraktur, int *quarter_turns);
+
+// What is added to the reading that counts.
+typedef struct ocr_completion {
+    // Of the page as it was read.
+    ocr_survey *survey;
+    // Reads doubtful words again; or null.
+    struct ocr_line_model *line_model;
+    // Whether lines are sought that Tesseract's layout analysis has missed.
+    bool seeks_lines;
+    bool is_fraktur;
+    // Tesseract's accents are kept where the line model reads the same letters.
+    bool keeps_accents;
+} ocr_completion;
+
+// Completes a page that was read with a look, and writes its outputs again if its words have changed. After any status but DONE
+// the engine is to be freed; the page then has the steps that were finished, unless its own status has changed.
+ocr_status ocr_page_complete(ocr_page *page, ocr_engine *engine, const ocr_request *request, const ocr_completion *wish);
 
 // What an engine makes of a line of text, to be compared with other engines and other ways to hold the page.
 typedef struct ocr_reading {

@@ -1,15 +1,12 @@
 // The invisible text of a page in a PDF. Each word fills its box on the baseline of its line, and spaces stand where the text
 // output has them. The font is that of CPoppler/font.cpp: every glyph is half as wide as high, and codes are UTF-16.
 
-#include <tesseract/resultiterator.h>
-
 #include <algorithm>
 #include <cmath>
-#include <memory>
 #include <vector>
 
-#include "letters.h"
-#include "outputs.h"
+#include "../letters.h"
+#include "page_writer.h"
 
 using ocr::Point;
 using ocr::written;
@@ -28,19 +25,6 @@ struct Line {
     double size = 0;
     std::vector<Run> runs;
 };
-
-std::u32string characters(const std::string &text) {
-    std::u32string result;
-    for (const char signed_byte : text) {
-        const auto byte = static_cast<unsigned char>(signed_byte);
-        if ((byte & 0xC0) == 0x80 && !result.empty()) {
-            result.back() = result.back() << 6 | (byte & 0x3Fu);
-        } else {
-            result += byte & (byte < 0x80 ? 0x7Fu : byte < 0xE0 ? 0x1Fu : byte < 0xF0 ? 0x0Fu : 0x07u);
-        }
-    }
-    return result;
-}
 
 // A PDF has right-to-left words as they are seen. Numbers and Latin letters in them keep their order.
 void reverse_for_display(std::u32string &word) {
@@ -69,30 +53,22 @@ std::string codes(const std::u32string &text) {
     return digits;
 }
 
-Line line_at(const tesseract::ResultIterator &place) {
-    ocr::Rectangle box;
-    place.BoundingBox(tesseract::RIL_TEXTLINE, &box.left, &box.top, &box.right, &box.bottom);
-    tesseract::Orientation orientation{};
-    tesseract::WritingDirection direction{};
-    tesseract::TextlineOrder order{};
-    float skew = 0, height = 0, descenders = 0, ascenders = 0;
-    place.Orientation(&orientation, &direction, &order, &skew);
+Line line_of(const ocr::Line &source) {
+    const ocr::Rectangle &box = source.box;
     Line line;
-    if (direction == tesseract::WRITING_DIRECTION_TOP_TO_BOTTOM && box.bottom - box.top > box.right - box.left) {
-        // Characters stand one below the other: the glyphs, which reach a fifth below the baseline, cover the column.
-        line.size = box.right - box.left;
+    if (source.is_vertical_script) {
+        // The glyphs, which reach a fifth below the baseline, cover the column.
+        line.size = box.width();
         line.origin = {box.left + line.size / 5, static_cast<double>(box.top)};
         line.along = {0, 1};
         return line;
     }
-    int x0 = box.left, y0 = box.bottom, x1 = box.right, y1 = box.bottom;
-    place.Baseline(tesseract::RIL_TEXTLINE, &x0, &y0, &x1, &y1);
-    place.RowAttributes(&height, &descenders, &ascenders);
-    const double length = std::hypot(x1 - x0, y1 - y0);
-    line.origin = {static_cast<double>(x0), static_cast<double>(y0)};
-    line.along = length > 0 ? Point{(x1 - x0) / length, (y1 - y0) / length} : Point{1, 0};
-    const int thickness = std::min(box.bottom - box.top, box.right - box.left);
-    line.size = std::max(1.0, height > 0 && height < 2 * thickness ? static_cast<double>(height) : thickness);
+    const Point step = {source.to.x - source.from.x, source.to.y - source.from.y};
+    const double length = std::hypot(step.x, step.y);
+    line.origin = source.from;
+    line.along = length > 0 ? Point{step.x / length, step.y / length} : Point{1, 0};
+    const int thickness = std::min(box.height(), box.width());
+    line.size = std::max(1.0, source.height > 0 && source.height < 2 * thickness ? source.height : thickness);
     return line;
 }
 
@@ -141,32 +117,19 @@ void write(Line &line, const ocr::Frame &frame, std::string &operators) {
 
 }  // namespace
 
-std::string ocr::layer(tesseract::TessBaseAPI &api, const Corrections &corrections) {
+std::string ocr::layer(const PageText &page, const Frame &frame) {
     std::string operators;
-    const std::unique_ptr<tesseract::ResultIterator> place(api.GetIterator());
-    if (place == nullptr) return operators;
-    bool keeps_spaces = false;
-    api.GetBoolVariable("preserve_interword_spaces", &keeps_spaces);
-    Line line;
-    do {
-        if (place->Empty(tesseract::RIL_WORD)) continue;
-        if (line.size == 0 || place->IsAtBeginningOf(tesseract::RIL_TEXTLINE)) {
-            write(line, corrections.frame, operators);
-            line = line_at(*place);
+    page.each_line([&](const ocr::Line &source, const Block &) {
+        ::Line line = line_of(source);
+        for (const Word &word : source.words) {
+            std::u32string text = decoded(word.text);
+            // Marks of direction have no place in text that stands as it is seen.
+            const auto is_mark = [](char32_t code) { return code == 0x200E || code == 0x200F; };
+            text.erase(std::remove_if(text.begin(), text.end(), is_mark), text.end());
+            if (word.is_right_to_left) reverse_for_display(text);
+            if (!text.empty()) add_word(line, text, word.box, word.spaces > 0);
         }
-        const std::unique_ptr<const char[]> word(place->GetUTF8Text(tesseract::RIL_WORD));
-        Rectangle box;
-        if (word == nullptr || is_blank(word.get())
-            || !place->BoundingBox(tesseract::RIL_WORD, &box.left, &box.top, &box.right, &box.bottom)) {
-            continue;
-        }
-        std::u32string text = characters(corrections.mends_fraktur ? mended_fraktur(word.get(), "<", ">") : word.get());
-        // Marks of direction have no place in text that stands as it is seen.
-        const auto is_mark = [](char32_t code) { return code == 0x200E || code == 0x200F; };
-        text.erase(std::remove_if(text.begin(), text.end(), is_mark), text.end());
-        if (place->WordDirection() == tesseract::DIR_RIGHT_TO_LEFT) reverse_for_display(text);
-        if (!text.empty()) add_word(line, text, box, !keeps_spaces || place->BlanksBeforeWord() > 0);
-    } while (place->Next(tesseract::RIL_WORD));
-    write(line, corrections.frame, operators);
+        write(line, frame, operators);
+    });
     return operators.empty() ? operators : "BT 3 Tr " + operators + "ET";
 }

@@ -1,0 +1,12 @@
+// Background flattening: shadows, stains and the scanner's dark surround are removed, so that one threshold fits a page.
+
+#pragma once
+
+#include "../pix.h"
+
+namespace ocr {
+
+// `page` in grey, each pixel relative to the paper around it. A bitonal page stays bitonal. Throws std::bad_alloc.
+PixOwner flattened(Pix *page);
+
+}  // namespace ocr

@@ -1,0 +1,109 @@
+// The last steps of `--quality better` and `best`. No exception leaves the C functions.
+
+#include "completion.h"
+
+#include <cstdlib>
+#include <cstring>
+
+#include "../settings.h"
+#include "../unread_ink.h"
+#include "missed_lines.h"
+#include "rereading.h"
+
+using namespace ocr;
+
+namespace {
+
+// Beside a table, the edges of the book and the ends of rules are read as lines below this confidence.
+constexpr double least_confidence_beside_table = 50;
+
+// The line model knows nothing of the characters that a job allows.
+bool restricts_characters(tesseract::TessBaseAPI &api) {
+    for (const char *name : {"tessedit_char_whitelist", "tessedit_char_blacklist"}) {
+        const char *value = api.GetStringVariable(name);
+        if (value != nullptr && *value != 0) return true;
+    }
+    return false;
+}
+
+void write(const ocr_request &request, ocr_page &page) {
+    const auto &[text, sheet, has_changed] = *page.layout;
+    const Frame frame(request.boxes, 1, 1);
+    const auto replace = [](char *&output, const std::string &content) {
+        char *copy = copied(content);
+        std::free(output);
+        output = copy;
+    };
+    replace(page.text, plain_text(text));
+    if (request.outputs & OCR_OUTPUT_HOCR) replace(page.hocr, frame.hocr(hocr(text, sheet)));
+    if (request.outputs & OCR_OUTPUT_ALTO) replace(page.alto, frame.alto(alto(text, sheet)));
+    if (request.outputs & OCR_OUTPUT_TSV) replace(page.tsv, frame.tsv(tsv(text, sheet)));
+    if (request.outputs & OCR_OUTPUT_WORDS) replace(page.words, words(text, frame));
+    if (request.outputs & OCR_OUTPUT_LAYER) replace(page.layer, layer(text, Frame(request.file, 1, 1)));
+    page.word_count = 0;
+    page.confidence_sum = 0;
+    text.each_line([&](const Line &line, const Block &) {
+        page.word_count += static_cast<int>(line.words.size());
+        for (const Word &word : line.words) page.confidence_sum += word.confidence;
+    });
+}
+
+// Each step leaves `layout` whole, so that what was done counts when the time runs out.
+void complete(ocr_layout &layout, ocr_engine &engine, const ocr_request &request, const ocr_completion &wish) {
+    ProcessorMonitor monitor(request.deadline_milliseconds);
+    StripReader reader(engine.api, monitor, wish.is_fraktur);
+    const Variables variables(engine.api, request.variables);
+    std::unique_ptr<LineNetwork> network;
+    if (wish.line_model != nullptr && !restricts_characters(engine.api)) network = std::make_unique<LineNetwork>(*wish.line_model);
+    const auto step = [&](const auto &change) {
+        PageText text = layout.text;
+        if (!change(text)) return;
+        layout.text = std::move(text);
+        layout.has_changed = true;
+    };
+    if (wish.seeks_lines) step([&](PageText &text) { return add_turned_lines(text, *wish.survey, reader); });
+    if (network != nullptr) {
+        step([&](PageText &text) {
+            reread(text, wish.survey->grey(), *network, engine.api, monitor, wish.keeps_accents);
+            return true;
+        });
+    }
+    if (wish.seeks_lines) step([&](PageText &text) { return add_unread_lines(text, *wish.survey, reader, network.get(), monitor); });
+}
+
+}  // namespace
+
+char *ocr::copied(const std::string &text) {
+    auto *copy = static_cast<char *>(std::malloc(text.size() + 1));
+    if (copy == nullptr) throw std::bad_alloc();
+    return static_cast<char *>(std::memcpy(copy, text.c_str(), text.size() + 1));
+}
+
+void ocr::keep_layout(PageText text, const Sheet &sheet, const ocr_look &look, ocr_page &page) {
+    const bool has_tables = look.tables != nullptr && !look.tables->tables.empty();
+    if (has_tables) {
+        text.shear(look.tables->rest_slope, sheet.width / 2);
+        text.each_line([](Line &line, Block &) {
+            if (sureness(line.words).confidence() < least_confidence_beside_table) line.words.clear();
+        });
+    }
+    text.tidy();
+    if (has_tables) {
+        for (const Block &table : look.tables->tables) text.insert(table);
+    }
+    const Sureness all = sureness(text);
+    page.character_confidence = all.confidence();
+    page.score = all.score();
+    page.torn_character_count = torn_character_count(text);
+    page.layout = new ocr_layout{std::move(text), sheet, has_tables};
+}
+
+extern "C" ocr_status ocr_page_complete(ocr_page *page, ocr_engine *engine, const ocr_request *request, const ocr_completion *wish) {
+    const ocr_status status = status_of([&] { complete(*page->layout, *engine, *request, *wish); }, page->error, sizeof page->error);
+    if (!page->layout->has_changed) return status;
+    page->status = status_of([&] {
+        write(*request, *page);
+        page->has_ink = page->word_count == 0 || has_unread_letters(wish->survey->ink.black.get(), page->layout->text);
+    });
+    return page->status != OCR_STATUS_DONE ? page->status : status;
+}

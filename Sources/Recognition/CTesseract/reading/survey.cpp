@@ -1,0 +1,271 @@
+// Geometry proposes tables. They count only if their cells can be read.
+
+#include "survey.h"
+
+#include <cmath>
+
+#include "../layout/flattening.h"
+#include "../letters.h"
+#include "../settings.h"
+
+using namespace ocr;
+
+namespace {
+
+// The longest cells of a page decide which way up it is.
+constexpr size_t sample_count = 6;
+constexpr double upright_confidence = 80;
+// A table is read with at least this confidence, and so are the cells that show it to be one.
+constexpr double table_confidence = 55, cell_confidence = 65;
+// The least share of rows with several such cells, with rules or leaders and without.
+constexpr double least_marked_share = 0.2, least_plain_share = 0.4;
+constexpr size_t least_rows = 3;
+// The sine of half a degree.
+constexpr double least_skew = 0.0087;
+
+void whiten(Pix *pix, const Rectangle &box) {
+    pixRasterop(pix, box.left, box.top, box.width(), box.height(), pixGetDepth(pix) == 1 ? PIX_CLR : PIX_SET, nullptr, 0, 0);
+}
+
+Rectangle grown(const Rectangle &box, int margin) { return {box.left - margin, box.top - margin, box.right + margin, box.bottom + margin}; }
+
+// Whitens a level area in narrow columns, each of which is nearly upright on the page.
+void whiten(Pix *pix, const Area &area, const Ink &ink) {
+    const Band band = Band::of(area, ink);
+    for (double x = 0; x < band.length; x += 2 * ink.size) {
+        for (double y = 0; y < band.height; y += 2 * ink.size) {
+            whiten(pix, band.box({x, y, std::min(x + 2 * ink.size + 1, band.length), std::min(y + 2 * ink.size + 1, band.height)}));
+        }
+    }
+}
+
+// What is left of rules and leaders is read as signs.
+void drop_remains(std::vector<Word> &words) {
+    for (Word &word : words) {
+        const size_t begin = word.text.find_first_not_of("|_"), end = word.text.find_last_not_of("|_");
+        word.text = begin == std::string::npos ? "" : word.text.substr(begin, end + 1 - begin);
+    }
+    const auto is_remainder = [](const Word &word) { return word.text.empty() || (letter_count(word.text) == 0 && word.confidence < 50); };
+    words.erase(std::remove_if(words.begin(), words.end(), is_remainder), words.end());
+}
+
+bool is_readable(const Paragraph &cell) {
+    Sureness sureness;
+    int letters = 0;
+    for (const Line &line : cell.lines) {
+        sureness.add(line.words);
+        letters += letter_count(joined(line.words));
+    }
+    return letters > 0 && sureness.confidence() >= cell_confidence;
+}
+
+// Leaves out the columns of specks beside the table, and gives the area of the others. The cells of a right-to-left script are
+// numbered from the right.
+Area trim(Block &block, const Table &table) {
+    std::vector<int> balance(block.column_count + 1);
+    int right_to_left = 0;
+    for (const Paragraph &cell : block.paragraphs) {
+        if (!cell.lines.empty()) balance[cell.column] += is_readable(cell) ? 2 : -1;
+        for (const Line &line : cell.lines) {
+            for (const Word &word : line.words) right_to_left += word.is_right_to_left ? 2 : -1;
+        }
+    }
+    int first = 1, last = block.column_count;
+    // A column that is filled in most rows belongs to the table, however badly it reads.
+    const auto is_dirt = [&](int column) {
+        const auto filled = std::count_if(table.rows.begin(), table.rows.end(), [&](const auto &row) { return !row[column - 1].empty(); });
+        return balance[column] <= 0 && 4 * static_cast<size_t>(filled) < 3 * table.rows.size();
+    };
+    while (first < last && is_dirt(first)) first++;
+    while (last > first && is_dirt(last)) last--;
+    Area area{HUGE_VAL, HUGE_VAL, -HUGE_VAL, -HUGE_VAL};
+    for (Paragraph &cell : block.paragraphs) {
+        if (cell.column < first || cell.column > last) cell.lines.clear();
+        for (size_t line = 0; line < cell.lines.size(); line++) {
+            if (!cell.lines[line].words.empty()) area = area.united(table.rows[cell.row - 1][cell.column - 1][line]);
+        }
+        cell.column = right_to_left > 0 ? last - cell.column + 1 : cell.column - first + 1;
+    }
+    block.column_count = last - first + 1;
+    std::sort(block.paragraphs.begin(), block.paragraphs.end(), [](const Paragraph &a, const Paragraph &b) {
+        return std::pair{a.row, a.column} < std::pair{b.row, b.column};
+    });
+    return area;
+}
+
+bool is_credible(const Block &table, bool is_marked) {
+    Sureness all;
+    std::vector<int> readable(table.paragraphs.back().row + 1);
+    for (const Paragraph &cell : table.paragraphs) {
+        for (const Line &line : cell.lines) all.add(line.words);
+        readable[cell.row] += is_readable(cell) ? 1 : 0;
+    }
+    const auto whole_rows = static_cast<size_t>(std::count_if(readable.begin(), readable.end(), [](int count) { return count > 1; }));
+    return all.confidence() >= table_confidence && whole_rows >= least_rows
+        && static_cast<double>(whole_rows) >= (is_marked ? least_marked_share : least_plain_share) * table.paragraphs.back().row;
+}
+
+// A row with a doubtful cell is read in both ways, and each cell keeps the surer reading.
+std::vector<Line> read_row(const std::vector<Snippet> &snippets, Pix *grey, StripReader &reader) {
+    const auto confidence = [](const Line &line) { return line.words.empty() ? -1 : sureness(line.words).confidence(); };
+    std::vector<Line> lines = reader.read(grey, snippets);
+    for (Line &line : lines) drop_remains(line.words);
+    if (std::all_of(lines.begin(), lines.end(), [&](const Line &line) { return confidence(line) >= table_confidence; })) return lines;
+    std::vector<Line> others = reader.read(grey, snippets, true);
+    for (size_t index = 0; index < lines.size(); index++) {
+        drop_remains(others[index].words);
+        if (confidence(others[index]) > confidence(lines[index])) lines[index] = std::move(others[index]);
+    }
+    return lines;
+}
+
+Block read_table(const Table &table, Pix *grey, const Ink &ink, StripReader &reader) {
+    Block block{Block::Kind::table, {}, {}, static_cast<int>(table.rows[0].size())};
+    for (size_t row = 0; row < table.rows.size(); row++) {
+        std::vector<Snippet> snippets;
+        std::vector<double> heights;
+        for (const Table::Cell &cell : table.rows[row]) {
+            for (const Phrase &phrase : cell) heights.push_back(phrase.letter_height());
+        }
+        const double size = std::clamp(quantile(std::move(heights), 0.6), 0.8 * ink.size, 2.5 * ink.size);
+        for (const Table::Cell &cell : table.rows[row]) {
+            for (const Phrase &phrase : cell) snippets.push_back(Snippet::of(phrase, size, ink));
+        }
+        std::vector<Line> lines = read_row(snippets, grey, reader);
+        auto line = lines.begin();
+        for (size_t column = 0; column < table.rows[row].size(); column++) {
+            Paragraph cell{{}, "", static_cast<int>(row) + 1, static_cast<int>(column) + 1};
+            for (size_t count = table.rows[row][column].size(); count > 0; count--, ++line) {
+                cell.lines.push_back(std::move(*line));
+            }
+            block.paragraphs.push_back(std::move(cell));
+        }
+    }
+    return block;
+}
+
+}  // namespace
+
+ocr_survey::ocr_survey(PixOwner page) : flat(std::move(page)), ink(ink_of(flat.get())) {
+    if (!ink.is_sideways) cross_lines = take_cross_lines(ink.pieces, ink.size);
+}
+
+Pix *ocr_survey::grey() {
+    if (cleaned == nullptr) cleaned = owned(pixGetDepth(flat.get()) == 8 ? pixClone(flat.get()) : pixConvert1To8(nullptr, flat.get(), 255, 0));
+    return cleaned.get();
+}
+
+double ocr_survey::table_share() const {
+    double inside = 0, all = 1;
+    for (const Piece &piece : ink.pieces) {
+        if (piece.is_mark) continue;
+        all += 1;
+        inside += std::any_of(table_areas.begin(), table_areas.end(), [&](const Area &area) { return area.contains(piece.middle()); });
+    }
+    return inside / all;
+}
+
+std::vector<Table> ocr_survey::find_tables() const {
+    return ink.size > 0 && !ink.is_sideways ? tables_in(rows_of(ink.pieces, ink), ink) : std::vector<Table>();
+}
+
+ocr_survey ocr_survey::turned(int quarter_turns) const { return ocr_survey(owned(pixRotateOrth(flat.get(), quarter_turns))); }
+
+std::pair<double, double> ocr_survey::sample(const std::vector<Table> &found, StripReader &reader) {
+    std::vector<const Phrase *> cells;
+    for (const Table &table : found) {
+        for (const auto &row : table.rows) {
+            for (const Table::Cell &cell : row) {
+                if (!cell.empty()) cells.push_back(&cell[0]);
+            }
+        }
+    }
+    std::stable_sort(cells.begin(), cells.end(), [](const Phrase *a, const Phrase *b) { return a->letter_count() > b->letter_count(); });
+    cells.resize(std::min(cells.size(), sample_count));
+    const auto confidence = [&](int quarter_turns) {
+        Sureness result;
+        for (const Phrase *cell : cells) {
+            const Area area{cell->left - 1, cell->top - 1, cell->right + 1, cell->bottom + 1};
+            result.add(reader.read(grey(), {Snippet::turned(area, quarter_turns, ink)})[0].words);
+        }
+        return result.confidence();
+    };
+    const double upright = confidence(0);
+    return {upright, upright >= upright_confidence ? 0 : confidence(2)};
+}
+
+int ocr_survey::read_tables(StripReader &reader) {
+    int quarter_turns = ink.is_sideways ? 1 : 0;
+    std::unique_ptr<ocr_survey> other = ink.is_sideways ? std::make_unique<ocr_survey>(turned(1)) : nullptr;
+    const auto current = [&]() -> ocr_survey & { return other != nullptr ? *other : *this; };
+    std::vector<Table> found = current().find_tables();
+    if (found.empty()) return 0;
+    const auto [upright, inverted] = current().sample(found, reader);
+    if (std::max(upright, inverted) < 0.8 * table_confidence) return 0;
+    if (inverted > upright) {
+        quarter_turns += 2;
+        other = std::make_unique<ocr_survey>(turned(quarter_turns));
+        found = other->find_tables();
+    }
+    current().read(found, reader);
+    if (other == nullptr || other->tables.empty()) return 0;
+    *this = std::move(*other);
+    return quarter_turns;
+}
+
+void ocr_survey::read(const std::vector<Table> &found, StripReader &reader) {
+    PixOwner bare = owned(pixCopy(nullptr, grey()));
+    if (ink.rule_pixels != nullptr) pixSetMasked(bare.get(), ink.rule_pixels.get(), 255);
+    for (const Table &table : found) {
+        for (const Piece &filler : table.fillers) whiten(bare.get(), grown(filler.box, 1));
+    }
+    for (const Table &table : found) {
+        PageText text{{read_table(table, bare.get(), ink, reader)}};
+        const Area area = trim(text.blocks[0], table);
+        text.tidy();
+        if (text.blocks.empty() || !is_credible(text.blocks[0], table.is_marked)) continue;
+        if (rest == nullptr) rest = owned(pixCopy(nullptr, flat.get()));
+        const double margin = 0.2 * ink.size;
+        whiten(rest.get(), Area{area.left - margin, area.top - margin, area.right + margin, area.bottom + margin}, ink);
+        for (const Piece &filler : table.fillers) whiten(rest.get(), grown(filler.box, 2));
+        tables.push_back(std::move(text.blocks[0]));
+        table_areas.push_back(area);
+    }
+    if (rest == nullptr) return;
+    if (ink.rule_pixels != nullptr) pixSetMasked(rest.get(), ink.rule_pixels.get(), pixGetDepth(rest.get()) == 1 ? 0 : 255);
+    cleaned = std::move(bare);
+    // Tesseract finds the skew of a page by its many lines, and tears a few long ones apart.
+    if (std::fabs(ink.along.y) < least_skew) return;
+    rest_slope = ink.along.y / ink.along.x;
+    rest = owned(pixVShearCenter(nullptr, rest.get(), static_cast<float>(-std::atan(rest_slope)), L_BRING_IN_WHITE));
+}
+
+extern "C" {
+
+ocr_survey *ocr_survey_create(const ocr_image *page) {
+    ocr_survey *survey = nullptr;
+    status_of([&] { survey = new ocr_survey(flattened(reinterpret_cast<Pix *>(const_cast<ocr_image *>(page)))); });
+    return survey;
+}
+
+void ocr_survey_free(ocr_survey *survey) { delete survey; }
+
+const ocr_image *ocr_survey_image(const ocr_survey *survey, bool without_tables) {
+    return reinterpret_cast<const ocr_image *>(without_tables && survey->rest != nullptr ? survey->rest.get() : survey->flat.get());
+}
+
+ocr_survey_facts ocr_survey_facts_of(const ocr_survey *survey) {
+    return {static_cast<int>(survey->ink.size), survey->ink.is_sideways, static_cast<int>(survey->tables.size()), survey->table_share(),
+            sureness(PageText{survey->tables}).confidence()};
+}
+
+ocr_status ocr_survey_read_tables(ocr_survey *survey, ocr_engine *engine, const ocr_request *request, bool is_fraktur, int *quarter_turns) {
+    return status_of([&] {
+        ProcessorMonitor monitor(request->deadline_milliseconds);
+        StripReader reader(engine->api, monitor, is_fraktur);
+        const Variables variables(engine->api, request->variables);
+        *quarter_turns = survey->read_tables(reader);
+    });
+}
+
+}  // extern "C"
