@@ -106,7 +106,7 @@ void infer(const ocr_line_model &model, const uint8_t *grey, int width, LineFram
     }
     const int64_t input_shape[] = {1, colour_count, model.height, width};
     const auto input = make(CreateTensorAsOrtValue, ReleaseValue, runtime.allocator, input_shape, size_t{4}, float_element);
-    const size_t pixel_count = size_t{model.height} * width;
+    const size_t pixel_count = size_t{ocr_line_model::height} * width;
     float *planes = values_of(input);
     std::transform(grey, grey + pixel_count, planes, [](uint8_t value) { return value / 127.5f - 1; });
     for (int colour = 1; colour < colour_count; colour++) std::copy_n(planes, pixel_count, planes + colour * pixel_count);
@@ -198,13 +198,17 @@ bool ocr_line_model::run(const uint8_t *grey, int width, LineFrames &frames) {
 extern "C" {
 
 bool ocr_line_runtime_load(const char *path, char *error, size_t capacity) {
-    try {
-        if (runtime.version == nullptr) load(path);
-        return true;
-    } catch (const std::exception &exception) {
-        std::snprintf(error, capacity, "%s", exception.what());
-        return false;
-    }
+    // A second attempt inside the sandbox would fail for another reason, and hide the real one.
+    static const std::string failure = [path]() -> std::string {
+        try {
+            load(path);
+            return "";
+        } catch (const std::exception &exception) {
+            return exception.what();
+        }
+    }();
+    std::snprintf(error, capacity, "%s", failure.c_str());
+    return runtime.version != nullptr;
 }
 
 const char *ocr_line_runtime_version(void) { return runtime.version; }
