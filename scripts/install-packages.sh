@@ -80,6 +80,8 @@ finish() {
     if [ "$group" = test ]; then
         unpack prometheus promtool "the tests of metrics and alerts cannot run"
         for tool in api moto hocr-tools parquet; do install_from_pypi "$tool"; done
+        "$root/.build/api/bin/python" "$root/scripts/get-test-models.py" ||
+            echo "install-packages: cannot get the line models; the tests of --quality best will fail" >&2
     fi
     exit 0
 }

@@ -25,7 +25,7 @@ struct QualityTests {
         #expect(shown.output.contains("enlarged 2 ×, read "), "\(shown.output)")
         let batch = (node.command("batches", "--json").json["batches"] as? [[String: Any]])?.first
         #expect(batch?["quality"] as? String == "better" && batch?["shrink"] as? Bool == true)
-        #expect(node.command("submit", "--quality", "best", Self.small).exitCode == 64)
+        #expect(node.command("submit", "--quality", "superb", Self.small).exitCode == 64)
     }
 
     @Test func `a second pass reads poor results better, and the first batch has them`() throws {

@@ -32,6 +32,10 @@ import Wire
         #expect(compare(plain, result("a") { $0.models = "eng:2" }).causes == [.models])
         #expect(compare(plain, result("a") { $0.profileDigest = "q" }).causes == [.profile])
         #expect(compare(plain, result("b"), ("AVX2", "AVX512")).causes == [.processor])
+        let runtimes = ["1.32.0", "1.33.0"].map { version in
+            result("a") { $0.engine = EngineName(libraries: "tesseract 5.3.0", quality: .best, runtime: version).text }
+        }
+        #expect(compare(runtimes[0], runtimes[1]).causes == [.runtime])
         #expect(compare(plain, result("b")).causes == [])
         #expect(compare(plain, result("b"), (nil, "AVX512")).causes == [], "what is not known is no cause")
         let all = result("b") { ($0.engine, $0.models, $0.profileDigest) = ("x", "y", "z") }

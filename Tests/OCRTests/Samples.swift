@@ -22,6 +22,8 @@ enum Samples {
     /// Whether the whole corpus is wanted, which takes minutes.
     static let isLong = ProcessInfo.processInfo.environment["OCR_LONG"] == "1"
     static let tessdata = ModelDirectory.locate(configured: nil)
+    /// PP-OCRv6 tiny; nil until scripts/get-test-models.py has run.
+    static let lineModel = LineModelFiles(directory: root.appendingPathComponent(".build/test-models/tiny/lines").path)
 
     private static func directory(variable: String, beside name: String) -> URL? {
         let given = ProcessInfo.processInfo.environment[variable].map { URL(fileURLWithPath: $0) }

@@ -51,6 +51,19 @@ import Testing
         #expect(throws: OperationError.self) { try Profile.standard.applying(redo.asked) }
     }
 
+    /// Early builds of 0.1 have no field for the quality, and would run these as plain.
+    @Test func `release 0.1 refuses the best quality in every message`() throws {
+        let best: Batch = batch(Profile(quality: .best))
+        let message = CoordinationCodec.encode(best)
+        #expect(try CoordinationCodec.decode(message) == best)
+        var (submit, redo) = (Ocr_V1_ProfileMessage(), Ocr_V1_RedoRequest())
+        (submit.asked, redo.asked) = (["quality": "best"], ["quality": "best"])
+        #expect(submit.asked == ["quality": "best"] && redo.asked == ["quality": "best"])
+        for models in [message.models, submit.models, redo.models] {
+            #expect(!models.isEmpty && Profile.ModelSet(rawValue: models) == nil)
+        }
+    }
+
     @Test func `a listing has the same profile with and without pairs`() {
         var detail = Ocr_V1_BatchDetail()
         detail.profile = unusual

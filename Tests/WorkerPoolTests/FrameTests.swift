@@ -8,7 +8,8 @@ import WorkerPool
     static let frames: [Frame] = [
         .hello(
             WorkerHello(
-                slot: 3, parentPID: 77, tessdata: "/usr/share/tessdata ü", bestTessdata: "/best", niceness: 10,
+                slot: 3, parentPID: 77, tessdata: "/usr/share/tessdata ü", bestTessdata: "/best", lineModel: "/lines",
+                niceness: 10,
                 memoryLimitBytes: 4 << 30,
                 softDeadlineMs: 150_000, cpuLimitSeconds: 180, limits: .standard, sandbox: .enforced,
                 fastEngineOff: "the configuration says so", language: "deu")),

@@ -5,6 +5,9 @@ package struct OptionPair: Hashable, Sendable {
     package let name: String
     package let value: String
 
+    /// The option that needs the line model.
+    package static let bestQuality = OptionPair("quality", Profile.Quality.best.rawValue)
+
     /// Most pairs of a profile, and most bytes of a name and of a value.
     package static let countLimit: Int = 64
     private static let nameByteLimit: Int = 32
@@ -37,10 +40,9 @@ extension Profile {
 
     /// Those of `pairs` that release 0.1 cannot express.
     package var laterPairs: [OptionPair] {
-        guard outputs.contains(.pdfLayer), let outputs = Self.option("outputs") else {
-            return pairs(of: Self.laterOptions)
-        }
-        return pairs(of: Self.laterOptions + [outputs])
+        let laterValues: [String] =
+            (outputs.contains(.pdfLayer) ? ["outputs"] : []) + (quality == .best ? ["quality"] : [])
+        return pairs(of: Self.laterOptions + laterValues.compactMap(Self.option))
     }
 
     private static let laterOptions: [Option] = options.filter { !firstNames.contains($0.name) }

@@ -45,6 +45,8 @@ package struct Profile: Hashable, Sendable {
         case plain
         /// A doubtful page is prepared and read again, and the better reading is kept.
         case better
+        /// As `better`; the line model then rereads low-confidence words and ink that gave none.
+        case best
     }
 
     /// What becomes of the text in a PDF.
@@ -121,7 +123,10 @@ package struct Profile: Hashable, Sendable {
     }
 
     /// Whether Tesseract's detector of orientation may be needed for a page.
-    package var needsDetector: Bool { rotatesPages || quality == .better }
+    package var needsDetector: Bool { rotatesPages || quality != .plain }
+
+    /// Whether the line model must be installed.
+    package var needsLineModel: Bool { quality == .best }
 
     /// Whether Tesseract runs with anything that the fast engine was not compared under.
     package var changesEngine: Bool { !(variables.isEmpty && userWords.isEmpty && userPatterns.isEmpty) }
@@ -132,7 +137,7 @@ package struct Profile: Hashable, Sendable {
             + "outputs=\(outputs.map(\.rawValue).sorted().joined(separator: ","))"
             // Nothing where nothing was asked for: the digests of plain profiles stay as they always were.
             + (models == .fast ? "" : ";models=\(models.rawValue)") + (rotatesPages ? ";rotate" : "")
-            + (deskews ? ";deskew" : "") + (quality == .plain ? "" : ";quality=\(quality.rawValue)")
+            + (deskews ? ";deskew" : "") + (quality == .better ? ";quality=better" : "")
             + (shrinks ? ";shrink" : "") + (reader.map { ";reader=\($0)" } ?? "")
             + laterPairs.map { ";\($0.name)=\($0.value)" }.joined()
     }
@@ -159,7 +164,9 @@ extension Profile {
         Option("deskew", \.deskews, help: "Straighten skewed pages."),
         Option(
             "quality", \.quality, noun: "quality",
-            help: "plain: unmodified Tesseract output; better: enhance low-confidence pages and recognise them again."),
+            help:
+                "plain: unmodified Tesseract output; better: enhance pages and recognise low-confidence ones again; best: also "
+                + "reread low-confidence words with the line model (node models install lines)."),
         Option("shrink", \.shrinks, help: "Downscale pages with large text, such as 600 dpi scans, for speed."),
         Option(
             "reader", \.reader, isValid: ReaderName.isValid, expected: "the name of a reader (node readers)",

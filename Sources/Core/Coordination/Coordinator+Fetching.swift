@@ -51,7 +51,7 @@ extension Coordinator {
         switch need {
         case .language(let language, let models): configuration.abilities.canRead(language, models)
         case .reader(let name): configuration.hasReader(name)
-        case .option(let pair): Profile.option(pair.name)?.accepts(pair.value) ?? false
+        case .option(let pair): configuration.abilities.supports(pair)
         case .place(let place): !fetches.isQuiet(place, at: latest)
         }
     }
@@ -304,7 +304,7 @@ extension Coordinator {
             let key = fetch.assignment.key
             let position = claims.removeValue(forKey: key)?.position
             guard configuration.abilities.canRead(fetch.entry.language, fetch.entry.models),
-                fetch.entry.reader.map(configuration.hasReader) ?? true
+                fetch.entry.support.allSatisfy(canMeet), fetch.entry.reader.map(configuration.hasReader) ?? true
             else {
                 // Somebody has removed the language meanwhile, or the reader does not answer any more.
                 step.effects.append(.abandon(fetch.assignment))

@@ -109,6 +109,7 @@ extension Coordinator {
         let isLacking =
             failure.code == .languageUnavailable
             && (!configuration.abilities.canRead(current.specification.language, assignment.profile.models)
+                || !JobNeed.support(for: assignment.profile).allSatisfy(canMeet)
                 || !(assignment.profile.reader.map(configuration.hasReader) ?? true)
                 || current.lastFailure?.failure.code != .languageUnavailable)
         let isCounted = failure.code != .sourceUnreachable && !isLacking

@@ -8,7 +8,7 @@ package enum JobNeed: Hashable, Comparable, Sendable {
     case language(String, Profile.ModelSet)
     /// A second reader, by its name.
     case reader(String)
-    /// A release that knows an option and its value.
+    /// A release that knows an option and its value; for `OptionPair.bestQuality` also the line model.
     case option(OptionPair)
     /// An answer of the place from which the file comes.
     case place(SourcePlace)

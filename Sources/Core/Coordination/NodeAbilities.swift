@@ -8,6 +8,8 @@ package struct NodeAbilities: Hashable, Sendable {
     package var models: [Profile.ModelSet: Set<String>]?
     /// Specifications that cannot be run, whatever `models` has.
     package var lacked: [Profile.ModelSet: Set<String>] = [:]
+    /// Whether jobs of `Profile.Quality.best` can run.
+    package var hasLineModel: Bool = true
     /// Slots whose workers cannot start: they get no jobs.
     package var closedSlots: Set<SlotIndex> = []
     /// Pages that each working second reader takes at the same time; nil: every reader takes any number.
@@ -22,6 +24,11 @@ package struct NodeAbilities: Hashable, Sendable {
         guard let usable = models[set] else { return false }
         return usable.contains(language)
             || LanguageSpecification.names(in: language)?.allSatisfy(usable.contains) == true
+    }
+
+    /// Whether jobs with an option can run: this release knows it, and what it needs is installed.
+    package func supports(_ pair: OptionPair) -> Bool {
+        Profile.option(pair.name)?.accepts(pair.value) == true && (hasLineModel || pair != .bestQuality)
     }
 
     /// 0 while no page can be given to the reader.

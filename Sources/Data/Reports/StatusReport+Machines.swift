@@ -3,6 +3,18 @@
 import Results
 import Wire
 
+extension Ocr_V1_NodeStatus {
+    /// Whether the node can run jobs of `--quality best`.
+    package var hasLineModel: Bool { modelDigests["lines"] != nil }
+}
+
+extension Ocr_V1_WaitingStatus {
+    /// What jobs wait for on a node without the line model.
+    static let bestQuality: String = "quality=best"
+
+    fileprivate var isForModel: Bool { kind == "language" || kind == "option" && what == Self.bestQuality }
+}
+
 extension StatusReport {
     /// One problem for each unusable model file of a node, and one for its workers that cannot start.
     package static func machineTroubles(on nodes: [Ocr_V1_NodeStatus]) -> [Trouble] {
@@ -58,12 +70,12 @@ extension StatusReport {
     package static func machineObstacle(on nodes: [Ocr_V1_NodeStatus]) -> Trouble? {
         let present = nodes.filter { $0.state != "dead" && $0.state != "left" }
         guard let first = machineTroubles(on: present).first else { return nil }
-        guard present.flatMap(\.waits).contains(where: { $0.kind == "language" }) else { return nil }
+        guard present.flatMap(\.waits).contains(where: \.isForModel) else { return nil }
         let hasTaker = present.contains { node in
             let isFaulty = node.waits.contains { fault in
                 fault.kind == "model" || fault.kind == "workers" && fault.what.hasPrefix("\(node.workers) of")
             }
-            return !isFaulty && !node.waits.contains { $0.kind == "language" }
+            return !isFaulty && !node.waits.contains(where: \.isForModel)
         }
         return hasTaker ? nil : first
     }

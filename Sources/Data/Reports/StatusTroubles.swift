@@ -171,10 +171,17 @@ extension StatusReport {
         return troubles.contains("") ? nil : HumanText.printable(troubles.min() ?? "no node has it")
     }
 
-    /// Options of a later release that nodes do not know.
+    /// Options of a later release that nodes do not know, and the line model if no node has it.
     private var options: [Trouble] {
-        waits("option").map { found in
-            Trouble(
+        waits("option").compactMap { found in
+            if found.wait.what == Ocr_V1_WaitingStatus.bestQuality {
+                guard !present.contains(where: \.hasLineModel) else { return nil }
+                return Trouble(
+                    text:
+                        "\(Self.count(found.jobs, hasMore: found.hasMore)): no node has a working line model for --quality best",
+                    cure: "run `node models install lines` on any node: the jobs resume automatically")
+            }
+            return Trouble(
                 text: "\(Self.count(found.jobs, hasMore: found.hasMore)) for a node that knows the option "
                     + HumanText.printable(found.wait.what),
                 cure: "newer nodes take them; upgrade the others (docs/operating/upgrades.md)")

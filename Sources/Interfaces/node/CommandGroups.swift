@@ -27,6 +27,8 @@ extension RootCommand {
             ]),
         CommandGroup(
             name: "Setup",
-            subcommands: [KeygenCommand.self, KeysCommand.self, HTTPTokenCommand.self, ReadersCommand.self]),
+            subcommands: [
+                KeygenCommand.self, KeysCommand.self, HTTPTokenCommand.self, ModelsCommand.self, ReadersCommand.self,
+            ]),
     ]
 }

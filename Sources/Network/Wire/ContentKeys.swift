@@ -9,6 +9,7 @@ package enum ContentKeys {
     ///   - sourceSHA256: of the file's bytes.
     ///   - language: as the job names it; the profile's digest covers it too.
     ///   - profileDigest: `ProfileDigest.digest`.
+    ///   - engine: `EngineName.recogniser`.
     ///   - models: every model with its digest, as results carry it; the digest of all candidates where the language is to
     ///     be found out.
     package static func key(
@@ -29,6 +30,6 @@ package enum ContentKeys {
     package static func key(of result: JobResult, pages: PageRange, language: String) -> ContentKey {
         key(
             sourceSHA256: result.sourceSHA256, pages: pages, language: language, profileDigest: result.profileDigest,
-            engine: result.engine, models: result.candidates ?? result.models)
+            engine: EngineName(result.engine).recogniser, models: result.candidates ?? result.models)
     }
 }

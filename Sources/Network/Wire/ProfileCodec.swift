@@ -49,7 +49,7 @@ extension Ocr_V1_ProfileMessage {
             if let value = newValue["quality"] { quality = value }
             if let value = newValue["shrink"].flatMap(Bool.init) { shrink = value }
             if let value = newValue["reader"] { reader = value }
-            if asked.count < newValue.count { models = refusedModels }
+            if asked.count < newValue.count || quality == OptionPair.bestQuality.value { models = refusedModels }
             options = .init(newValue)
         }
     }
@@ -76,7 +76,7 @@ extension Ocr_V1_RedoRequest {
             if let value = newValue["quality"] { quality = value } else { clearQuality() }
             if let value = newValue["reader"] { reader = value } else { clearReader() }
             rotatePages = newValue["rotate_pages"] == "true"
-            if asked.count < newValue.count { models = refusedModels }
+            if asked.count < newValue.count || quality == OptionPair.bestQuality.value { models = refusedModels }
             options = .init(newValue)
         }
     }

@@ -229,6 +229,9 @@ extension ConfigurationKey {
                 "ocr", "tessdata_best", .text(\.ocr.bestTessdata, .path(mayBeEmpty: true)),
                 "directory of the slower, more accurate models"),
             ConfigurationKey(
+                "ocr", "model_dir", .text(\.ocr.modelDirectory, .path(mayBeEmpty: true)),
+                "directory of the models that `node models install` adds"),
+            ConfigurationKey(
                 "ocr", "engine", .engine(\.ocr.engine),
                 "whether optimised routines replace Tesseract's own"),
             ConfigurationKey(

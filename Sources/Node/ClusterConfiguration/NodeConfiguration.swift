@@ -128,6 +128,8 @@ package struct NodeConfiguration: Hashable, Sendable {
         package var tessdata = ""
         /// Directory of the models of `tessdata_best`; empty looks for one beside those of `tessdata`.
         package var bestTessdata = ""
+        /// Directory of the line model and of downloaded `tessdata_best` models; empty for the user's and the system's.
+        package var modelDirectory = ""
         package enum Engine: String, Hashable, CaseIterable, Sendable {
             /// The fast functions where they are known to give the library's results.
             case auto

@@ -3,20 +3,18 @@
 import ClusterModel
 import NodeSupport
 import OCR
+import WorkerPool
 
 /// The models in the directories of a node, as submissions are checked against them.
 package struct InstalledLanguages: LanguageCatalogue {
     /// Models that a message names.
     private static let shownCount = 40
 
-    private let directory: String
-    private let best: String?
+    private let workers: WorkerPoolConfiguration
+    private var directory: String { workers.tessdata }
+    private var best: String? { workers.bestTessdata() }
 
-    /// - Parameter best: directory of the better models; nil where there are none.
-    package init(directory: String, best: String? = nil) {
-        self.directory = directory
-        self.best = best
-    }
+    package init(_ workers: WorkerPoolConfiguration) { self.workers = workers }
 
     package func installed() -> [String] { ModelDirectory.installed(in: directory).sorted() }
 
@@ -33,8 +31,7 @@ package struct InstalledLanguages: LanguageCatalogue {
         guard let directory = models == .best ? best : directory else {
             return (
                 "no tessdata_best models are installed",
-                "install models from github.com/tesseract-ocr/tessdata_best on each node and set their directory: "
-                    + "[ocr] tessdata_best"
+                "run `node models install best LANGUAGE` on each node, or set their directory: [ocr] tessdata_best"
             )
         }
         let installed = ModelDirectory.installed(in: directory)
@@ -47,13 +44,14 @@ package struct InstalledLanguages: LanguageCatalogue {
         let question =
             zip(missing, meant).contains { $0 != $1.first }
             ? meant.map { $0.joined(separator: " or ") }.filter { !$0.isEmpty }.joined(separator: ", ") : ""
-        let packages = Set(meant.joined()).subtracting(installed).sorted().map(ModelDirectory.debianPackage(for:))
+        let absent: [String] = Set(meant.joined()).subtracting(installed).sorted()
+        let packages = absent.map(ModelDirectory.debianPackage(for:))
         let cures = [
             question.isEmpty ? nil : "did you mean \(question)?",
             packages.isEmpty
                 ? nil
                 : models == .best
-                    ? "download it from github.com/tesseract-ocr/tessdata_best"
+                    ? "run `node models install best \(absent.joined(separator: " "))`"
                     : "on Debian: apt-get install \(packages.joined(separator: " "))",
             "installed: \(installed.sorted().prefix(Self.shownCount).joined(separator: ", "))"
                 + (installed.count > Self.shownCount ? ", …" : ""),
@@ -66,7 +64,14 @@ package struct InstalledLanguages: LanguageCatalogue {
 
     package func complaint(about profile: Profile) -> (message: String, hint: String)? {
         if profile.needsDetector, !ModelDirectory.hasOrientationModel(in: directory) {
-            return missingDetector(profile.rotatesPages ? "--rotate-pages" : "--quality better", in: directory)
+            return missingDetector(
+                profile.rotatesPages ? "--rotate-pages" : "--quality \(profile.quality.rawValue)", in: directory)
+        }
+        if profile.needsLineModel, workers.lineModel() == nil {
+            return (
+                "--quality best needs the line model, which is not installed",
+                "run `node models install lines` on each node; no restart is needed"
+            )
         }
         // Tesseract looks for it beside the models of the language.
         guard [1, 12].contains(profile.pageSegmentationMode),

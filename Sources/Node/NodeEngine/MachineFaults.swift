@@ -14,6 +14,9 @@ package final class MachineFaults: Sendable {
     private struct Model: Hashable {
         let name: String
         let set: Profile.ModelSet
+
+        /// The line model. No language has this name.
+        static let lines = Model(name: "", set: .fast)
     }
 
     private struct Finding {
@@ -55,10 +58,8 @@ package final class MachineFaults: Sendable {
         self.workers = workers
         self.logger = logger
         self.onSlotChange = onSlotChange
-        var directories: [Profile.ModelSet: String] = [.fast: workers.tessdata]
-        directories[.best] = workers.bestTessdata
-        installed = ModelFiles(directories)
-        usedModels = UsedModels(directory: workers.tessdata, best: workers.bestTessdata)
+        installed = ModelFiles(workers)
+        usedModels = UsedModels(workers)
     }
 
     // MARK: Questions
@@ -78,11 +79,22 @@ package final class MachineFaults: Sendable {
             if models(of: automatic, model.set).contains(model) { abilities.lacked[model.set] = [automatic] }
         }
         abilities.models = usable
+        abilities.hasLineModel = installed.hasLineModel && !broken.contains(.lines)
         return abilities
     }
 
     /// Whether jobs of a language can run here now. Does not wait.
     func canRead(_ language: String, _ set: Profile.ModelSet) -> Bool { abilities.canRead(language, set) }
+
+    /// Digests by name: of the language models that were used, and of the line model while it is usable, which tells other
+    /// nodes that this one has it. Blocks while a new line model is read.
+    package var modelDigests: [String: String] {
+        var digests: [String: String] = usedModels.digests
+        if state.withLock({ $0.broken[.lines] == nil }), let digest = usedModels.names.lineModelDigest {
+            digests[LineModelFiles.name] = digest
+        }
+        return digests
+    }
 
     /// An entry of kind "model" for each unusable file, and one of kind "workers" if some cannot start.
     ///
@@ -168,9 +180,10 @@ package final class MachineFaults: Sendable {
             return false
         }
         return canRead(assignment.specification.language, assignment.profile.models)
+            && (!assignment.profile.needsLineModel || abilities.hasLineModel)
     }
 
-    /// Tests the models of a job until one fails. The orientation model comes last: its test needs a working language.
+    /// Tests the models of a job until one fails. The orientation and line models come last: their tests need a working language.
     private func examine(_ assignment: Assignment, failedAt: ContinuousClock.Instant, isFullSize: Bool) {
         let (language, set) = (assignment.specification.language, assignment.profile.models)
         var needed = models(of: language, set)
@@ -178,16 +191,18 @@ package final class MachineFaults: Sendable {
             needed.append(Model(name: JobNeed.orientationModel, set: own))
         }
         guard let first = needed.first else { return }
+        if assignment.profile.needsLineModel { needed.append(.lines) }
         for model in needed where canRun(assignment) {
             if let known = state.withLock({ $0.passed[model] }), known.facts == facts(of: model) {
                 // One test of the first model shows that the machine works; the others only have to be unchanged.
-                if model != first || known.began >= failedAt { continue }
+                if model != first && model != .lines || known.began >= failedAt { continue }
             }
             var profile = Profile(models: set)
             let isDetector = model.name == JobNeed.orientationModel
             if isDetector, model.set == .fast { profile.rotatesPages = true }
             if isDetector, model.set == .best { profile.pageSegmentationMode = 1 }
-            var test = ModelTest(language: isDetector ? first.name : model.name, profile: profile)
+            if model == .lines { profile.quality = .best }
+            var test = ModelTest(language: isDetector || model == .lines ? first.name : model.name, profile: profile)
             test.isFullSize = isFullSize
             run(test, of: model)
         }
@@ -252,12 +267,13 @@ package final class MachineFaults: Sendable {
     }
 
     private func directory(of model: Model) -> String {
-        (model.set == .best ? workers.bestTessdata : nil) ?? workers.tessdata
+        (model.set == .best ? workers.bestTessdata() : nil) ?? workers.tessdata
     }
 
-    private func path(of model: Model) -> String { ModelDirectory.path(of: model.name, in: directory(of: model)) }
-
-    private func facts(of model: Model) -> ModelFacts? {
-        ModelDirectory.facts(of: model.name, in: directory(of: model))
+    private func path(of model: Model) -> String {
+        guard model == .lines else { return ModelDirectory.path(of: model.name, in: directory(of: model)) }
+        return "\(workers.lineModel()?.directory ?? LineModelFiles.name)/\(LineModelFiles.modelFile)"
     }
+
+    private func facts(of model: Model) -> ModelFacts? { ModelDirectory.facts(ofPath: path(of: model)) }
 }

@@ -6,8 +6,9 @@ import Glibc
 import OCR
 import Synchronization
 import SystemSupport
+import WorkerPool
 
-/// The files of both sets of models.
+/// The files of both sets of models, and of the line model.
 final class ModelFiles: Sendable {
     /// The files of one set.
     struct Listing: Sendable {
@@ -21,6 +22,7 @@ final class ModelFiles: Sendable {
 
     private struct State {
         var listings: [Profile.ModelSet: Listing] = [:]
+        var hasLineModel: Bool = false
         var checked: ContinuousClock.Instant?
         var listed: ContinuousClock.Instant?
     }
@@ -32,25 +34,31 @@ final class ModelFiles: Sendable {
     private static let folderLimit: Int = 64
     private static let suffix: String = ".traineddata"
 
-    private let directories: [Profile.ModelSet: String]
+    private let workers: WorkerPoolConfiguration
     private let state = Mutex(State())
 
-    /// - Parameter directories: of the models of each set; none for those that are not there.
-    init(_ directories: [Profile.ModelSet: String]) { self.directories = directories }
+    init(_ workers: WorkerPoolConfiguration) { self.workers = workers }
 
-    var listings: [Profile.ModelSet: Listing] {
+    var listings: [Profile.ModelSet: Listing] { current.listings }
+    var hasLineModel: Bool { current.hasLineModel }
+
+    private var current: State {
         state.withLock { state in
             let now = ContinuousClock.now
-            if let checked = state.checked, now - checked < Self.checkInterval { return state.listings }
+            if let checked = state.checked, now - checked < Self.checkInterval { return state }
             state.checked = now
+            state.hasLineModel = workers.lineModel() != nil
             let isCurrent: Bool =
                 state.listed.map { now - $0 < Self.listInterval } == true
+                && (state.listings[.best] != nil || workers.bestTessdata() == nil)
                 && state.listings.values.allSatisfy { listing in
                     listing.unreadable.isEmpty
                         && listing.folders.allSatisfy { ModelDirectory.facts(ofPath: $0.key) == $0.value }
                 }
-            if !isCurrent { (state.listings, state.listed) = (directories.mapValues(Self.list), now) }
-            return state.listings
+            guard !isCurrent else { return state }
+            (state.listings, state.listed) = ([.fast: Self.list(workers.tessdata)], now)
+            state.listings[.best] = workers.bestTessdata().map(Self.list)
+            return state
         }
     }
 

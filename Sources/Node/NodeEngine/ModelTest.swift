@@ -2,6 +2,7 @@
 
 import ClusterModel
 import ImageSources
+import OCR
 import Synchronization
 import SystemSupport
 import WorkerPool
@@ -9,7 +10,7 @@ import WorkerPool
 /// Recognises the test page in a new worker, which has no model cached.
 package struct ModelTest: Sendable {
     package enum Verdict: Sendable {
-        case passed
+        case passed(StoredResult)
         case failed(Failure)
         /// No worker started, or the test was cancelled.
         case unknown
@@ -43,7 +44,7 @@ package struct ModelTest: Sendable {
             validate: { _ in true },
             onOutcome: { _, _, outcome, _ in
                 switch outcome {
-                case .recognised, .recognisedInPart: verdict.set(.passed)
+                case .recognised(let result), .recognisedInPart(let result, _): verdict.set(.passed(result))
                 case .failed(let failure): verdict.set(.failed(failure))
                 case .returned: verdict.set(.unknown)
                 }
@@ -61,24 +62,8 @@ package struct ModelTest: Sendable {
 
     /// A line of block letters, as a PGM file.
     private var page: [UInt8] {
-        let rows: [String] = [
-            "#   # ##### #      ###     ##### #   # #####    #     ##### ##### #####",
-            "#   # #     #     #   #      #   #   # #        #     #     #       #  ",
-            "#   # #     #     #   #      #   #   # #        #     #     #       #  ",
-            "##### ####  #     #   #      #   ##### ####     #     ####  ####    #  ",
-            "#   # #     #     #   #      #   #   # #        #     #     #       #  ",
-            "#   # #     #     #   #      #   #   # #        #     #     #       #  ",
-            "#   # ##### #####  ###       #   #   # #####    ##### ##### #       #  ",
-        ]
         let (width, height): (Int, Int) = isFullSize ? (2_480, 3_508) : (480, 160)
-        let (scale, margin): (Int, Int) = (5, 60)
-        var pixels = [UInt8](repeating: 255, count: width * height)
-        for y in 0..<rows.count * scale {
-            let row = Array(rows[y / scale].utf8)
-            for x in 0..<row.count * scale where row[x / scale] == UInt8(ascii: "#") {
-                pixels[(margin + y) * width + margin + x] = 0
-            }
-        }
+        let pixels: [UInt8] = TestLine.pixels(width: width, height: height, scale: 5, margin: 60)
         return Array("P5\n\(width) \(height)\n255\n".utf8) + pixels
     }
 }

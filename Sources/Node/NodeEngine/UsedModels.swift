@@ -2,17 +2,17 @@
 
 import ClusterModel
 import Synchronization
+import WorkerPool
 
 /// The digests of the models in use.
 package final class UsedModels: Sendable {
     package let names: ModelNames
     private let used: Mutex<[String: String]> = Mutex([:])
 
-    /// - Parameter best: the directory of the best models; nil where there are none.
-    init(directory: String, best: String?) { names = ModelNames(directory: directory, best: best) }
+    init(_ workers: WorkerPoolConfiguration) { names = ModelNames(workers) }
 
     /// By name: "deu", or "best/deu".
-    package var digests: [String: String] { used.withLock { $0 } }
+    var digests: [String: String] { used.withLock { $0 } }
 
     /// A page was recognised with a model. Blocks while a file that is new or has changed is read.
     package func note(_ language: String, _ set: Profile.ModelSet) {

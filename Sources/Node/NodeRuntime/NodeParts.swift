@@ -80,7 +80,7 @@ struct NodeParts: Sendable {
         let (prefetcher, reuse) = (engine.sources.prefetcher, engine.sources.reuse)
         let answers = NodeAnswers(
             facts: facts, loop: loop, reader: reader, indexes: indexes,
-            languages: InstalledLanguages(directory: options.workers.tessdata, best: options.workers.bestTessdata),
+            languages: InstalledLanguages(options.workers),
             workers: WorkerFigures(
                 reports: { executor.reports() },
                 slots: {

@@ -71,7 +71,7 @@ package enum ModelDirectory {
             .filter { !$0.hasPrefix(root + "/") }
     }
 
-    private static func resolved(_ path: String) -> String? {
+    static func resolved(_ path: String) -> String? {
         guard let found = realpath(path, nil) else { return nil }
         defer { free(found) }
         return String(cString: found)

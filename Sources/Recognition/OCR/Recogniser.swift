@@ -15,6 +15,8 @@ package final class Recogniser {
     package let tessdata: String
     /// Directory of the better ones; nil where there are none.
     private let bestTessdata: String?
+    private let lineModelFiles: LineModelFiles?
+    private var loadedLineModel: LineModel?
     private let handleCount: Int
     /// The one used last comes first.
     private var engines: [Engine] = []
@@ -30,10 +32,13 @@ package final class Recogniser {
     /// - Parameters:
     ///   - tessdata: directory of the models, see `ModelDirectory.locate`.
     ///   - bestTessdata: that of the better models, see `ModelDirectory.locateBest`.
+    ///   - lineModel: what `Profile.Quality.best` reads with; loaded at its first use.
     ///   - handleCount: language sets kept loaded, 1 or more; each takes some tens of megabytes.
-    package init(tessdata: String, bestTessdata: String? = nil, handleCount: Int = 12) {
+    package init(tessdata: String, bestTessdata: String? = nil, lineModel: LineModelFiles? = nil, handleCount: Int = 12)
+    {
         self.tessdata = tessdata
         self.bestTessdata = bestTessdata
+        lineModelFiles = lineModel
         self.handleCount = max(handleCount, 1)
     }
 
@@ -111,8 +116,11 @@ package final class Recogniser {
         knownFiles.note(decoder.archive?.index, of: known)
         var results: [PageResult] = []
         var models: [String] = []
-        let candidates =
-            try LanguageSpecification.isAutomatic(language) ? candidateDigest(language, in: directory) : nil
+        let lines: String? = try profile.needsLineModel ? lineModel().model : nil
+        let candidates: String? =
+            try LanguageSpecification.isAutomatic(language)
+            ? LanguageCandidates.digest(
+                ofModels: candidateModels(language, in: directory) + (lines.map { "," + $0 } ?? "")) : nil
         var firstFailure: Failure?
         for number in decoder.pageNumbers {
             pageBegins(number)
@@ -160,9 +168,12 @@ package final class Recogniser {
         }
         // It decided, too.
         if candidates != nil || profile.needsDetector { models.append(try orientationDetector().model) }
+        if let lines { models.append(lines) }
+        let engine = EngineName(
+            libraries: Engine.version, quality: profile.quality, runtime: lines == nil ? nil : LineModel.runtimeVersion)
         return Recognition(
             pages: results, pageCount: decoder.pageCount, sourceSHA256: known.sha256,
-            engine: Engine.version, models: models.joined(separator: ","),
+            engine: engine.text, models: models.joined(separator: ","),
             outputs: bodies, candidates: candidates)
     }
 
@@ -171,7 +182,7 @@ package final class Recogniser {
         case .fast: return tessdata
         case .best:
             guard let bestTessdata else {
-                throw Failure(.languageUnavailable, "no models of tessdata_best; see [ocr] tessdata_best")
+                throw Failure(.languageUnavailable, "no models of tessdata_best; run `node models install best`")
             }
             return bestTessdata
         }
@@ -233,8 +244,23 @@ package final class Recogniser {
 
     func forgetDetector() { detector = nil }
 
+    /// The line model, loaded at its first use.
+    ///
+    /// - Throws: `languageUnavailable`.
+    package func lineModel() throws(Failure) -> LineModel {
+        if let loadedLineModel { return loadedLineModel }
+        guard let lineModelFiles else {
+            throw Failure(
+                .languageUnavailable,
+                "the line model is not installed (node models install lines), or its runtime crashes")
+        }
+        let loaded = try LineModel(lineModelFiles)
+        loadedLineModel = loaded
+        return loaded
+    }
+
     /// Reads all models among which a specification leaves the choice, once.
-    private func candidateDigest(_ specification: String, in directory: String) throws(Failure) -> String {
+    private func candidateModels(_ specification: String, in directory: String) throws(Failure) -> String {
         let name = directory == tessdata ? specification : "\(specification) (best)"
         if let known = candidateDigests[name] { return known }
         var models: [String] = []
@@ -242,8 +268,8 @@ package final class Recogniser {
             models.append("\(language):\(try ModelDirectory.digest(of: language, in: directory))")
         }
         models.append("osd:\(try ModelDirectory.digest(of: "osd", in: tessdata))")
-        let digest = LanguageCandidates.digest(ofModels: models.joined(separator: ","))
-        candidateDigests[name] = digest
-        return digest
+        let digests: String = models.joined(separator: ",")
+        candidateDigests[name] = digests
+        return digests
     }
 }

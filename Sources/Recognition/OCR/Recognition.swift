@@ -10,7 +10,7 @@ package struct Recognition: Hashable, Sendable {
     package var pageCount: Int
     /// SHA-256 of the bytes given, 32 bytes.
     package var sourceSHA256: [UInt8]
-    /// "tesseract 5.3.0 leptonica-1.82.0".
+    /// `EngineName.text`.
     package var engine: String
     /// "deu:1a2b3c4d5e6f7a8b,eng:…": the models used, in order, with the first 16 hexadecimal digits of their SHA-256.
     package var models: String

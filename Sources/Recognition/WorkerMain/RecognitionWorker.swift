@@ -18,7 +18,8 @@ package struct RecognitionWorker: WorkerRecogniser {
     ///
     /// - Parameter fastEngineOff: what `prepare` answered.
     package init(_ hello: WorkerHello, node: NodeID, fastEngineOff: String?) {
-        recogniser = Recogniser(tessdata: hello.tessdata, bestTessdata: hello.bestTessdata)
+        recogniser = Recogniser(
+            tessdata: hello.tessdata, bestTessdata: hello.bestTessdata, lineModel: hello.lineModelFiles)
         if let reason = fastEngineOff ?? recogniser.startFastEngine(language: hello.language) {
             engine = .library(because: reason)
         } else {
@@ -37,12 +38,15 @@ package struct RecognitionWorker: WorkerRecogniser {
         let reason: String? = hello.fastEngineOff ?? FastEngine.prepare()
         // Afterwards, because a library may start a thread.
         Recogniser.loadLibraries()
+        // The job that needs it fails with the reason.
+        if let files = hello.lineModelFiles { try? LineModel.loadRuntime(files) }
         return reason
     }
 
-    /// The files outside of the model directories that their models are links to.
+    /// The files outside of the model directories that a worker reads: the targets of links, and the line model.
     package static func linkedModels(_ hello: WorkerHello) -> [String] {
         [hello.tessdata, hello.bestTessdata].compactMap(\.self).flatMap(ModelDirectory.linkTargets)
+            + (hello.lineModelFiles?.readablePaths ?? [])
     }
 
     package var loadedLanguages: [String] { recogniser.loadedLanguages }
@@ -103,6 +107,10 @@ package struct RecognitionWorker: WorkerRecogniser {
             throw Failure(.tooManyBytes, "the result cannot be stored: \(error.description)")
         }
     }
+}
+
+extension WorkerHello {
+    fileprivate var lineModelFiles: LineModelFiles? { lineModel.flatMap(LineModelFiles.init(directory:)) }
 }
 
 extension RecognitionLimits {

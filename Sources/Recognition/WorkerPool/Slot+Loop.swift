@@ -15,11 +15,17 @@ extension Slot {
                 continue
             }
             child = worker
-            guard let assignment = takeNext() else {
-                if stopDeadline != nil { break }
+            if stopDeadline != nil { break }
+            guard let assignment = shared.withLock({ $0.queue.first }) else {
                 if !waitIdle(worker) { child = nil }
                 continue
             }
+            guard hasModels(worker, for: assignment.profile) else {
+                retire(worker)
+                child = nil
+                continue
+            }
+            guard take(assignment) else { continue }
             switch work(assignment, source: callbacks.openSource(assignment), on: worker) {
             case .survived: failedStarts = 0
             case .ended: child = nil
@@ -40,14 +46,20 @@ extension Slot {
         for assignment in rest { callbacks.onOutcome(index, assignment, .returned, 0) }
     }
 
-    /// The next assignment, marked as running; nil when there is none or the slot stops.
-    private func takeNext() -> Assignment? {
+    /// False if a new worker would have optional models for a job that this one lacks.
+    private func hasModels(_ worker: WorkerChild, for profile: Profile) -> Bool {
+        (profile.models == .fast || worker.bestTessdata == configuration.bestTessdata())
+            && (!profile.needsLineModel || worker.lineModel == configuration.lineModel())
+    }
+
+    /// Marks the next assignment as running. False when it has been recalled or the slot stops.
+    private func take(_ assignment: Assignment) -> Bool {
         shared.withLock { shared in
-            guard shared.stopDeadline == nil, !shared.queue.isEmpty else { return nil }
-            let assignment = shared.queue.removeFirst()
+            guard shared.stopDeadline == nil, shared.queue.first == assignment else { return false }
+            shared.queue.removeFirst()
             shared.running = assignment
             shared.statistics.begin(assignment, at: Instant(nanoseconds: MonotonicClock.nanoseconds()))
-            return assignment
+            return true
         }
     }
 
@@ -80,9 +92,12 @@ extension Slot {
             return shared.queue.first
         }
         let fastEngineOff = engineSwitch.offReason ?? history.reasonToSkipFastEngine
+        let lineModel: LineModelLocation? = next?.profile.needsLineModel == true ? configuration.lineModel() : nil
+        let isStandIn: Bool = lineModel != nil && history.lineModelFailed
         let hello = WorkerHello(
             slot: index.rawValue, parentPID: getpid(), tessdata: configuration.tessdata,
-            bestTessdata: configuration.bestTessdata, niceness: configuration.niceness,
+            bestTessdata: configuration.bestTessdata(), lineModel: isStandIn ? nil : lineModel?.directory,
+            niceness: configuration.niceness,
             memoryLimitBytes: configuration.memoryLimitBytes,
             softDeadlineMs: UInt32(clamping: configuration.softDeadline.nanoseconds / 1_000_000),
             cpuLimitSeconds: UInt32(clamping: Int64(configuration.cpuLimit.inSeconds.rounded(.up))),
@@ -92,6 +107,7 @@ extension Slot {
         switch WorkerChild.spawn(configuration, hello: hello) {
         case .failure(let failure): reason = failure
         case .success(let worker):
+            (worker.bestTessdata, worker.lineModel, worker.isStandIn) = (hello.bestTessdata, lineModel, isStandIn)
             shared.withLock { $0.statistics.pid = worker.pid }
             switch awaitReady(worker) {
             case .success(let ready):
@@ -106,6 +122,11 @@ extension Slot {
                 history = StartHistory()
                 return worker
             case .failure(let failure):
+                // A damaged runtime must fail its jobs, not close the slot for all others.
+                if hello.lineModel != nil {
+                    history.lineModelFailed = true
+                    return nil
+                }
                 reason = failure
                 history.note(failure, triedFastEngine: fastEngineOff == nil)
             }
@@ -165,7 +186,7 @@ extension Slot {
 
     private func recycle(_ worker: WorkerChild) -> Bool {
         // Reading /proc costs as much as an instant job: every worker's memory is looked at, but not after every job.
-        let isDue = worker.jobs >= configuration.recycleAfterJobs
+        let isDue = worker.isStandIn || worker.jobs >= configuration.recycleAfterJobs
         let rss = isDue || worker.jobs % 8 == 0 ? ProcessFigures.rssBytes(of: worker.pid) : 0
         guard isDue || rss > configuration.recycleRSSBytes else { return false }
         callbacks.onEvent(.recycled(slot: index, pid: worker.pid, jobs: worker.jobs, rssBytes: rss))

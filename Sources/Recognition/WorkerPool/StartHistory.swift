@@ -14,6 +14,8 @@ struct StartHistory {
     /// Describes the crash of the previous worker, if it was trying the fast engine.
     private(set) var crash: String?
     private var slowStarts: Int = 0
+    /// A worker that was to load the line model did not become ready.
+    var lineModelFailed: Bool = false
 
     /// Why the next worker starts without the fast engine; nil if it tries it.
     var reasonToSkipFastEngine: String? {

@@ -19,6 +19,11 @@ final class WorkerChild {
 
     let pid: pid_t
     var jobs = 0
+    /// The optional models that it was started with. Its sandbox admits no others.
+    var bestTessdata: String?
+    var lineModel: LineModelLocation?
+    /// It was started without `lineModel`, which killed its predecessor, only to answer one job.
+    var isStandIn = false
     private let socket: CInt
     private let errors: CInt
     /// Readable when the process has ended; -1 before Linux 5.3.

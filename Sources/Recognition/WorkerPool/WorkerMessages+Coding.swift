@@ -24,6 +24,7 @@ extension WorkerHello {
         writer.integer(parentPID)
         writer.string(tessdata)
         writer.string(bestTessdata ?? "")
+        writer.string(lineModel ?? "")
         writer.integer(Int8(clamping: niceness))
         writer.integer(memoryLimitBytes)
         writer.integer(softDeadlineMs)
@@ -37,7 +38,8 @@ extension WorkerHello {
     init?(from reader: inout ByteReader) {
         guard let version = reader.integer(UInt16.self), let slot = reader.integer(UInt32.self),
             let parentPID = reader.integer(Int32.self), let tessdata = reader.string(),
-            let bestTessdata = reader.string(), let niceness = reader.integer(Int8.self),
+            let bestTessdata = reader.string(), let lineModel = reader.string(),
+            let niceness = reader.integer(Int8.self),
             let memory = reader.integer(UInt64.self),
             let soft = reader.integer(UInt32.self), let cpu = reader.integer(UInt32.self),
             let limits = ImageLimits(from: &reader),
@@ -46,7 +48,8 @@ extension WorkerHello {
         else { return nil }
         self.init(
             slot: Int(slot), parentPID: parentPID, tessdata: tessdata,
-            bestTessdata: bestTessdata.isEmpty ? nil : bestTessdata, niceness: Int(niceness), memoryLimitBytes: memory,
+            bestTessdata: bestTessdata.isEmpty ? nil : bestTessdata, lineModel: lineModel.isEmpty ? nil : lineModel,
+            niceness: Int(niceness), memoryLimitBytes: memory,
             softDeadlineMs: soft, cpuLimitSeconds: cpu, limits: limits, sandbox: sandbox,
             fastEngineOff: fastEngineOff.isEmpty ? nil : fastEngineOff, language: language.isEmpty ? nil : language)
         protocolVersion = version

@@ -26,7 +26,7 @@ package struct ImageLimits: Hashable, Sendable {
 /// The node's first message: everything that stays the same for the life of the worker.
 package struct WorkerHello: Hashable, Sendable {
     /// Of node and worker; both come from one binary, so that a difference means that it was replaced in between.
-    package static let protocolVersion: UInt16 = 9
+    package static let protocolVersion: UInt16 = 10
 
     package var protocolVersion: UInt16 = WorkerHello.protocolVersion
     package var slot: Int
@@ -35,6 +35,8 @@ package struct WorkerHello: Hashable, Sendable {
     package var tessdata: String
     /// Directory of the better ones; nil where there are none.
     package var bestTessdata: String?
+    /// Directory of the line model; nil unless the first job needs it.
+    package var lineModel: String?
     package var niceness: Int
     /// 0 is unlimited.
     package var memoryLimitBytes: UInt64
@@ -50,7 +52,8 @@ package struct WorkerHello: Hashable, Sendable {
     package var language: String?
 
     package init(
-        slot: Int, parentPID: Int32, tessdata: String, bestTessdata: String? = nil, niceness: Int,
+        slot: Int, parentPID: Int32, tessdata: String, bestTessdata: String? = nil, lineModel: String? = nil,
+        niceness: Int,
         memoryLimitBytes: UInt64, softDeadlineMs: UInt32, cpuLimitSeconds: UInt32, limits: ImageLimits,
         sandbox: SandboxPolicy, fastEngineOff: String? = nil, language: String? = nil
     ) {
@@ -58,6 +61,7 @@ package struct WorkerHello: Hashable, Sendable {
         self.parentPID = parentPID
         self.tessdata = tessdata
         self.bestTessdata = bestTessdata
+        self.lineModel = lineModel
         self.niceness = niceness
         self.memoryLimitBytes = memoryLimitBytes
         self.softDeadlineMs = softDeadlineMs

@@ -2,6 +2,18 @@
 
 import ClusterModel
 
+/// Where the line model is.
+package struct LineModelLocation: Hashable, Sendable {
+    package let directory: String
+    /// Changes when one of its files does. Only for comparisons within this process.
+    package let revision: Int
+
+    package init(directory: String, revision: Int = 0) {
+        self.directory = directory
+        self.revision = revision
+    }
+}
+
 package struct WorkerPoolConfiguration: Sendable {
     /// The running binary itself, even when its file was replaced meanwhile: node and worker always match.
     package static let ownExecutable = "/proc/self/exe"
@@ -10,10 +22,11 @@ package struct WorkerPoolConfiguration: Sendable {
     package var arguments: [String]
     /// 1...`Limits.workerCount`.
     package var slots: Int
-    /// Directory of the models: with `bestTessdata` all that a sandboxed worker may read.
+    /// Directory of the models: with the optional ones all that a sandboxed worker may read.
     package var tessdata: String
-    /// Directory of the models of `Profile.ModelSet.best`; nil where there are none.
-    package var bestTessdata: String?
+    /// Finds the optional models, which may be installed while the pool runs; nil while there are none.
+    package var bestTessdata: @Sendable () -> String? = { nil }
+    package var lineModel: @Sendable () -> LineModelLocation? = { nil }
     /// Added to the node's own, 0...19.
     package var niceness = 10
     /// Address space of one worker; 0 is unlimited (needed under AddressSanitizer).

@@ -214,8 +214,10 @@ extension BatchBook {
         if profile.models != .fast || profile.rotatesPages || profile.deskews {
             sum.combine("options \(profile.models.rawValue) \(profile.rotatesPages) \(profile.deskews)")
         }
-        if profile.quality != .plain || profile.shrinks {
-            sum.combine("quality \(profile.quality.rawValue) \(profile.shrinks)")
+        // `best` is among the later pairs, as it is for a release that does not know it.
+        let quality: Profile.Quality = profile.quality == .best ? .plain : profile.quality
+        if quality != .plain || profile.shrinks {
+            sum.combine("quality \(quality.rawValue) \(profile.shrinks)")
         }
         if let reader = profile.reader { sum.combine("reader " + reader) }
         for pair in profile.laterPairs { sum.combine("option \(pair.name)=\(pair.value)") }

@@ -257,7 +257,8 @@ struct Doctor {
             ]
         }
         var findings: [Finding] = []
-        let languages = InstalledLanguages(directory: tessdata)
+        let workers = NodeSettings.workers(configuration, slotCount: 1, tessdata: tessdata)
+        let languages = InstalledLanguages(workers)
         if let complaint = languages.complaint(about: configuration.ocr.language, models: .fast) {
             findings.append(Finding("languages", .fail, complaint.message, cure: complaint.hint))
         } else {
@@ -266,9 +267,10 @@ struct Doctor {
         }
         findings += betterModels(configuration, beside: tessdata)
         findings.append(orientation(configuration, languages))
-        let workers = NodeSettings.workers(configuration, slotCount: 1, tessdata: tessdata)
-        let language = configuration.ocr.language
-        findings += await BlockingQueue("doctor").run { ModelChecks.findings(workers, language: language) }
+        let (language, isBest) = (configuration.ocr.language, configuration.profile.needsLineModel)
+        findings += await BlockingQueue("doctor").run {
+            ModelChecks.findings(workers, language: language) + [ModelChecks.lineModel(workers, isRequired: isBest)]
+        }
         findings += await worker(configuration, tessdata)
         return findings
     }
@@ -276,15 +278,12 @@ struct Doctor {
     /// Nothing where nobody wants any.
     private func betterModels(_ configuration: NodeConfiguration, beside tessdata: String) -> [Finding] {
         let configured = configuration.ocr.bestTessdata
-        guard let best = ModelDirectory.locateBest(configured: configured.isEmpty ? nil : configured, beside: tessdata)
-        else {
+        guard let best = NodeSettings.optionalModels(configuration, tessdata: tessdata).bestTessdata else {
             guard !configured.isEmpty else { return [] }
             return [
                 Finding(
                     "best models", .warn, "none found in \(configured)",
-                    cure:
-                        "install models from github.com/tesseract-ocr/tessdata_best there, or remove [ocr] tessdata_best"
-                )
+                    cure: "run `node models install best LANGUAGE`, or remove [ocr] tessdata_best")
             ]
         }
         let names = ModelDirectory.installed(in: best).sorted().joined(separator: " ")
@@ -294,6 +293,8 @@ struct Doctor {
     /// Whether pages can be turned, and languages found out; a failure only where the configuration wants it.
     private func orientation(_ configuration: NodeConfiguration, _ languages: InstalledLanguages) -> Finding {
         var wanted = configuration.profile
+        // The line model has its own check.
+        if wanted.needsLineModel { wanted.quality = .better }
         if let complaint = languages.complaint(about: wanted) {
             return Finding("orientation", .fail, complaint.message, cure: complaint.hint)
         }

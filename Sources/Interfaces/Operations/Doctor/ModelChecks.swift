@@ -3,6 +3,7 @@
 import ClusterModel
 import NodeEngine
 import OCR
+import Wire
 import WorkerPool
 
 enum ModelChecks {
@@ -24,7 +25,7 @@ enum ModelChecks {
             return false
         }
         for set in Profile.ModelSet.allCases {
-            guard let directory = set == .best ? workers.bestTessdata : workers.tessdata else { continue }
+            guard let directory = set == .best ? workers.bestTessdata() : workers.tessdata else { continue }
             let working = ModelDirectory.installed(in: directory).sorted().filter { name in
                 passes(name, in: directory, ModelTest(language: name, profile: Profile(models: set)))
             }
@@ -33,5 +34,45 @@ enum ModelChecks {
             }
         }
         return findings
+    }
+
+    /// Whether `--quality best` works. Blocks.
+    ///
+    /// - Parameter isRequired: the configuration makes it the default.
+    static func lineModel(_ workers: WorkerPoolConfiguration, isRequired: Bool) -> Finding {
+        let cure: String = "run `node models install lines`"
+        guard let location = workers.lineModel() else {
+            return isRequired
+                ? Finding("line model", .fail, "not installed, but [ocr] quality is best", cure: cure)
+                : Finding("line model", .ok, "not installed; for --quality best, \(cure)")
+        }
+        do throws(Failure) {
+            return Finding("line model", .ok, "\(try testLineModel(workers)) in \(location.directory)")
+        } catch {
+            return Finding("line model", .fail, "\(location.directory): \(error.detail)", cure: cure)
+        }
+    }
+
+    /// Has a new worker load the line model, which reads a test line. Blocks.
+    ///
+    /// - Returns: "lines:1a2b3c4d5e6f7a8b with ONNX Runtime 1.32.0".
+    static func testLineModel(_ workers: WorkerPoolConfiguration) throws(Failure) -> String {
+        let installed: Set<String> = ModelDirectory.installed(in: workers.tessdata)
+        let language: String = installed.contains("eng") ? "eng" : installed.min() ?? "eng"
+        let result: JobResult = try ModelTest(language: language, profile: Profile(quality: .best)).result(workers)
+        let model: Substring = result.models.split(separator: ",").last ?? ""
+        return "\(model) with ONNX Runtime \(EngineName(result.engine).runtime ?? "")"
+    }
+}
+
+extension ModelTest {
+    /// What a worker made of the test page. Blocks.
+    func result(_ workers: WorkerPoolConfiguration) throws(Failure) -> JobResult {
+        let verdict: Verdict = run(workers)
+        if case .failed(let failure) = verdict { throw failure }
+        guard case .passed(let stored) = verdict, let result = try? ResultCodec.decode(stored.body) else {
+            throw Failure(.workerCrashed, "no worker could be started")
+        }
+        return result
     }
 }

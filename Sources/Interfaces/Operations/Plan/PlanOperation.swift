@@ -48,7 +48,7 @@ private struct PlanOperation {
     private func modelSets(_ settings: NodeConfiguration) throws -> [PlanReport.Models] {
         let fast = try NodeSettings.tessdata(settings)
         let wanted = settings.ocr.bestTessdata
-        let best = ModelDirectory.locateBest(configured: wanted.isEmpty ? nil : wanted, beside: fast)
+        let best = NodeSettings.optionalModels(settings, tessdata: fast).bestTessdata
         let nothing =
             wanted.isEmpty ? "no tessdata_best models are installed ([ocr] tessdata_best)" : "no models in \(wanted)"
         return [

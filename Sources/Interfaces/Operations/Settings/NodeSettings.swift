@@ -17,8 +17,11 @@ package enum NodeSettings {
         _ configuration: NodeConfiguration, slotCount: Int, tessdata: String, share: MachineShare = .current()
     ) -> WorkerPoolConfiguration {
         var workers = WorkerPoolConfiguration(slots: slotCount, tessdata: tessdata)
-        let best = configuration.ocr.bestTessdata
-        workers.bestTessdata = ModelDirectory.locateBest(configured: best.isEmpty ? nil : best, beside: tessdata)
+        let models: OptionalModels = optionalModels(configuration, tessdata: tessdata)
+        workers.bestTessdata = { models.bestTessdata }
+        workers.lineModel = {
+            models.lineModel.map { LineModelLocation(directory: $0.directory, revision: $0.hashValue) }
+        }
         workers.sandbox = configuration.worker.sandbox == .on ? .enforced : .off
         if configuration.ocr.engine == .library { workers.fastEngineOff = "the configuration says so" }
         workers.niceness = configuration.worker.nice
@@ -36,6 +39,12 @@ package enum NodeSettings {
             pixels: configuration.limits.maxPixels, bytes: configuration.limits.maxByteCount,
             pages: configuration.limits.maxPages)
         return workers
+    }
+
+    /// Where the line model and tessdata_best are looked for.
+    package static func optionalModels(_ configuration: NodeConfiguration, tessdata: String) -> OptionalModels {
+        OptionalModels(
+            directory: configuration.ocr.modelDirectory, best: configuration.ocr.bestTessdata, tessdata: tessdata)
     }
 
     /// Where to listen for notices of the machine's cloud; nil for nowhere. Throws `OperationError`.

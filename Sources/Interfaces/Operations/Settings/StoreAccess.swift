@@ -22,9 +22,7 @@ package enum StoreAccess {
         _ configuration: NodeConfiguration, environment: [String: String],
         isPatient: Bool = false
     ) throws -> RemoteStores {
-        var options = clientOptions(configuration)
-        options.authorities = try authorities(environment)
-        options.proxies = ProxySettings(environment: environment)
+        var options = try publicOptions(configuration, environment: environment)
         options.credentials = try hostCredentials(at: configuration.http.credentialsFile)
         options.callerRedirects = try CallerRules(configuration.api).sources
         if isPatient { options.retry.attemptCount = max(options.retry.attemptCount, patientAttemptCount) }
@@ -77,6 +75,16 @@ package enum StoreAccess {
             return path
         }
         return nil
+    }
+
+    /// What reaches public servers: proxies and CA certificates, but no credentials.
+    static func publicOptions(_ configuration: NodeConfiguration, environment: [String: String]) throws
+        -> StoreClientOptions
+    {
+        var options = clientOptions(configuration)
+        options.authorities = try authorities(environment)
+        options.proxies = ProxySettings(environment: environment)
+        return options
     }
 
     static func clientOptions(_ configuration: NodeConfiguration) -> StoreClientOptions {

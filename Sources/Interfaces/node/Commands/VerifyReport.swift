@@ -1,5 +1,6 @@
 // What `node verify` says.
 
+import ClusterModel
 import Reports
 import Results
 import Wire
@@ -166,7 +167,8 @@ struct VerifyReport: Sendable {
     private static func side(_ node: String, _ result: Ocr_V1_VerifiedResult, _ job: Ocr_V1_VerifiedJob) -> String {
         var parts = job.causes.map { cause in
             switch cause {
-            case "engine": result.engine
+            case "engine": EngineName(result.engine).recogniser
+            case "runtime": "ONNX Runtime \(EngineName(result.engine).runtime ?? "not used")"
             case "models": "models \(result.models)"
             case "profile": "profile \(result.profile)"
             default: result.hasInstructionSet ? result.instructionSet : "different processor"

@@ -3,6 +3,7 @@
 import ClusterModel
 import OCR
 import Synchronization
+import WorkerPool
 
 /// What results of this node will say about their models. Digests are computed once for each state of a model's file.
 package final class ModelNames: Sendable {
@@ -15,6 +16,7 @@ package final class ModelNames: Sendable {
         /// As results said: a model may bring others that the specification does not name.
         var learned: [Wish: String] = [:]
         var computed: [Wish: Computed] = [:]
+        var lineModel: (location: LineModelLocation, digest: String)?
     }
 
     private struct Wish: Hashable {
@@ -22,17 +24,16 @@ package final class ModelNames: Sendable {
         let set: Profile.ModelSet
     }
 
-    private let directory: String
-    private let best: String?
+    private let workers: WorkerPoolConfiguration
     private let state = Mutex(State())
 
     /// Specifications that are remembered; beyond them all are learned again.
     private static let learnedCount = 1_024
 
-    /// - Parameter best: directory of the better models; nil where there are none.
-    init(directory: String, best: String?) {
-        self.directory = directory
-        self.best = best
+    init(_ workers: WorkerPoolConfiguration) { self.workers = workers }
+
+    private func directory(of set: Profile.ModelSet) -> String? {
+        set == .best ? workers.bestTessdata() : workers.tessdata
     }
 
     /// "deu:<16 hexadecimal digits>,eng:…", or the digest of all candidates where the language is to be found out; nil when a
@@ -40,11 +41,28 @@ package final class ModelNames: Sendable {
     ///
     /// A guess until a result has come: then what it said.
     package func models(of language: String, profile: Profile) -> String? {
+        guard var models = tesseractModels(of: language, profile: profile) else { return nil }
+        if profile.needsLineModel {
+            guard let digest = lineModelDigest else { return nil }
+            models += ",\(LineModelFiles.name):\(digest)"
+        }
+        return LanguageSpecification.isAutomatic(language) ? LanguageCandidates.digest(ofModels: models) : models
+    }
+
+    /// Nil when it is not installed. Blocks while it is read.
+    var lineModelDigest: String? {
+        guard let location = workers.lineModel() else { return nil }
+        if let known = state.withLock({ $0.lineModel }), known.location == location { return known.digest }
+        guard let digest = try? LineModelFiles(directory: location.directory)?.read().digest else { return nil }
+        state.withLock { $0.lineModel = (location, digest) }
+        return digest
+    }
+
+    private func tesseractModels(of language: String, profile: Profile) -> String? {
         let set = profile.models
         if LanguageSpecification.isAutomatic(language) {
-            guard let directory = set == .best ? best : directory else { return nil }
+            guard let directory = directory(of: set) else { return nil }
             return models(LanguageCandidates.names(language, in: directory), set, withDetector: true)
-                .map(LanguageCandidates.digest(ofModels:))
         }
         if let learned = state.withLock({ $0.learned[Wish(language: language, set: set)] }) {
             return profile.needsDetector ? models([], set, withDetector: true).map { "\(learned),\($0)" } : learned
@@ -68,9 +86,9 @@ package final class ModelNames: Sendable {
     /// A worker of this node has recognised something.
     func learn(_ models: String, of language: String, profile: Profile) {
         guard !LanguageSpecification.isAutomatic(language) else { return }
-        // That of the detector is named last, and has nothing to do with the language.
-        let models =
-            profile.needsDetector ? models.split(separator: ",").dropLast().joined(separator: ",") : models
+        // The detector and the line model are named last, and have nothing to do with the language.
+        let otherCount: Int = [profile.needsDetector, profile.needsLineModel].count { $0 }
+        let models: String = models.split(separator: ",").dropLast(otherCount).joined(separator: ",")
         state.withLock { state in
             if state.learned.count >= Self.learnedCount { state.learned = [:] }
             state.learned[Wish(language: language, set: profile.models)] = models
@@ -83,7 +101,7 @@ package final class ModelNames: Sendable {
     }
 
     private func digest(of wish: Wish) -> String? {
-        guard let directory = wish.set == .best ? best : directory,
+        guard let directory = directory(of: wish.set),
             let facts = ModelDirectory.facts(of: wish.language, in: directory)
         else { return nil }
         if let known = state.withLock({ $0.computed[wish] }), known.facts == facts { return known.digest }

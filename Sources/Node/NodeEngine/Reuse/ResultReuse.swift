@@ -21,7 +21,7 @@ import Wire
 /// What reuse asks of the ledger and of other nodes.
 struct ReuseSurroundings: Sendable {
     var node: NodeID
-    /// The engine of this node's workers, as results name it.
+    /// The libraries of this node's workers, as results name them.
     var engine: String
     /// The models that this node has for a language and a profile, as contents name them; may block.
     var models: @Sendable (_ language: String, _ profile: Profile) -> String?
@@ -122,7 +122,8 @@ package final class ResultReuse: @unchecked Sendable {
         let content = ContentKeys.key(
             sourceSHA256: digest.bytes, pages: specification.pages, language: specification.language,
             profileDigest: ProfileDigest.digest(of: assignment.profile, language: specification.language),
-            engine: surroundings.engine, models: models)
+            engine: EngineName(libraries: surroundings.engine, quality: assignment.profile.quality).recogniser,
+            models: models)
         look(for: content, assignment, cancellation: cancellation)
     }
 

@@ -91,7 +91,7 @@ extension AdminService {
         let firsts = named.filter { $0.improves == nil }
         for batch in firsts {
             if let reader = wish.reader { try await require(reader: reader, language: wish.language ?? batch.language) }
-            try checkModels(for: wish, of: batch)
+            try await checkModels(for: wish, of: batch)
         }
         for batch in firsts where wish.language != nil || request.hasBatch || firsts.count == 1 || wish.usesBestModels {
             let language = wish.language ?? batch.language
@@ -118,11 +118,8 @@ extension AdminService {
     }
 
     /// Throws where this node lacks a model that the wish needs besides those of its languages.
-    func checkModels(for wish: RedoWish, of first: Batch) throws {
-        guard wish.changesPages,
-            let complaint = own.languages.complaint(about: wish.profile(of: first))
-        else { return }
-        throw OperationError.refused("model-not-installed", complaint.message, hint: complaint.hint)
+    func checkModels(for wish: RedoWish, of first: Batch) async throws {
+        if wish.changesPages { try await requireModels(for: wish.profile(of: first)) }
     }
 }
 

@@ -28,7 +28,7 @@ extension AdminService {
             guard first.improves == nil else {
                 throw OperationError.refused("second-pass", "the batch \(name) is a second pass itself")
             }
-            try checkModels(for: wish, of: first)
+            try await checkModels(for: wish, of: first)
             let language = wish.language ?? details[0].line.language
             if let complaint = try await complaint(about: language, models: wish.profile(of: first).models) {
                 throw OperationError.refused("language-not-installed", complaint.message, hint: complaint.hint)

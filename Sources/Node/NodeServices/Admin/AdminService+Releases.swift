@@ -29,7 +29,8 @@ extension AdminService {
         throw OperationError.refused(
             "option-unknown",
             "node \(name) runs release 0.1, which does not know the option "
-                + (later.name == "outputs" ? "'outputs' with pdf-layer" : "'\(later.name)'"),
+                + "'\(later.name)'"
+                + (later == .bestQuality ? " with best" : later.name == "outputs" ? " with pdf-layer" : ""),
             hint: "finish the upgrade (node status shows the versions), or leave the option out")
     }
 }

@@ -156,9 +156,7 @@ extension AdminService {
         let naming = try await naming(header)
         let existing = naming.existing
         let profile = try header.profile.applied(to: existing?.profile ?? facts.defaultProfile)
-        if let complaint = own.languages.complaint(about: profile) {
-            throw OperationError.refused("model-not-installed", complaint.message, hint: complaint.hint)
-        }
+        try await requireModels(for: profile)
         try requireVariables(of: profile)
         let wanted = header.language.isEmpty ? existing?.language ?? facts.defaultLanguage : header.language
         var language = wanted

@@ -3,6 +3,7 @@
 import ClusterModel
 import NodeEngine
 import NodeSupport
+import Reports
 import Synchronization
 import Wire
 
@@ -40,6 +41,18 @@ extension AdminService {
             }
         }
         return isRead ? nil : complaint
+    }
+
+    /// Refuses a profile that needs a model which this node lacks. For the line model, another node will do.
+    func requireModels(for profile: Profile) async throws {
+        var wanted: Profile = profile
+        if profile.needsLineModel, own.languages.complaint(about: profile) != nil,
+            try await questions.survey().nodes.values.contains(where: { $0.node.hasLineModel })
+        {
+            wanted.quality = .better
+        }
+        guard let complaint = own.languages.complaint(about: wanted) else { return }
+        throw OperationError.refused("model-not-installed", complaint.message, hint: complaint.hint)
     }
 
     /// A language as somebody has written it, in the names of models, where nodes have these: "de" is deu. What is wrong with

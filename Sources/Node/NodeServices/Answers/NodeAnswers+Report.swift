@@ -13,6 +13,8 @@ import SystemSupport
 import Wire
 
 extension NodeAnswers {
+    private static let modelReads = BlockingQueue("model-digests")
+
     /// This node's own figures, and the jobs of the named shards by batch: `counts.pending` are all that have not ended,
     /// `counts.running` and `owed` those of this node whatever their shard.
     func ownReport(_ shards: ShardSet) async throws -> Ocr_V1_ReportResponse {
@@ -70,7 +72,7 @@ extension NodeAnswers {
         report.work.divergent = UInt64(totals.divergentCount)
         report.work.deferred = UInt64(snapshot.deferred)
         report.work.unreachable = UInt64(snapshot.unreachable)
-        report.node = nodeStatus(snapshot)
+        report.node = await nodeStatus(snapshot)
         if snapshot.placement.alive.count <= 1 {
             // The core counts its backlog for others only.
             let pending = totals.batches.reduce(0) { $0 + ($1.batch.isRemoved ? 0 : $1.counts.pending) }
@@ -95,12 +97,12 @@ extension NodeAnswers {
         guard let snapshot = loop.snapshot else {
             throw OperationError("the node is starting", kind: .unavailable, code: "starting")
         }
-        var node = nodeStatus(snapshot)
+        var node = await nodeStatus(snapshot)
         await addTransport(to: &node)
         return node
     }
 
-    private func nodeStatus(_ snapshot: CoordinatorSnapshot) -> Ocr_V1_NodeStatus {
+    private func nodeStatus(_ snapshot: CoordinatorSnapshot) async -> Ocr_V1_NodeStatus {
         var node = Ocr_V1_NodeStatus()
         node.id = facts.id.description
         node.name = facts.name
@@ -160,7 +162,7 @@ extension NodeAnswers {
         node.waits =
             snapshot.waits.map(waiting)
             + workers.note.faults.status(failing: snapshot.machineFault, needs: snapshot.waits.map(\.need))
-        node.modelDigests = workers.note.faults.usedModels.digests
+        node.modelDigests = await Self.modelReads.run { [faults = workers.note.faults] in faults.modelDigests }
         node.readers = workers.readers()
         let cost = costs.own(at: .now)
         if cost.perHour > 0 || cost.spent > 0 {

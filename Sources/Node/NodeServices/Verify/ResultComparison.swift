@@ -6,8 +6,10 @@ import ClusterModel
 struct ResultComparison: Hashable, Sendable {
     /// What may make the same image give another result.
     enum Cause: String, Hashable, Sendable {
-        /// Versions of Tesseract or leptonica.
+        /// Versions of Tesseract or leptonica, or the rules of `--quality`.
         case engine
+        /// The version of ONNX Runtime, which runs the line model.
+        case runtime
         case models
         /// Language and options.
         case profile
@@ -46,7 +48,9 @@ struct ResultComparison: Hashable, Sendable {
     /// - Parameter instructionSets: of the nodes that made them; nil where it is not known.
     init(_ first: JobResult, _ second: JobResult, instructionSets: (first: String?, second: String?)) {
         var causes: [Cause] = []
-        if first.engine != second.engine { causes.append(.engine) }
+        let engines = (first: EngineName(first.engine), second: EngineName(second.engine))
+        if engines.first.recogniser != engines.second.recogniser { causes.append(.engine) }
+        if engines.first.runtime != engines.second.runtime { causes.append(.runtime) }
         if first.models != second.models { causes.append(.models) }
         if first.profileDigest != second.profileDigest { causes.append(.profile) }
         if let one = instructionSets.first, let other = instructionSets.second, one != other {

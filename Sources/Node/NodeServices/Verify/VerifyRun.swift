@@ -5,6 +5,7 @@ import ClusterModel
 import Coordination
 import FoundationEssentials
 import Ledger
+import Reports
 import SystemSupport
 import Transport
 import Wire
@@ -145,8 +146,10 @@ struct VerifyRun: Sendable {
         }
         let question = RecogniseQuestion(
             key: job.key, specification: job.specification, batch: batch, knownDigest: job.resultDigest)
-        var candidates = Verifier.candidates(verifiers, for: job.specification.language, recognisedBy: job.node)
-        answer.end(.failed, "no node is accepting work")
+        let needsLineModel: Bool = batch.jobProfile.needsLineModel
+        let able: [Verifier] = verifiers.filter { !needsLineModel || $0.report.hasLineModel }
+        var candidates = Verifier.candidates(able, for: job.specification.language, recognisedBy: job.node)
+        answer.end(.failed, "no node\(needsLineModel ? " with the line model" : "") is accepting work")
         while !candidates.isEmpty {
             let (verifier, reply) = try await permits.withOne(of: candidates) { ($0, try await ask($0, question)) }
             answer.secondNode = verifier.name

@@ -1,0 +1,95 @@
+// The files that `node models install` gets from their publishers.
+
+import ClusterModel
+import ObjectStorage
+import OCR
+import Results
+
+/// A published file.
+struct ModelDownload: Sendable {
+    let url: String
+    /// Nil where only the commit in the URL is pinned.
+    let sha256: String?
+
+    var name: String { String(url.split(separator: "/").last ?? "") }
+
+    /// Microsoft's wheel for this processor, in the version of Readers/Paddle/requirements.txt.
+    #if arch(arm64)
+        static let runtime = ModelDownload(
+            url:
+                "https://files.pythonhosted.org/packages/b7/30/103820b32e9dc1d1fcfc5b519fd2de5bd699d25a25895caf5d726350d1b5/"
+                + "onnxruntime-1.32.0-cp311-cp311-manylinux_2_28_aarch64.whl",
+            sha256: "2303372a85299b6757b0e11e1cbf13e410ddf7e10c37f4b37e99d1c90e7daf7c")
+    #else
+        static let runtime = ModelDownload(
+            url:
+                "https://files.pythonhosted.org/packages/1d/46/e6f356c9539d2eed44126de3421a81e217da2ad91b22dc11b379cb1e384f/"
+                + "onnxruntime-1.32.0-cp311-cp311-manylinux_2_28_x86_64.whl",
+            sha256: "5a34fc4dfeb5a7b4a74c95dcba1e773d722abda720b474edf1b0c419dc6d163d")
+    #endif
+
+    /// PaddlePaddle's PP-OCRv6 tiny, and the description that has its characters.
+    ///
+    /// - Parameter environment: `HF_ENDPOINT` names a mirror of Hugging Face.
+    static func lineModel(_ environment: [String: String]) -> (model: ModelDownload, description: ModelDownload) {
+        let mirror: String = environment["HF_ENDPOINT"] ?? ""
+        let hub: String =
+            mirror.isEmpty ? "https://huggingface.co" : mirror.hasSuffix("/") ? String(mirror.dropLast()) : mirror
+        let folder: String =
+            hub + "/PaddlePaddle/PP-OCRv6_tiny_rec_onnx/resolve/2612ab37152ae0a677521bae4e1e3d4fb4cf7c30"
+        return (
+            ModelDownload(
+                url: folder + "/inference.onnx",
+                sha256: "9ef676d6ed3c88256a2d92c640c44f25b0c40947e111b14b8be8f594091563e6"),
+            ModelDownload(
+                url: folder + "/inference.yml",
+                sha256: "66170210bad538e83fff3c4a3867e547d6bf20b50d64b20347c4b913f3034ea1")
+        )
+    }
+
+    /// A model of tessdata_best 4.1.0.
+    static func best(_ language: String) -> ModelDownload {
+        let folder: String =
+            "https://raw.githubusercontent.com/tesseract-ocr/tessdata_best/e2aad9b983032bb1beff9133104a67cdbb87ca4d"
+        return ModelDownload(url: ModelDirectory.path(of: language, in: folder), sha256: nil)
+    }
+
+    /// The verified bytes. Throws `OperationError`.
+    func fetch(with client: StoreClient) async throws -> [UInt8] {
+        var bytes: [UInt8] = []
+        do throws(StoreError) {
+            let transfer: ObjectTransfer = try client.file(SourceReference(path: url), expected: nil)
+            _ = try await transfer.open()
+            while let piece = try await transfer.next() {
+                bytes += piece
+                guard bytes.count <= LineModelFiles.byteLimit else {
+                    throw StoreError(.tooLarge, "\(name) is larger than \(LineModelFiles.byteLimit >> 20) MiB")
+                }
+            }
+        } catch {
+            // The advice about credentials that follows a refusal is meant for the sources of jobs.
+            let reason: String = error.text.split(separator: ": submit it", maxSplits: 1).first.map(String.init) ?? ""
+            throw OperationError(
+                "the download failed: \(reason)",
+                hint: error.kind == .missing
+                    ? "check the name"
+                    : "check the network and HTTPS_PROXY, or download the file elsewhere and use --from DIR")
+        }
+        try verify(bytes)
+        return bytes
+    }
+
+    /// Throws `OperationError` unless the bytes are the pinned ones.
+    func verify(_ bytes: [UInt8]) throws {
+        guard let sha256, case let found = Self.sha256(of: bytes), found != sha256 else { return }
+        throw OperationError(
+            "\(name) has the SHA-256 \(found) instead of \(sha256)",
+            hint: "it is damaged or was replaced; download it again")
+    }
+
+    static func sha256(of bytes: [UInt8]) -> String {
+        var digest = StreamDigest()
+        digest.update(bytes)
+        return digest.sha256
+    }
+}

@@ -1,0 +1,98 @@
+// `node models`: the optional models of this machine (docs/guides/models.md). Works without a running node.
+
+import ArgumentParser
+import FoundationEssentials
+import Glibc
+import Operations
+import Results
+
+package struct ModelsCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "models", abstract: "Manage the models for --quality best and --model best.",
+        discussion: "Example: node models install lines",
+        subcommands: [ModelsListCommand.self, ModelsInstallCommand.self], defaultSubcommand: ModelsListCommand.self)
+
+    package init() {}
+}
+
+/// Models belong to the machine, not to a node: there is no data directory or server to name.
+struct ModelOptions: ParsableArguments {
+    @Option(help: ArgumentHelp("The configuration file.", valueName: "file")) var config: String?
+
+    var context: OperationContext {
+        OperationContext(
+            dataDirectory: .success([]), configurationFile: config, environment: ProcessInfo.processInfo.environment,
+            program: CommandLine.arguments[0], report: { Output.show($0) })
+    }
+}
+
+struct ModelsListCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "list", abstract: "List the models on this machine.", discussion: "Example: node models list",
+        aliases: ["ls"])
+
+    @OptionGroup var options: ModelOptions
+    @Flag(help: "Print the result as JSON.") var json = false
+
+    func run() async throws {
+        try await runCommand {
+            let sets: [InstalledModels] = try await options.context.installedModels()
+            if json {
+                let values: [JSONValue] = sets.map { set in
+                    .object([
+                        ("name", .text(set.name)), ("directory", JSONValue(set.directory)),
+                        ("models", .array(set.models.map { .text($0) })),
+                    ])
+                }
+                Output.resultLine(JSONValue.object([("sets", .array(values))]).line)
+                return 0
+            }
+            for set in sets {
+                let state: String? = set.directory.map { "\(set.models.joined(separator: " ")) in \($0)" }
+                Output.resultLine(HumanText.printable("\(set.name): \(state ?? "not installed")"))
+                if state == nil { Output.message("install it: node models install \(set.name)") }
+            }
+            return 0
+        }
+    }
+}
+
+struct ModelsInstallCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "install",
+        abstract: "Download, test and install models. Running nodes use them without a restart.",
+        discussion: """
+            lines: ONNX Runtime and the PP-OCRv6 tiny line model for --quality best, about 32 MB. best: Tesseract's \
+            tessdata_best models for --model best. As root it installs for all users and the service. See \
+            docs/guides/models.md.
+
+            Example: node models install lines
+            """)
+
+    @Argument(help: "lines, or best (tessdata_best).") var name: String
+    @Argument(help: "For best: the languages (default: all in --from, or else the configured language).")
+    var languages: [String] = []
+    @Option(help: ArgumentHelp("Take the files from this directory instead of downloading them.", valueName: "dir"))
+    var from: String?
+    @OptionGroup var options: ModelOptions
+
+    func validate() throws {
+        guard ["lines", "best", "tessdata_best"].contains(name) else {
+            throw ValidationError("'\(name)' cannot be installed; expected lines, or best followed by languages.")
+        }
+        guard name != "lines" || languages.isEmpty else { throw ValidationError("lines takes no languages.") }
+    }
+
+    func run() async throws {
+        try await runCommand {
+            // The service's user has to read what root installs.
+            umask(0o022)
+            let installed: String =
+                try await name == "lines"
+                ? options.context.installLineModel(from: from)
+                : options.context.installBestModels(languages, from: from)
+            Output.resultLine(HumanText.printable("installed \(installed)"))
+            return 0
+        }
+    }
+}

@@ -1,0 +1,57 @@
+// Where the models are that `node models install` adds. Every question looks at the disk again, so that a running node
+// finds what was installed after its start.
+
+#if canImport(Glibc)
+    import Glibc
+#else
+    import Musl
+#endif
+
+/// The line model and tessdata_best of this machine.
+package struct OptionalModels: Sendable {
+    /// Where root installs, for all users and the service.
+    private static let systemDirectory: String = "/usr/local/share/ocr-cluster/models"
+
+    /// The model directories, in the order in which they are searched.
+    private let directories: [String]
+    private let configuredBest: String?
+    private let tessdata: String
+
+    /// - Parameters:
+    ///   - directory: `[ocr] model_dir`; empty for the user's and the system's.
+    ///   - best: `[ocr] tessdata_best`; empty to search for it.
+    ///   - tessdata: the directory of the standard models.
+    package init(directory: String = "", best: String = "", tessdata: String) {
+        directories = directory.isEmpty ? [Self.userDirectory, Self.systemDirectory].compactMap(\.self) : [directory]
+        configuredBest = best.isEmpty ? nil : best
+        self.tessdata = tessdata
+    }
+
+    /// By the XDG Base Directory Specification.
+    private static var userDirectory: String? {
+        func path(_ variable: String) -> String? {
+            getenv(variable).map { String(cString: $0) }.flatMap { $0.hasPrefix("/") ? $0 : nil }
+        }
+        // Under sudo HOME may still be the caller's, and root must not load that user's libraries.
+        let home: String? = geteuid() == 0 ? nil : path("HOME")
+        return (path("XDG_DATA_HOME") ?? home.map { $0 + "/.local/share" }).map { $0 + "/ocr-cluster/models" }
+    }
+
+    /// The directory that this user installs to.
+    package var installDirectory: String { directories[0] }
+
+    /// Nil if it is not installed.
+    package var lineModel: LineModelFiles? {
+        directories.lazy.compactMap { LineModelFiles(directory: "\($0)/\(LineModelFiles.name)") }.first
+    }
+
+    /// The directory of tessdata_best; nil if there is none with a model in it.
+    package var bestTessdata: String? {
+        let configured: String? = ModelDirectory.locateBest(configured: configuredBest, beside: tessdata)
+        guard configured == nil, configuredBest == nil else { return configured }
+        return directories.lazy.compactMap { ModelDirectory.locate(configured: $0 + "/tessdata_best") }.first
+    }
+
+    /// Where further models of tessdata_best go. Workers use one directory, so a second one would hide the first.
+    package var bestInstallDirectory: String { bestTessdata ?? configuredBest ?? installDirectory + "/tessdata_best" }
+}

@@ -1,0 +1,24 @@
+"""The line models that scripts/get-test-models.py has unpacked."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from api_nodes import ROOT
+
+MODELS = ROOT / ".build/test-models"
+if not (MODELS / "requirements.txt").exists():
+    raise AssertionError("the line models are missing: run scripts/get-test-models.py")
+
+TINY = MODELS / "tiny/lines"
+SMALL = MODELS / "small/lines"
+WHEEL = next(MODELS.glob("onnxruntime-*.whl"))
+
+
+def models_in(directory: Path) -> str:
+    """The configuration of a node that has the models of one directory, and no others of this machine."""
+    return f'[ocr]\nmodel_dir = "{directory}"\n'
+
+
+# For `DocumentTest.configuration`: a node that can run `--quality best`.
+WITH_LINE_MODEL = models_in(TINY.parent)
