@@ -1,77 +1,58 @@
-"""How good the texts are: pages whose text is known, read plainly, with `--quality better`, with `--shrink` and with a
-second reader."""
+"""How good the texts are: pages whose text is known, read at each quality level, with `--shrink` and with a fallback
+engine. The product scores them, with the code of `node plan --truth`."""
 
 from __future__ import annotations
 
 import json
-import re
-import unicodedata
-from collections import Counter
-from collections.abc import Hashable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
-from harness import Failed, Report, Row, Scratch, Settings, Unavailable, say
+from harness import Failed, Report, Row, Scratch, Settings, Unavailable, run, say
 from images import Image, installed_languages, load_images, tessdata_folder, warm_page_cache, within_budget
 from node_process import Node
 from recognisers import OurNode
 
 PLAIN = "plain"
+BEST = "best"
 READER = "paddle"
 SHRINK = "shrink"
 # What the table calls it: what `node submit` is given.
 VARIANTS: dict[str, tuple[str, ...]] = {
-    PLAIN: (), "better": ("--quality", "better"), SHRINK: ("--shrink",), READER: ("--reader", READER)}
+    PLAIN: (), **{level: ("--quality", level) for level in ("better", BEST)},
+    SHRINK: ("--shrink",), READER: ("--reader", READER)}
 # A page is better or worse when so many more or fewer of its characters, in percent, are wrong.
 POINT = 1.0
 
 
 @dataclass(frozen=True)
-class Errors:
-    """Of a page, or the mean of several, in percent."""
+class Score:
+    """Of several pages, in percent."""
 
     characters: float
     words: float
     # Order ignored: where blocks of a page have no order of their own, only this means much.
     bag: float
+    # Of "words", "surnames" and "numbers", where the transcriptions have any.
+    found: dict[str, float]
+    # The character error rate of each page.
+    pages: list[float]
+
+    @staticmethod
+    def of(answer: dict[str, Any]) -> Score:
+        shares = {kind: answer[f"{kind}_found"] for kind in ("words", "surnames", "numbers")}
+        return Score(100 * answer["character_error_rate"], 100 * answer["word_error_rate"],
+                     100 * answer["unordered_word_error_rate"],
+                     {kind: 100 * share for kind, share in shares.items() if share is not None},
+                     [100 * page["character_error_rate"] for page in answer["pages"]])
 
 
-def distance(one: Sequence[Hashable], other: Sequence[Hashable]) -> int:
-    """Levenshtein's: the least number of insertions, deletions and replacements that make one of the other. A column of
-    the matrix is two numbers with a bit for each row (Myers, Hyyrö), so that a full page takes a fraction of a
-    second."""
-    if not one:
-        return len(other)
-    places: dict[Hashable, int] = {}
-    for index, item in enumerate(one):
-        places[item] = places.get(item, 0) | 1 << index
-    rows, last = (1 << len(one)) - 1, 1 << (len(one) - 1)
-    up, down, result = rows, 0, len(one)
-    for item in other:
-        equal = places.get(item, 0)
-        diagonal = ((((equal & up) + up) ^ up) | equal | down) & rows
-        right, left = down | (rows & ~(diagonal | up)), diagonal & up
-        result += bool(right & last) - bool(left & last)
-        right, left = right << 1 | 1, left << 1
-        up, down = (left | ~(diagonal | right)) & rows, right & diagonal & rows
-    return result
-
-
-def normal(text: str) -> str:
-    return re.sub(r"\s+", " ", unicodedata.normalize("NFC", text)).strip()
-
-
-def errors(truth: str, text: str) -> Errors:
-    truth, text = normal(truth), normal(text)
-    wanted, found = (Counter(re.findall(r"\w+", side.lower())) for side in (truth, text))
-    total = sum(wanted.values()) + sum(found.values())
-    return Errors(100 * distance(truth, text) / max(1, len(truth)),
-                  100 * distance(truth.split(), text.split()) / max(1, len(truth.split())),
-                  100 - 200 * sum((wanted & found).values()) / total if total else 0.0)
-
-
-def mean(pages: list[Errors]) -> Errors:
-    return Errors(*(sum(getattr(page, name) for page in pages) / len(pages) for name in ("characters", "words", "bag")))
+def score(node: Node, images: list[Image], read: dict[str, str], scratch: Path) -> Score:
+    """`read` has the text of each image by its path."""
+    pairs = scratch / "pairs.jsonl"
+    pairs.write_text("".join(json.dumps({"truth": str(image.truth), "text": read[str(image.path)]}) + "\n"
+                             for image in images))
+    return Score.of(json.loads(run([node.binary, "score-worker"], 600, stdin=pairs).out))
 
 
 def texts(path: Path) -> dict[str, str]:
@@ -86,24 +67,28 @@ def shrunk_sources(path: Path) -> set[str]:
         return {line["source"] for line in map(json.loads, file) if (line.get("read_scale") or 1) < 1}
 
 
-def add_comparison(label: str, name: str, images: list[Image], found: dict[str, list[Errors]], cpu: dict[str, float],
+def add_comparison(label: str, name: str, images: list[Image], found: dict[str, Score], cpu: dict[str, float],
                    report: Report) -> None:
     """The rows of one variant against plain text."""
-    ours, plain = mean(found[name]), mean(found[PLAIN])
+    ours, plain = found[name], found[PLAIN]
     for what, own, other in (("characters", ours.characters, plain.characters), ("words", ours.words, plain.words),
                              ("words, order ignored", ours.bag, plain.bag)):
         # Where nothing was wrong, nothing can be better.
         report.rows.append(Row(f"{label}: wrong {what}, {name} against plain", f"{own:.2f} %", f"{other:.2f} %",
                                own / other if other else 1.0 + own))
-    changes = [own.characters - other.characters for own, other in zip(found[name], found[PLAIN], strict=True)]
+    for kind, own in ours.found.items():
+        other = plain.found[kind]
+        report.rows.append(Row(f"{label}: {kind} found, {name} against plain", f"{own:.2f} %", f"{other:.2f} %",
+                               own / other if other else 1.0 + own))
+    changes = [own - other for own, other in zip(ours.pages, plain.pages, strict=True)]
     for word, count in (("better", sum(change < -POINT for change in changes)),
                         ("worse", sum(change > POINT for change in changes))):
         report.rows.append(Row(f"{label}: pages {word} by a point, of all, {name}", str(count), str(len(images)),
                                count / len(images)))
     report.rows.append(Row(f"{label}: CPU a page, {name} against plain", f"{cpu[name] / len(images):.3f} s",
                            f"{cpu[PLAIN] / len(images):.3f} s", cpu[name] / cpu[PLAIN]))
-    worse = [f"{image.path.name} {other.characters:.1f} → {own.characters:.1f} %"
-             for image, own, other, change in zip(images, found[name], found[PLAIN], changes, strict=True)
+    worse = [f"{image.path.name} {other:.1f} → {own:.1f} %"
+             for image, own, other, change in zip(images, ours.pages, plain.pages, changes, strict=True)
              if change > POINT]
     if worse:
         report.notes.append(f"{name}, worse by a point: {', '.join(worse)}")
@@ -119,10 +104,10 @@ def add_rows(settings: Settings, report: Report) -> None:
         if not images:
             raise Unavailable(f"no page in {folder} has a text to compare with: see Benchmarks/README.md, Text quality")
         warm_page_cache(images, tessdata)
-        truths = [image.truth.read_text("utf-8") for image in images if image.truth]
-        found: dict[str, list[Errors]] = {}
+        read: dict[str, dict[str, str]] = {}
+        found: dict[str, Score] = {}
         cpu: dict[str, float] = {}
-        large: list[int] = []
+        large: list[Image] = []
         node_tool = OurNode(settings, tessdata)
         with Scratch() as scratch, Node(settings, settings.cores, tessdata, reader=READER) as node:
             # The models are loaded before anything is counted.
@@ -131,22 +116,25 @@ def add_rows(settings: Settings, report: Report) -> None:
                 if name == READER and not node.reader:
                     report.notes.append(f"{READER} could not be installed: it needs Python 3.11 with venv, and PyPI")
                     continue
+                if name == BEST and run([node.binary, "models", "install", "lines"], 900, accept=tuple(range(256)),
+                                        cwd=node.folder, env=node.environment).code:
+                    report.notes.append(f"{BEST} was not measured: `node models install lines` failed")
+                    continue
                 cpu[name] = node_tool.measure_with(node, images, scratch, batch=name, options=options).cpu_seconds
-                read = texts(scratch / "export.jsonl")
-                found[name] = [errors(truth, read[str(image.path)])
-                               for truth, image in zip(truths, images, strict=True)]
+                read[name] = texts(scratch / "export.jsonl")
+                found[name] = score(node, images, read[name], scratch)
                 if name == SHRINK:
                     shrunk = shrunk_sources(scratch / "export.jsonl")
-                    large = [index for index, image in enumerate(images) if str(image.path) in shrunk]
-                say(f"{folder}, {len(images)} pages, {name}: {mean(found[name]).characters:.2f} % of characters wrong, "
+                    large = [image for image in images if str(image.path) in shrunk]
+                say(f"{folder}, {len(images)} pages, {name}: {found[name].characters:.2f} % of characters wrong, "
                     f"CPU {cpu[name]:.1f} s")
             # Most pages are left as they are: what shrinking saves shows on the others alone.
-            large_images = [images[index] for index in large]
+            large_found = {name: score(node, large, read[name], scratch) for name in (PLAIN, SHRINK) if large}
             # They take a few seconds, less than a machine's pace stays the same: so in turns.
             large_cpu = {PLAIN: 0.0, SHRINK: 0.0}
             for turn in range(settings.rounds if large else 0):
                 for name in large_cpu:
-                    large_cpu[name] += node_tool.measure_with(node, large_images, scratch, batch=f"large-{name}-{turn}",
+                    large_cpu[name] += node_tool.measure_with(node, large, scratch, batch=f"large-{name}-{turn}",
                                                               options=VARIANTS[name]).cpu_seconds / settings.rounds
     except (Unavailable, Failed, OSError, KeyError, ValueError) as error:
         say(str(error))
@@ -156,7 +144,7 @@ def add_rows(settings: Settings, report: Report) -> None:
         if name != PLAIN:
             add_comparison(f"{folder}, {len(images)} pages", name, images, found, cpu, report)
     if large:
-        add_comparison(f"{folder}, the {len(large)} pages that were shrunk", SHRINK, large_images,
-                       {name: [found[name][index] for index in large] for name in large_cpu}, large_cpu, report)
+        add_comparison(f"{folder}, the {len(large)} pages that were shrunk", SHRINK, large, large_found, large_cpu,
+                       report)
     else:
         report.notes.append(f"{SHRINK}: no page has letters that are large enough")

@@ -1,7 +1,6 @@
-"""Tests of the measures of text quality: `python3 -m unittest discover -s Benchmarks/tests`."""
+"""Tests of the comparison of text quality: `python3 -m unittest discover -s Benchmarks/tests`."""
 
 import json
-import random
 import shutil
 import sys
 import tempfile
@@ -13,38 +12,7 @@ sys.path[:0] = [str(Path(__file__).resolve().parent.parent)]
 import images  # noqa: E402
 import text_quality  # noqa: E402
 from harness import Report  # noqa: E402
-from text_quality import PLAIN, Errors  # noqa: E402
-
-
-def plain_distance(one: str, other: str) -> int:
-    """By the whole matrix."""
-    above = list(range(len(other) + 1))
-    for row, left in enumerate(one, 1):
-        below = [row]
-        for column, right in enumerate(other, 1):
-            below.append(min(above[column] + 1, below[-1] + 1, above[column - 1] + (left != right)))
-        above = below
-    return above[-1]
-
-
-class Measures(unittest.TestCase):
-    def test_the_distance_is_that_of_the_whole_matrix(self) -> None:
-        chance = random.Random(7)
-        for _ in range(1000):
-            one, other = ("".join(chance.choices("abc", k=chance.randrange(12))) for _ in range(2))
-            self.assertEqual(text_quality.distance(one, other), plain_distance(one, other), (one, other))
-
-    def test_white_space_and_the_way_letters_are_composed_are_no_errors(self) -> None:
-        self.assertEqual(text_quality.errors("Über  uns\n", "U\u0308ber uns"), Errors(0, 0, 0))
-
-    def test_only_the_last_measure_ignores_order(self) -> None:
-        found = text_quality.errors("one two", "Two one")
-        self.assertEqual((found.words, found.bag), (100, 0))
-        self.assertGreater(found.characters, 0)
-
-    def test_an_empty_page_is_right_when_nothing_is_read(self) -> None:
-        self.assertEqual(text_quality.errors("", ""), Errors(0, 0, 0))
-        self.assertEqual(text_quality.errors("", "dirt").bag, 100)
+from text_quality import PLAIN, Score  # noqa: E402
 
 
 class Tables(unittest.TestCase):
@@ -69,14 +37,15 @@ class Tables(unittest.TestCase):
 
     def test_pages_that_change_by_more_than_a_point_are_counted_and_the_worse_ones_named(self) -> None:
         pages = [images.Image(Path(f"/{name}.png"), "eng", 1, 1) for name in "abc"]
-        found = {PLAIN: [Errors(10, 0, 0), Errors(10, 0, 0), Errors(10, 0, 0)],
-                 "better": [Errors(4, 0, 0), Errors(10.5, 0, 0), Errors(12, 0, 0)]}
+        found = {PLAIN: Score(10, 0, 0, {"surnames": 40}, [10, 10, 10]),
+                 "better": Score(26.5 / 3, 0, 0, {"surnames": 80}, [4, 10.5, 12])}
         report = Report()
         text_quality.add_comparison("set", "better", pages, found, {PLAIN: 3, "better": 6}, report)
         rows = {row.what: row for row in report.rows}
         self.assertAlmostEqual(rows["set: wrong characters, better against plain"].ratio or 0, 26.5 / 30)
         self.assertEqual(rows["set: pages better by a point, of all, better"].ours, "1")
         self.assertEqual(rows["set: pages worse by a point, of all, better"].ours, "1")
+        self.assertEqual(rows["set: surnames found, better against plain"].ratio, 2)
         self.assertEqual(rows["set: CPU a page, better against plain"].ratio, 2)
         self.assertEqual(report.notes, ["better, worse by a point: c.png 10.0 → 12.0 %"])
 

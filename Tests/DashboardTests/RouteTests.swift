@@ -30,7 +30,8 @@ struct FixedAnswers: Answers {
             batch: BatchRow(name: name, jobs: JobCounts()), language: "eng", outputs: ["text"], createdSeconds: 0,
             sink: nil, failures: FailureSummary())
     }
-    func download(_ batch: String, as format: Download.Format, isPartial: Bool) async throws(OperationError) -> Download
+    func download(_ batch: String, as format: Download.Format, isPartial: Bool, isForExcel: Bool)
+        async throws(OperationError) -> Download
     {
         let (pieces, maker) = AsyncThrowingStream.makeStream(of: [UInt8].self)
         for piece in ["a\n", "b\n"] { maker.yield(Array(piece.utf8)) }

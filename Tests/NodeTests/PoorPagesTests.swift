@@ -14,7 +14,7 @@ struct PoorPagesTests {
         #expect(node.command("submit", poor, "--batch", "two words", "--language", "heb").exitCode == 0)
         #expect(
             node.command("submit", Self.samples + "/eng_letter.png", "--batch", "good", "-l", "eng").exitCode == 0)
-        let note = "1 page below confidence 60 (try --rotate-pages or another --language): node jobs"
+        let note = "1 page below confidence 60 (try --quality better, --rotate-pages or another --language): node jobs"
         let wait = node.command("wait")
         #expect(wait.exitCode == 0 && wait.errors.hasSuffix(note + " --below 60\n"), "\(wait.errors)")
         #expect(!node.command("wait", "--batch", "good").errors.contains("confidence"))

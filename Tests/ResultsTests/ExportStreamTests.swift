@@ -118,7 +118,8 @@ import Testing
         // Each has a checkpoint behind 8 MiB; trees behind 1,024 files, databases behind 4,096 rows as well.
         let isWide = format.tree == nil && format != .sqlite
         let count = isWide ? 1_200 : format == .sqlite ? 4_000 : 1_500
-        let records = ExportSamples.records(count, text: isWide ? String(repeating: "word ", count: 1_800) : "few")
+        let records = ExportSamples.records(
+            count, text: isWide ? String(repeating: "word ", count: 1_800) : "few\twords")
         _ = try scratch.export(format, "whole", records, compressed: compressed)
         let plan = scratch.plan(format, "cut", compressed: compressed)
         // Killed at some row: what was not synced may be there or not.

@@ -70,6 +70,9 @@ package struct PageResult: Hashable, Sendable {
             notes: PageNotes(damage: PageNotes.unreadMark + failure.text, isUnread: true))
     }
 
+    /// What the review goes by: 0 if much ink gave no words, however confident the few words are. Nil for an empty page.
+    package var reviewConfidence: Float? { notes.hasUnreadInk ? 0 : confidence }
+
     /// Whether the page has neither text nor anything else on it.
     package var isEmpty: Bool { isBlank && !notes.hasUnreadInk && !notes.isUnread }
 }
@@ -178,12 +181,15 @@ package struct JobResult: Hashable, Sendable {
         return parts.isEmpty ? nil : parts.joined(separator: "; ")
     }
 
-    /// Pages with words whose confidence is lower, by their places in `pages`.
+    /// The pages to review, by their places in `pages`: those whose `reviewConfidence` is lower.
     package func poorPages(below limit: Float) -> [(index: Int, confidence: Float)] {
         pages.enumerated().compactMap { index, page in
-            page.confidence.flatMap { $0 < limit ? (index: index, confidence: $0) : nil }
+            page.reviewConfidence.flatMap { $0 < limit ? (index: index, confidence: $0) : nil }
         }
     }
+
+    /// Pages on which much ink gave no words.
+    package var unreadInkPageCount: Int { pages.count { $0.notes.hasUnreadInk } }
 
     /// Mean confidence of all words, pages weighted by their words; nil where there is no word.
     package var confidence: Float? {
@@ -204,13 +210,16 @@ extension JobResult {
     private static let leastWordShare = 4
 
     /// Whether this result of a second pass is to replace the first one: the same bytes and pages, with fewer that
-    /// could not be read, with more that a second reader read better, or recognised with more confidence. Looks at figures
-    /// only: the texts may have left the cluster.
+    /// could not be read, with more that a second reader read better, with words where ink gave none, or recognised with
+    /// more confidence. Looks at figures only: the texts may have left the cluster.
     package func isBetter(than first: JobResult) -> Bool {
         guard sourceSHA256 == first.sourceSHA256, pages.count == first.pages.count else { return false }
         guard unreadPageCount == first.unreadPageCount else { return unreadPageCount < first.unreadPageCount }
         // Its text was weighed against Tesseract's when it was read. Confidences of two engines cannot be compared.
         if secondReadPageCount != first.secondReadPageCount { return secondReadPageCount > first.secondReadPageCount }
+        // A running head alone is often read with more confidence than the whole page.
+        if unreadInkPageCount < first.unreadInkPageCount, wordCount > first.wordCount { return true }
+        if unreadInkPageCount > first.unreadInkPageCount, wordCount < first.wordCount { return false }
         guard let confidence else { return false }
         guard let before = first.confidence else { return true }
         return confidence > before && wordCount * Self.leastWordShare >= first.wordCount

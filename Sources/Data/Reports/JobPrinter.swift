@@ -41,7 +41,7 @@ package struct JobPrinter: Sendable {
         if line.hasFirstPage { job.pages = (Int(line.firstPage), Int(line.lastPage)) }
         if line.hasFailure { job.reason = "\(line.failure.code): \(line.failure.detail)" }
         if line.hasDamage { job.damage = line.damage }
-        if line.hasConfidence { job.confidence = (line.confidence, line.poorPages) }
+        if line.hasConfidence { job.review = PageReview(line) }
         print(job, to: &output)
     }
 
@@ -68,8 +68,7 @@ private struct PrintedJob {
     var reason: String?
     /// What of its pages is damaged.
     var damage: String?
-    /// Of the worst page, and the pages that are as poor as was asked for.
-    var confidence: (lowest: Float, poorPages: [UInt32])?
+    var review: PageReview?
 
     private static let outcomeWidth = 9
 
@@ -84,14 +83,7 @@ private struct PrintedJob {
         if let pages { output += "  pages \(pages.first) to \(pages.last)".utf8 }
         if let reason { output += HumanText.printable("  (\(reason))").utf8 }
         if let damage { output += HumanText.printable("  (damaged: \(damage))").utf8 }
-        if let confidence {
-            output += "  (confidence \(Int(confidence.lowest))".utf8
-            let pages = confidence.poorPages.map { "\($0)" }.joined(separator: ", ")
-            if !pages.isEmpty {
-                output += (confidence.poorPages.count == 1 ? ", page \(pages)" : ", pages \(pages)").utf8
-            }
-            output.append(UInt8(ascii: ")"))
-        }
+        if let review { output += "  (\(review.text))".utf8 }
     }
 
     func appendJSON(to output: inout [UInt8]) {
@@ -119,11 +111,9 @@ private struct PrintedJob {
         if let reason { JSONValue.write(reason, to: &output) } else { output += "null".utf8 }
         output += #","damage":"#.utf8
         if let damage { JSONValue.write(damage, to: &output) } else { output += "null".utf8 }
-        if let confidence {
-            output += #","confidence":"#.utf8
-            JSONValue.float(confidence.lowest).write(to: &output)
-            output += #","poor_pages":"#.utf8
-            JSONValue.array(confidence.poorPages.map { .unsigned(UInt64($0)) }).write(to: &output)
+        for (name, value) in review?.members ?? [] {
+            output += ",\"\(name)\":".utf8
+            value.write(to: &output)
         }
         output.append(UInt8(ascii: "}"))
     }

@@ -2,24 +2,79 @@
 
 import ClusterModel
 import Results
+import Wire
 
 package enum PoorPages {
-    /// "12 pages below confidence 60 (turned? another language?): node jobs --below 60"; nil where there is none.
+    /// "12 pages below confidence 60 (try --quality better, …): node jobs --below 60"; nil where there is none.
     ///
     /// - Parameters:
+    ///   - quality: the level at which they were read; nil if it is not known.
     ///   - isComplete: false where some results were not looked at: there may be more.
     ///   - batch: the one that was asked for; nil for all.
     ///   - isListed: whether a cluster is there that can list them.
     package static func note(
-        _ count: UInt64, isComplete: Bool = true, batch: String? = nil, isListed: Bool = true
+        _ count: UInt64, quality: String?, isComplete: Bool = true, batch: String? = nil, isListed: Bool = true
     ) -> String? {
         guard count > 0 else { return nil }
         let limit = Int(Limits.poorConfidence)
         let pages = "\(HumanText.count(count)) page\(count == 1 ? "" : "s")"
-        let note =
-            "\(isComplete ? "" : "at least ")\(pages) below confidence \(limit) (try --rotate-pages or another --language)"
+        // The higher levels rotate pages themselves.
+        let rotation: String = rank(quality) == 0 ? ", --rotate-pages" : ""
+        let advice: String = "try \(nextOption(after: quality))\(rotation) or another --language"
+        let note = "\(isComplete ? "" : "at least ")\(pages) below confidence \(limit) (\(advice))"
         guard isListed else { return note }
         return note + ": node jobs" + (batch.map { " --batch \(ShellWord.quoted($0))" } ?? "") + " --below \(limit)"
+    }
+
+    /// What to try after each quality level.
+    private static let steps: [(quality: String, option: String)] = [
+        ("plain", "--quality better"), ("better", "--quality best"), ("best", "--reader NAME"),
+    ]
+
+    private static func rank(_ quality: String?) -> Int { steps.firstIndex { $0.quality == quality } ?? 0 }
+
+    /// The option to try for a page that was read poorly at a quality level; nil stands for the default level.
+    package static func nextOption(after quality: String?) -> String { steps[rank(quality)].option }
+
+    /// The lowest quality level among the batches that have pages to review.
+    package static func quality(of batches: [Ocr_V1_BatchStatus]) -> String? {
+        batches.filter { $0.poorPages > 0 && $0.hasQuality }.map(\.quality).min { rank($0) < rank($1) }
+    }
+}
+
+/// Why `jobs --below` lists a job, and what to try.
+package struct PageReview {
+    private let line: Ocr_V1_JobLine
+
+    package init(_ line: Ocr_V1_JobLine) { self.line = line }
+
+    /// Nil from a node that does not tell the quality level.
+    private var advice: String? { line.hasQuality ? PoorPages.nextOption(after: line.quality) : nil }
+
+    /// "confidence 41, pages 2, 3; try --quality better".
+    var text: String {
+        func listed(_ pages: [UInt32]) -> String {
+            pages.isEmpty
+                ? "" : (pages.count == 1 ? ", page " : ", pages ") + pages.map(String.init).joined(separator: ", ")
+        }
+        var parts: [String] = []
+        if line.unreadInkPages.isEmpty {
+            parts.append("confidence \(Int(line.confidence))" + listed(line.poorPages))
+        } else {
+            parts.append("much ink gave no words" + listed(line.poorPages.isEmpty ? [] : line.unreadInkPages))
+            let others: [UInt32] = line.poorPages.filter { !line.unreadInkPages.contains($0) }
+            if !others.isEmpty { parts.append("low confidence" + listed(others)) }
+        }
+        return (parts + [advice.map { "try \($0)" }].compactMap(\.self)).joined(separator: "; ")
+    }
+
+    /// Members of the job's JSON.
+    package var members: [(String, JSONValue)] {
+        func array(_ pages: [UInt32]) -> JSONValue { .array(pages.map { .unsigned(UInt64($0)) }) }
+        return [
+            ("confidence", .float(line.confidence)), ("poor_pages", array(line.poorPages)),
+            ("unread_ink_pages", array(line.unreadInkPages)), ("advice", JSONValue(advice)),
+        ]
     }
 }
 

@@ -23,7 +23,10 @@ package struct RunSummary: Sendable {
     package private(set) var cancelled: UInt64 = 0
     /// Jobs that have not ended.
     package private(set) var pending: UInt64 = 0
+    /// The pages to review, those with unread ink included.
     package private(set) var poorPages: UInt64 = 0
+    /// The quality level of the run, on which the advice for those pages depends.
+    package var quality: String?
     package private(set) var damage = DamageTally()
     private var failures: [String: Group] = [:]
     /// The worst, in order.
@@ -69,6 +72,8 @@ package struct RunSummary: Sendable {
         damage.add(record)
         for page in record.result?.poorPages(below: Limits.poorConfidence) ?? [] {
             poorPages += 1
+            // `damage` names it.
+            if record.result?.pages[page.index].notes.hasUnreadInk == true { continue }
             if worst.count == Self.namedPageCount, let last = worst.last, last.confidence <= page.confidence {
                 continue
             }
@@ -109,16 +114,17 @@ package struct RunSummary: Sendable {
             return ["\(HumanText.count(group.count)) \(name)" + (cure.map { " → \($0)" } ?? "")]
                 + group.sources.map { "  \($0)" } + (more > 0 ? ["  … and \(HumanText.count(more)) more"] : [])
         }
-        return lines + damage.notes
+        return lines + damage.notes + damage.unreadInkNotes(advice: PoorPages.nextOption(after: quality))
     }
 
     /// `problems`, then the pages with the lowest confidence.
     package var notes: [String] {
         var lines: [String] = problems + [damage.existingTextNote].compactMap(\.self)
-        if let note = PoorPages.note(poorPages, isListed: false) {
+        let count: UInt64 = poorPages - UInt64(damage.unreadInkCount)
+        if let note = PoorPages.note(count, quality: quality, isListed: false) {
             lines.append("to review: \(note)")
             lines += worst.map { "  \(HumanText.printable($0.source)) page \($0.page): \(Int($0.confidence))" }
-            let more = poorPages - UInt64(worst.count)
+            let more = count - UInt64(worst.count)
             if more > 0 { lines.append("  … and \(HumanText.count(more)) more") }
         }
         return lines

@@ -13,10 +13,10 @@ package struct DamageTally: Sendable {
             if names.count < DamageTally.namedCount { names.append("  " + HumanText.printable(name)) }
         }
 
-        func lines(_ what: String) -> [String] {
+        func lines(_ what: String, prefix: String = "") -> [String] {
             guard count > 0 else { return [] }
             let more = count > names.count ? ["  … and \(HumanText.count(UInt64(count - names.count))) more"] : []
-            return ["\(DamageTally.pages(count)) \(what)"] + names + more
+            return ["\(prefix)\(DamageTally.pages(count)) \(what)"] + names + more
         }
     }
 
@@ -57,9 +57,16 @@ package struct DamageTally: Sendable {
     package var notes: [String] {
         let cure = cures.isEmpty ? "" : " → " + cures.sorted().joined(separator: "; ")
         return unread.lines("not read\(cure)") + readInPart.lines("damaged: text may be missing")
-            + wordless.lines("with ink but no words (a picture? handwriting?)")
-            + partlyRead.lines("on which much ink gave no words → try --deskew --quality better")
             + remarks.lines("with a remark")
+    }
+
+    /// Pages on which much ink gave no words.
+    package var unreadInkCount: Int { wordless.count + partlyRead.count }
+
+    /// Lines that name those pages for review, with the option to try.
+    package func unreadInkNotes(advice option: String) -> [String] {
+        partlyRead.lines("on which much ink gave no words → try \(option)", prefix: "to review: ")
+            + wordless.lines("with ink but no words (a picture? handwriting?) → try \(option)", prefix: "to review: ")
     }
 
     /// Says how many pages were not recognised, because they had their text; nil if there are none.
@@ -75,7 +82,7 @@ package struct DamageTally: Sendable {
     package var members: [(String, JSONValue)] {
         [
             ("damaged_pages", JSONValue(unread.count + readInPart.count)), ("unread_pages", JSONValue(unread.count)),
-            ("unread_ink_pages", JSONValue(wordless.count + partlyRead.count)),
+            ("unread_ink_pages", JSONValue(unreadInkCount)),
             ("extracted_pages", JSONValue(extractedCount)), ("kept_pages", JSONValue(keptCount)),
         ]
     }

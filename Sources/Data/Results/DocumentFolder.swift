@@ -51,7 +51,8 @@ package final class DocumentFolder {
     ///   - overwrites: whether a document may replace one that an earlier run wrote for another source.
     ///   - stripsExtension: whether documents are named without the extension of their source.
     package init(
-        _ path: [UInt8], kinds: [TreeKind], base: [UInt8], overwrites: Bool = false, stripsExtension: Bool = false
+        _ path: [UInt8], kinds: [TreeKind], base: [UInt8], overwrites: Bool = false, stripsExtension: Bool = false,
+        style: DocumentStyle = DocumentStyle()
     ) throws(ExportError) {
         isBare = stripsExtension
         let path = TreeWriter.withoutSlash(path)
@@ -75,7 +76,7 @@ package final class DocumentFolder {
             let folder = CPath.with(work) { Glibc.open($0, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
             guard folder >= 0 else { throw .system("\(name) cannot be written") }
             defer { close(folder) }
-            documents = try SourceDocuments(kinds, work: folder, name: path)
+            documents = try SourceDocuments(kinds, style: style, work: folder, name: path)
             origins = try DocumentOrigins(in: path)
             written = try WrittenDocuments(in: root)
         } catch {
@@ -216,13 +217,19 @@ package final class DocumentFolder {
     }
 
     private func place(_ finished: SourceDocuments.Finished) throws(ExportError) {
+        // A source without tables is delivered too: those that an earlier run wrote for it are stale.
+        if finished.pieces.isEmpty { standings[InventoryHash.of(finished.source.bytes)] = .delivered(finished.content) }
+        for piece in finished.pieces { try place(piece, of: finished) }
+    }
+
+    private func place(_ piece: DocumentPiece, of finished: SourceDocuments.Finished) throws(ExportError) {
         let components = TreeName.place(
-            of: finished.source, below: base, finished.kind, isBare: isBare, job: finished.job)
+            of: finished.source, below: base, finished.kind, piece: piece.nameMark, isBare: isBare, job: finished.job)
         let name = components.last ?? []
         let document = Array(components.joined(separator: [Self.slash]))
         let key = WrittenDocuments.key(document)
         let isKept: Bool = finished.assembled.map { $0.path == nil } ?? false
-        let digest: UInt64 = isKept ? written[key] ?? 0 : finished.digest.prefix
+        let digest: UInt64 = isKept ? written[key] ?? 0 : piece.digest.prefix
         let origin = DocumentOrigins.Origin(source: finished.source, content: finished.content)
         let source: UInt64 = InventoryHash.of(finished.source.bytes)
         let folder = try open(Array(components.dropLast()))
@@ -250,7 +257,7 @@ package final class DocumentFolder {
             }
             if earlier == nil || there == nil || there != written[key] { try setAside(name, components, in: folder) }
         }
-        let status = DocumentFile.name.withCString { from in
+        let status = piece.file.withCString { from in
             CPath.with(name) { renameat(finished.folder, from, folder, $0) }
         }
         guard status == 0 else { throw .system("\(text(document)) cannot be written") }

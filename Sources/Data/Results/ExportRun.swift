@@ -57,13 +57,14 @@ package final class ExportRun {
             return LineWriter(try stream(), format: format, isResumed: resuming != nil)
         }
         if let kind = plan.format.tree {
+            let style = DocumentStyle(hasParagraphs: plan.hasParagraphs, isForExcel: plan.isForExcel)
             if plan.isPacked {
                 return try TarWriter(
-                    try stream(), kind: kind, hasParagraphs: plan.hasParagraphs, isBare: plan.stripsExtension)
+                    try stream(), kind: kind, style: style, isBare: plan.stripsExtension)
             }
             if let path = plan.path {
                 return try TreeWriter(
-                    path: path, kind: kind, hasParagraphs: plan.hasParagraphs, overwrites: plan.overwrites,
+                    path: path, kind: kind, style: style, overwrites: plan.overwrites,
                     isBare: plan.stripsExtension, resuming: resuming)
             }
         } else if let path = plan.path {
@@ -83,6 +84,7 @@ package final class ExportRun {
         try writer.write(record)
         try failures.add(record)
         state.tally.add(record, isNewSource: isNew)
+        if plan.format == .tables { state.tally.addTables(record.result?.tableCount ?? 0) }
         state.source = record.source.bytes
         state.firstPage = record.page ?? 0
         state.lastPage = record.lastPage ?? 0

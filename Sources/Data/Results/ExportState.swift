@@ -33,6 +33,8 @@ package struct ExportPlan: Sendable {
     package var isNatural = false
     /// Whether jobs are missing because nobody answered for them.
     package var lacksShards = false
+    /// Whether an export of tables fails if there are none.
+    package var requiresTables = false
 
     package init(format: ExportFormat, path: [UInt8]?) {
         self.format = format

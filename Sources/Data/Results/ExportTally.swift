@@ -23,6 +23,8 @@ package struct ExportTally: Codable, Hashable, Sendable {
     private var withdrawn: Int? = 0
     /// Pages below `Limits.poorConfidence`.
     private var poor: Int? = 0
+    /// Counted only by an export of tables.
+    private var tables: Int?
     /// Pages that each second reader had, and what all of them cost, in millionths of a dollar.
     private var readers: [String: Int]? = [:]
     private var spentMicros: Int? = 0
@@ -36,6 +38,7 @@ package struct ExportTally: Codable, Hashable, Sendable {
     package init() {}
 
     package var poorPageCount: Int { poor ?? 0 }
+    package var tableCount: Int { tables ?? 0 }
     package var withdrawnCount: Int { withdrawn ?? 0 }
     package var unreadPageCount: Int { unread ?? 0 }
     /// "1 page not read, 2 pages damaged"; nil where there are none.
@@ -73,6 +76,8 @@ package struct ExportTally: Codable, Hashable, Sendable {
         Self.count(result.models, in: &models)
         Self.count(result.profileDigest, in: &profiles)
     }
+
+    mutating func addTables(_ count: Int) { tables = tableCount + count }
 
     private static func count(_ name: String, in counts: inout [String: Int]) {
         let isKnown = counts[name] != nil || counts.count < kindCount

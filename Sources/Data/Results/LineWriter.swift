@@ -92,24 +92,15 @@ struct CSVFormat: LineFormat {
     /// Whether Excel is to open it by a double click: it takes a file without a byte order mark for one of its own old
     /// character set, and a text that begins like a formula for one.
     let isForExcel: Bool
-    private static let byteOrderMark: [UInt8] = [0xEF, 0xBB, 0xBF]
 
     var head: [UInt8] {
-        (isForExcel ? Self.byteOrderMark : []) + CSVText.row(ExportRecord.columnNames.map { .text($0) })
+        (isForExcel ? CSVText.byteOrderMark : []) + CSVText.row(ExportRecord.columnNames.map { .text($0) })
     }
 
     func render(_ record: ExportRecord) -> [UInt8] {
         // One more column would break whoever loads the rows into a table by position.
         let values = record.columns.map { $0.0 == "reason" ? JSONValue(record.reason ?? record.damageReason) : $0.1 }
-        return CSVText.row(isForExcel ? values.map(Self.asText) : values)
-    }
-
-    /// An apostrophe in front keeps a spreadsheet from calculating what a page, a file's name or a message says.
-    private static func asText(_ value: JSONValue) -> JSONValue {
-        guard case .text(let text) = value, let first = text.utf8.first, "=+-@\t\r".utf8.contains(first) else {
-            return value
-        }
-        return .text("'" + text)
+        return CSVText.row(values, isForExcel: isForExcel)
     }
 }
 
@@ -225,18 +216,27 @@ struct DolmaFormat: LineFormat {
 
 /// RFC 4180.
 package enum CSVText {
+    static let byteOrderMark: [UInt8] = [0xEF, 0xBB, 0xBF]
+
     /// One row with its CRLF. null is an empty field; a field is quoted where it must be.
-    package static func row(_ values: [JSONValue]) -> [UInt8] {
+    ///
+    /// - Parameter isForExcel: puts an apostrophe before text that a spreadsheet would take for a formula.
+    package static func row(_ values: [JSONValue], isForExcel: Bool = false) -> [UInt8] {
         var row: [UInt8] = []
         for (index, value) in values.enumerated() {
             if index > 0 { row.append(UInt8(ascii: ",")) }
             switch value {
             case .null: break
-            case .text(let text): row += field(text)
+            case .text(let text): row += field(isForExcel && looksLikeFormula(text) ? "'" + text : text)
             default: value.write(to: &row)
             }
         }
         return row + [0x0D, 0x0A]
+    }
+
+    /// Some spreadsheets drop leading spaces first.
+    private static func looksLikeFormula(_ text: String) -> Bool {
+        text.utf8.first { $0 != UInt8(ascii: " ") }.map("=+-@\t\r".utf8.contains) ?? false
     }
 
     private static func field(_ text: String) -> [UInt8] {

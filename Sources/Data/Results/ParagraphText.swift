@@ -1,5 +1,7 @@
 // Text as one reads it, not as it was printed: a paragraph is a line, and words that were divided for the printer are whole.
 
+import ClusterModel
+
 enum ParagraphText {
     /// The same that search takes for hyphens (SearchWords): those of Fraktur and soft ones, too.
     private static let hyphens: Set<Unicode.Scalar> = [
@@ -7,10 +9,26 @@ enum ParagraphText {
     ]
 
     /// Joins the lines of each paragraph of a page, which an empty line ends, and the words that are divided between two.
+    /// The rows of a table stay as they are.
     static func joined(_ page: String) -> String {
         var paragraphs: [String.UnicodeScalarView] = []
         var paragraph = String.UnicodeScalarView()
-        for line in page.unicodeScalars.split(separator: "\n", omittingEmptySubsequences: false) {
+        let tables: [PageTable] = PageTable.all(in: page)
+        let firstRows = Set(tables.map(\.firstLine))
+        let rows = Set(tables.flatMap { $0.firstLine..<($0.firstLine + $0.rows.count) })
+        for (number, line) in page.unicodeScalars.split(separator: "\n", omittingEmptySubsequences: false).enumerated()
+        {
+            if rows.contains(number) {
+                if !paragraph.isEmpty { paragraphs.append(paragraph) }
+                paragraph = String.UnicodeScalarView()
+                if firstRows.contains(number) {
+                    paragraphs.append(paragraph)
+                } else {
+                    paragraphs[paragraphs.count - 1].append("\n")
+                }
+                paragraphs[paragraphs.count - 1].append(contentsOf: line)
+                continue
+            }
             guard let first = line.firstIndex(where: { !$0.properties.isWhitespace }),
                 let last = line.lastIndex(where: { !$0.properties.isWhitespace })
             else {

@@ -7,7 +7,7 @@ import SystemPackage
 
 /// Puts the rows of each source together into one document of each kind, and hands these over.
 final class SourceDocuments {
-    /// A finished document: the file `DocumentFile.name` of an open folder. Whoever gets it takes it away, or leaves it.
+    /// A finished document: files of an open folder. Whoever gets them takes them away, or leaves them.
     struct Finished {
         let source: SourceReference
         /// The job of the source's first row.
@@ -16,7 +16,7 @@ final class SourceDocuments {
         let content: UInt64
         let kind: TreeKind
         let folder: CInt
-        let digest: StreamDigest
+        let pieces: [DocumentPiece]
         /// Of a PDF that was put together; without a path, the file is empty and the document is there already.
         let assembled: AssembledPDF?
     }
@@ -28,7 +28,7 @@ final class SourceDocuments {
     ///   - kinds: each once.
     ///   - work: an open folder for files that are not finished; it gets a folder for each kind.
     ///   - name: the path that errors name.
-    init(_ kinds: [TreeKind], work: CInt, name: [UInt8]) throws(ExportError) {
+    init(_ kinds: [TreeKind], style: DocumentStyle, work: CInt, name: [UInt8]) throws(ExportError) {
         var parts: [(TreeKind, CInt, DocumentFile)] = []
         for kind in kinds {
             let folder = kind.rawValue.withCString { name in
@@ -40,7 +40,7 @@ final class SourceDocuments {
                 for part in parts { close(part.1) }
                 throw .system("\(SourceReference(bytes: name).text) cannot be written", code)
             }
-            parts.append((kind, folder, DocumentFile(kind: kind, folder: folder, place: name, hasParagraphs: false)))
+            parts.append((kind, folder, DocumentFile(kind: kind, folder: folder, place: name, style: style)))
         }
         self.parts = parts
     }
@@ -72,12 +72,12 @@ final class SourceDocuments {
         let content: UInt64 = rows.lazy.compactMap(\.result).first?.sourceDigestPrefix ?? 0
         rows = []
         for part in parts where part.document.isOpen {
-            let digest = try part.document.end()
+            let pieces = try part.document.end()
             guard isWhole else { continue }
             try deliver(
                 Finished(
                     source: first.document, job: first.job, content: content, kind: part.kind, folder: part.folder,
-                    digest: digest, assembled: part.document.assembled))
+                    pieces: pieces, assembled: part.document.assembled))
         }
     }
 
@@ -111,17 +111,23 @@ package final class DocumentStream {
     private let documents: SourceDocuments
     private let kind: TreeKind
     private let output: any ByteOutput
-    /// Documents that were written.
+    private let style: DocumentStyle
+    /// Of the table that was written last.
+    private var columnCount: Int?
+    /// Documents or tables that were written.
     package private(set) var count: UInt64 = 0
 
-    package init(_ kind: TreeKind, to output: any ByteOutput) throws(ExportError) {
+    package init(_ kind: TreeKind, style: DocumentStyle = DocumentStyle(), to output: any ByteOutput)
+        throws(ExportError)
+    {
         self.output = output
         scratch = try ScratchFolder()
         let work = CPath.with(scratch.path) { open($0, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
         guard work >= 0 else { throw .system("\(SourceReference(bytes: scratch.path).text) cannot be written") }
         defer { close(work) }
-        documents = try SourceDocuments([kind], work: work, name: scratch.path)
+        documents = try SourceDocuments([kind], style: style, work: work, name: scratch.path)
         self.kind = kind
+        self.style = style
     }
 
     /// Takes the next row of the batch.
@@ -134,20 +140,37 @@ package final class DocumentStream {
     }
 
     private func copy(_ finished: SourceDocuments.Finished) throws(ExportError) {
-        if count > 0 {
-            // Texts follow each other as pages do; of the others two in one stream are none.
-            guard kind == .text else {
-                try output.synchronise()
-                throw ExportError(
-                    "the output takes one \(kind.rawValue) document, and there are more",
-                    hint: "specify a folder: --to DIR")
+        for piece in finished.pieces {
+            var skipped: Int = count > 0 ? try separate(piece) : 0
+            count += 1
+            columnCount = piece.table?.columnCount
+            let file = piece.file.withCString { openat(finished.folder, $0, O_RDONLY | O_NOFOLLOW | O_CLOEXEC) }
+            guard file >= 0 else { throw .system("a document cannot be read") }
+            defer { close(file) }
+            try FileDescriptor.readPieces(of: file, "a document") { bytes throws(ExportError) in
+                try output.write(skipped == 0 ? bytes : Array(bytes.dropFirst(skipped)))
+                skipped = max(0, skipped - bytes.count)
             }
-            try output.write(kind.separator)
         }
-        count += 1
-        let file = DocumentFile.name.withCString { openat(finished.folder, $0, O_RDONLY | O_NOFOLLOW | O_CLOEXEC) }
-        guard file >= 0 else { throw .system("a document cannot be read") }
-        defer { close(file) }
-        try FileDescriptor.readPieces(of: file, "a document") { piece throws(ExportError) in try output.write(piece) }
+    }
+
+    /// Writes what stands between a file and the one before it. Returns how many of its first bytes are left out.
+    private func separate(_ piece: DocumentPiece) throws(ExportError) -> Int {
+        if let table = piece.table {
+            // Tables of one width share a header, so that a register of many pages is one valid CSV file.
+            let markCount: Int = style.isForExcel ? CSVText.byteOrderMark.count : 0
+            if table.columnCount == columnCount { return markCount + table.head.count }
+            try output.write(CSVText.row([]))
+            return markCount
+        }
+        // Texts follow each other as pages do; of the others two in one stream are none.
+        guard kind == .text else {
+            try output.synchronise()
+            throw ExportError(
+                "the output takes one \(kind.rawValue) document, and there are more", hint: "specify a folder: --to DIR"
+            )
+        }
+        try output.write(kind.separator)
+        return 0
     }
 }

@@ -18,7 +18,7 @@ final class TarWriter: ExportWriter {
     /// Hashes of the names so far, where they lack the extension that would tell two sources apart.
     private var bareNames: Set<UInt64>?
 
-    init(_ output: any ByteOutput, kind: TreeKind, hasParagraphs: Bool, isBare: Bool = false) throws(ExportError) {
+    init(_ output: any ByteOutput, kind: TreeKind, style: DocumentStyle, isBare: Bool = false) throws(ExportError) {
         bareNames = isBare ? [] : nil
         self.output = output
         self.kind = kind
@@ -26,7 +26,7 @@ final class TarWriter: ExportWriter {
         folder = CPath.with(scratch.path) { open($0, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
         guard folder >= 0 else { throw .system("a temporary folder cannot be opened") }
         index = try TreeIndex(path: scratch.path + Array("/index".utf8))
-        document = DocumentFile(kind: kind, folder: folder, place: scratch.path, hasParagraphs: hasParagraphs)
+        document = DocumentFile(kind: kind, folder: folder, place: scratch.path, style: style)
     }
 
     deinit {
@@ -47,15 +47,20 @@ final class TarWriter: ExportWriter {
     private func endSource() throws(ExportError) {
         guard let first = rows.first else { return }
         defer { rows = [] }
-        guard document.isOpen else { return try index.add(rows, file: nil, nil) }
-        let digest = try document.end()
-        var components = TreeName.path(of: first.document, kind, isBare: bareNames != nil, job: first.job)
-        if bareNames?.insert(InventoryHash.of(Array(components.joined(separator: [0])))).inserted == false {
-            components = TreeName.path(of: first.document, kind, job: first.job)
+        let pieces: [DocumentPiece] = document.isOpen ? try document.end() : []
+        let named = pieces.map { (piece: $0, path: path(of: $0, first)) }
+        try index.add(rows, files: named)
+        for (piece, path) in named {
+            try add(piece.file, as: Array(path.joined(separator: [UInt8(ascii: "/")])), piece.digest.byteCount)
+            files.add(piece.digest.byteCount)
         }
-        try index.add(rows, file: components, digest)
-        try add(DocumentFile.name, as: Array(components.joined(separator: [UInt8(ascii: "/")])), digest.byteCount)
-        files.add(digest.byteCount)
+    }
+
+    private func path(of piece: DocumentPiece, _ first: ExportRecord) -> [[UInt8]] {
+        let path = TreeName.path(
+            of: first.document, kind, piece: piece.nameMark, isBare: bareNames != nil, job: first.job)
+        let isTaken: Bool = bareNames?.insert(InventoryHash.of(Array(path.joined(separator: [0])))).inserted == false
+        return isTaken ? TreeName.path(of: first.document, kind, piece: piece.nameMark, job: first.job) : path
     }
 
     /// Adds a file of the scratch folder.

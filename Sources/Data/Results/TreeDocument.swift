@@ -1,17 +1,20 @@
-// The documents of a tree: one file a source, from the parts that its jobs have.
+// The documents of a tree: one file a source, or one for each of its tables, from the parts that its jobs have.
 
 import ClusterModel
 internal import Glibc
 import SystemPackage
 
 /// What stands in the files of a tree.
-package enum TreeKind: String, Sendable {
-    case text, hocr, alto, tsv, words, pdf
+package enum TreeKind: String, CaseIterable, Sendable {
+    case text, hocr, alto, tsv, words, pdf, tables
+
+    /// "text, hocr, …", for messages.
+    package static var names: String { allCases.map(\.rawValue).joined(separator: ", ") }
 
     /// What a result must have for it.
     package var output: Profile.Output {
         switch self {
-        case .text: .text
+        case .text, .tables: .text
         case .hocr: .hocr
         case .alto: .alto
         case .tsv: .tsv
@@ -32,6 +35,7 @@ package enum TreeKind: String, Sendable {
         case .tsv: ".tsv"
         case .words: ".words.jsonl"
         case .pdf: ".pdf"
+        case .tables: ".csv"
         }
     }
 
@@ -52,7 +56,7 @@ package enum TreeKind: String, Sendable {
             case .alto: [" ID=\"", " PHYSICAL_IMG_NR=\""].map { Array($0.utf8) }
             // The second column.
             case .tsv: (1...5).map { Array("\n\($0)\t".utf8) }
-            case .text, .words, .pdf: []
+            case .text, .words, .pdf, .tables: []
             }
         let digits: ClosedRange<UInt8> = UInt8(ascii: "0")...UInt8(ascii: "9")
         var (bytes, rest) = ([UInt8](), ([0x0A] + pages)[...])
@@ -105,7 +109,7 @@ package enum TreeKind: String, Sendable {
     func head(_ record: ExportRecord, _ result: JobResult) -> [UInt8] {
         let source = XMLText.escape(record.document.text)
         switch self {
-        case .text, .words, .pdf: return []
+        case .text, .words, .pdf, .tables: return []
         case .tsv:
             return Array(
                 ("level\tpage_num\tblock_num\tpar_num\tline_num\tword_num\tleft\ttop\twidth\theight\tconf\ttext\n").utf8
@@ -158,7 +162,7 @@ package enum TreeKind: String, Sendable {
 
     var foot: [UInt8] {
         switch self {
-        case .text, .tsv, .words, .pdf: []
+        case .text, .tsv, .words, .pdf, .tables: []
         case .hocr: Array(" </body>\n</html>\n".utf8)
         case .alto: Array(" </Layout>\n</alto>\n".utf8)
         }
@@ -185,14 +189,42 @@ enum XMLText {
     }
 }
 
-/// The document of the source whose rows are coming, in a file `document` of a folder for such.
+/// How documents are written.
+package struct DocumentStyle: Sendable {
+    /// Of texts, whether a paragraph is a line.
+    package var hasParagraphs: Bool
+    /// Of tables, whether they have a byte order mark and no text that looks like a formula.
+    package var isForExcel: Bool
+
+    package init(hasParagraphs: Bool = false, isForExcel: Bool = false) {
+        self.hasParagraphs = hasParagraphs
+        self.isForExcel = isForExcel
+    }
+}
+
+/// A finished file of a document.
+struct DocumentPiece {
+    /// Its name in the folder of its `DocumentFile`.
+    let file: String
+    let digest: StreamDigest
+    /// Nil for the one file of the other kinds.
+    var table: TableFile?
+
+    /// What stands between the name of its source and the ending of its kind.
+    var nameMark: String { table?.nameMark ?? "" }
+}
+
+/// The document of the source whose rows are coming, in files of a folder for such.
 final class DocumentFile {
-    static let name = "document"
+    private static let name = "document"
     private let kind: TreeKind
     private let folder: CInt
     /// "a document in PATH", for errors.
     private let label: String
-    private let hasParagraphs: Bool
+    private let style: DocumentStyle
+    private var tables: [DocumentPiece] = []
+    /// Whether hOCR has the class `ocr_table`, which its head must then declare.
+    private var hasTableClass: Bool = false
     private var descriptor: CInt = -1
     private var digest = StreamDigest()
     private var partCount = 0
@@ -205,10 +237,9 @@ final class DocumentFile {
     /// - Parameters:
     ///   - folder: an open directory.
     ///   - place: the path that errors name.
-    ///   - hasParagraphs: of texts, whether a paragraph is a line.
-    init(kind: TreeKind, folder: CInt, place: [UInt8], hasParagraphs: Bool) {
+    init(kind: TreeKind, folder: CInt, place: [UInt8], style: DocumentStyle) {
         label = "a document in \(SourceReference(bytes: place).text)"
-        self.hasParagraphs = hasParagraphs
+        self.style = style
         self.kind = kind
         self.folder = folder
     }
@@ -221,8 +252,9 @@ final class DocumentFile {
             if partCount == 0 { try take(pdf) }
             return partCount += 1
         }
+        if kind == .tables { return try appendTables(record, result) }
         var result = result
-        if hasParagraphs, kind == .text {
+        if style.hasParagraphs, kind == .text {
             for index in result.pages.indices {
                 result.pages[index].text = ParagraphText.joined(result.pages[index].text)
             }
@@ -237,9 +269,28 @@ final class DocumentFile {
         let page: Int = (record.joined?.offset ?? 0) + (record.page ?? 1)
         try write(partCount == 0 ? kind.head(record, result) : kind.separator)
         try write(kind.gap(of: page - nextPage) + body)
+        if kind == .hocr, !hasTableClass { hasTableClass = body.firstRange(of: "class='ocr_table'".utf8) != nil }
         nextPage = page + result.pages.count
         pageCount = max(pageCount, record.joined?.pageCount ?? result.filePageCount ?? 0)
         partCount += 1
+    }
+
+    private func appendTables(_ record: ExportRecord, _ result: JobResult) throws(ExportError) {
+        if partCount == 0 { tables = [] }
+        partCount += 1
+        for (index, page) in result.pages.enumerated() {
+            let number: Int = (record.page ?? 1) + index
+            for (place, table) in PageTable.all(in: page.text).enumerated() {
+                let file = TableFile(
+                    job: record.job, page: number, documentPage: (record.joined?.offset ?? 0) + number,
+                    number: place + 1, rowCount: table.rows.count, columnCount: table.columnCount)
+                let name: String = "table-\(tables.count)"
+                try create(name)
+                defer { close() }
+                try write(file.bytes(of: table, source: record.source, isForExcel: style.isForExcel))
+                tables.append(DocumentPiece(file: name, digest: digest, table: file))
+            }
+        }
     }
 
     private func take(_ pdf: AssembledPDF) throws(ExportError) {
@@ -253,8 +304,13 @@ final class DocumentFile {
     }
 
     private func begin() throws(ExportError) {
-        (digest, nextPage, pageCount, assembled) = (StreamDigest(), 1, 0, nil)
-        descriptor = Self.name.withCString {
+        (nextPage, pageCount, assembled, hasTableClass) = (1, 0, nil, false)
+        try create(Self.name)
+    }
+
+    private func create(_ name: String) throws(ExportError) {
+        digest = StreamDigest()
+        descriptor = name.withCString {
             openat(folder, $0, O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0o666)
         }
         guard descriptor >= 0 else { throw .system("\(label) cannot be written") }
@@ -265,12 +321,31 @@ final class DocumentFile {
         try OutputFile.writeAll(bytes, to: descriptor, name: Array(label.utf8))
     }
 
-    /// Completes the document. Returns its size and SHA-256, and leaves the file `document` in the folder.
-    func end() throws(ExportError) -> StreamDigest {
+    /// Completes the document, and leaves its files in the folder. A source without tables has none of that kind.
+    func end() throws(ExportError) -> [DocumentPiece] {
+        defer { drop() }
+        if kind == .tables { return tables }
         try write(kind.gap(of: pageCount + 1 - nextPage) + kind.foot)
-        close()
-        partCount = 0
-        return digest
+        return [DocumentPiece(file: hasTableClass ? try declareTables() : Self.name, digest: digest)]
+    }
+
+    /// Copies hOCR with `ocr_table` among its capabilities: the head is written before all pages are known, and that of a
+    /// document without tables stays Tesseract's. Returns the name of the copy.
+    private func declareTables() throws(ExportError) -> String {
+        let (first, name): (CInt, String) = (descriptor, "document-with-tables")
+        defer { Glibc.close(first) }
+        try create(name)
+        guard lseek(first, 0, SEEK_SET) == 0 else { throw .system("\(label) cannot be read") }
+        // Nil after the place. A source's name cannot have the mark: its quotes are entities.
+        var head: [UInt8]? = []
+        try FileDescriptor.readPieces(of: first, label) { piece throws(ExportError) in
+            guard var bytes = head.map({ $0 + piece }) else { return try write(piece) }
+            guard let end = bytes.firstRange(of: "ocrp_wconf\"".utf8)?.upperBound else { return head = bytes }
+            bytes.insert(contentsOf: " ocr_table".utf8, at: end - 1)
+            head = nil
+            try write(bytes)
+        }
+        return name
     }
 
     /// Forgets what was begun.

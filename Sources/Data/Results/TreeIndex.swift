@@ -29,37 +29,45 @@ final class TreeIndex {
 
     deinit { close(descriptor) }
 
-    /// Adds the jobs of one source.
-    /// - Parameters:
-    ///   - file: components of the document's path below the tree; nil where there is none.
-    ///   - digest: of the document.
-    func add(_ records: [ExportRecord], file components: [[UInt8]]?, _ digest: StreamDigest?) throws(ExportError) {
+    /// Adds the jobs of one source: an entry for each, or for each of its tables.
+    ///
+    /// - Parameter files: those of the source's document, with the components of their paths below the tree.
+    func add(_ records: [ExportRecord], files: [(piece: DocumentPiece, path: [[UInt8]])]) throws(ExportError) {
+        let byJob = Dictionary(grouping: files) { $0.piece.table?.job }
         var entries: [UInt8] = []
         for record in records {
-            let hasDocument = record.result != nil
-            var members = record.columns.filter {
-                ["job", "source", "batch", "outcome", "language", "reason"].contains($0.0)
-            }
-            if let page = record.page { members.append(("page", JSONValue(page))) }
-            if let result = record.result {
-                members += [("pages", JSONValue(result.pages.count)), ("blank", .bool(result.isEmpty))]
-                if let damage = result.damage(firstPage: record.page ?? 1) {
-                    members.append(("damage", .text(damage)))
-                }
-                if result.unreadPageCount > 0 { members.append(("unread_pages", JSONValue(result.unreadPageCount))) }
-                if let digest {
-                    members += [
-                        ("file_bytes", JSONValue(digest.byteCount)), ("file_sha256", .text(digest.sha256)),
-                    ]
-                }
-            }
-            JSONValue.object(members).write(to: &entries)
-            // NUL is in no name and in no JSON: it ends components and the entry.
-            if hasDocument { for component in components ?? [] { entries += [0] + component } }
-            entries += [0, 0]
+            let own = record.result == nil ? nil : byJob[record.job] ?? byJob[nil]
+            if own == nil { entries += Self.entry(record, nil, []) }
+            for (piece, path) in own ?? [] { entries += Self.entry(record, piece, path) }
         }
         try OutputFile.writeAll(entries, to: descriptor, name: path)
         byteCount += entries.count
+    }
+
+    private static func entry(_ record: ExportRecord, _ piece: DocumentPiece?, _ path: [[UInt8]]) -> [UInt8] {
+        var members = record.columns.filter {
+            ["job", "source", "batch", "outcome", "language", "reason"].contains($0.0)
+        }
+        if let page = piece?.table?.page ?? record.page { members.append(("page", JSONValue(page))) }
+        if let table = piece?.table {
+            members += [
+                ("table", JSONValue(table.number)), ("rows", JSONValue(table.rowCount)),
+                ("columns", JSONValue(table.columnCount)),
+            ]
+        }
+        if let result = record.result {
+            members += [("pages", JSONValue(result.pages.count)), ("blank", .bool(result.isEmpty))]
+            if let damage = result.damage(firstPage: record.page ?? 1) { members.append(("damage", .text(damage))) }
+            if result.unreadPageCount > 0 { members.append(("unread_pages", JSONValue(result.unreadPageCount))) }
+        }
+        if let digest = piece?.digest {
+            members += [("file_bytes", JSONValue(digest.byteCount)), ("file_sha256", .text(digest.sha256))]
+        }
+        var entry: [UInt8] = []
+        JSONValue.object(members).write(to: &entry)
+        // NUL is in no name and in no JSON: it ends components and the entry.
+        for component in path { entry += [0] + component }
+        return entry + [0, 0]
     }
 
     func synchronise() throws(ExportError) {

@@ -23,11 +23,12 @@ enum TreeName {
     /// "scan.png.txt"; a name that would be too long is cut and gets a hash of the whole.
     ///
     /// - Parameter isBare: "scan.txt", and "scan.xml" for ALTO, as programs want it that pair files by their names.
-    static func file(_ name: [UInt8], _ kind: TreeKind, isBare: Bool = false, distinguishedBy mark: String? = nil)
-        -> [UInt8]
-    {
-        let ending =
-            Array((mark.map { "~\($0)" } ?? "").utf8) + Array((isBare && kind == .alto ? ".xml" : kind.ending).utf8)
+    /// - Parameter piece: the `nameMark` of a `DocumentPiece`.
+    static func file(
+        _ name: [UInt8], _ kind: TreeKind, piece: String = "", isBare: Bool = false, distinguishedBy mark: String? = nil
+    ) -> [UInt8] {
+        let suffix: String = piece + (isBare && kind == .alto ? ".xml" : kind.ending)
+        let ending = Array(((mark.map { "~\($0)" } ?? "") + suffix).utf8)
         let dot: Int? = isBare && ImageFormat.hasExtension(name) ? name.lastIndex(of: UInt8(ascii: ".")) : nil
         return shortened(Array(name[..<(dot ?? name.endIndex)]), reserving: ending.count) + ending
     }
@@ -44,27 +45,30 @@ enum TreeName {
 
     /// The whole path of a source's document, as components, where nobody can be asked whether it is free: what was altered
     /// on the way from the source's own path has the job in its name.
-    static func path(of source: SourceReference, _ kind: TreeKind, isBare: Bool = false, job: String) -> [[UInt8]] {
-        place(of: source, below: [], kind, isBare: isBare, job: job)
+    static func path(
+        of source: SourceReference, _ kind: TreeKind, piece: String = "", isBare: Bool = false, job: String
+    ) -> [[UInt8]] {
+        place(of: source, below: [], kind, piece: piece, isBare: isBare, job: job)
     }
 
     /// The path of a source's document in a folder that is a copy of the tree below `base`; elsewhere it has the source's
     /// whole path. As in `path`, what had to be altered has the job in its name.
     static func place(
-        of source: SourceReference, below base: [[UInt8]], _ kind: TreeKind, isBare: Bool = false, job: String
+        of source: SourceReference, below base: [[UInt8]], _ kind: TreeKind, piece: String = "", isBare: Bool = false,
+        job: String
     ) -> [[UInt8]] {
         let parts = components(of: source)
         let isBelow = parts.count > base.count && parts.starts(with: base)
         let rest = isBelow ? Array(parts.dropFirst(base.count)) : parts
         let folders = rest.dropLast().map { folder($0, kind) }
         let name = rest.last ?? []
-        let plain = file(name, kind)
+        let plain = file(name, kind, piece: piece)
         let slashes = source.bytes.count { $0 == UInt8(ascii: "/") }
         let isSame =
-            plain == name + Array(kind.ending.utf8) && folders.elementsEqual(rest.dropLast())
+            plain == name + Array((piece + kind.ending).utf8) && folders.elementsEqual(rest.dropLast())
             && source.bytes.split(separator: UInt8(ascii: "/")).elementsEqual(parts, by: { $0.elementsEqual($1) })
             && slashes <= parts.count
-        return folders + [file(name, kind, isBare: isBare, distinguishedBy: isSame ? nil : job)]
+        return folders + [file(name, kind, piece: piece, isBare: isBare, distinguishedBy: isSame ? nil : job)]
     }
 
     /// What an export puts beside the documents.

@@ -31,7 +31,7 @@ final class TreeWriter: ExportWriter {
 
     /// - Parameter overwrites: whether an earlier export with other contents is replaced.
     init(
-        path: [UInt8], kind: TreeKind, hasParagraphs: Bool, overwrites: Bool, isBare: Bool = false,
+        path: [UInt8], kind: TreeKind, style: DocumentStyle, overwrites: Bool, isBare: Bool = false,
         resuming: ExportState? = nil
     ) throws(ExportError) {
         self.overwrites = overwrites
@@ -65,7 +65,7 @@ final class TreeWriter: ExportWriter {
             close(root)
             throw error
         }
-        document = DocumentFile(kind: kind, folder: root, place: temporary, hasParagraphs: hasParagraphs)
+        document = DocumentFile(kind: kind, folder: root, place: temporary, style: style)
         common = tree?.common
         files = tree?.files ?? TreeFiles()
     }
@@ -125,27 +125,31 @@ final class TreeWriter: ExportWriter {
     private func endSource() throws(ExportError) {
         guard let first = rows.first else { return }
         defer { rows = [] }
-        guard document.isOpen else { return try index.add(rows, file: nil, nil) }
-        let digest = try document.end()
+        let pieces: [DocumentPiece] = document.isOpen ? try document.end() : []
+        guard !pieces.isEmpty else { return try index.add(rows, files: []) }
         let parts = TreeName.components(of: first.document)
         let placed = try open(Array(parts.dropLast()))
-        let name = try freeName(parts.last ?? [], for: first, in: placed.descriptor)
-        try index.add(rows, file: placed.components + [name], digest)
-        let status = DocumentFile.name.withCString { from in
-            CPath.with(name) { renameat(root, from, placed.descriptor, $0) }
+        let named = try pieces.map { piece throws(ExportError) in
+            (piece: piece, name: try freeName(parts.last ?? [], piece, for: first, in: placed.descriptor))
         }
-        guard status == 0 else { throw .system("the document of \(first.source.text) cannot be written") }
-        files.add(digest.byteCount)
-        waiting.add(digest.byteCount)
+        try index.add(rows, files: named.map { ($0.piece, placed.components + [$0.name]) })
+        for (piece, name) in named {
+            let status = piece.file.withCString { from in
+                CPath.with(name) { renameat(root, from, placed.descriptor, $0) }
+            }
+            guard status == 0 else { throw .system("the document of \(first.source.text) cannot be written") }
+            files.add(piece.digest.byteCount)
+            waiting.add(piece.digest.byteCount)
+        }
     }
 
     /// A name that no document has yet. Two sources never share one, whatever they are called.
     private func freeName(
-        _ name: [UInt8], for record: ExportRecord, in folder: CInt
+        _ name: [UInt8], _ piece: DocumentPiece, for record: ExportRecord, in folder: CInt
     ) throws(ExportError) -> [UInt8] {
         let candidates = [
             nil, String(record.job.prefix(16)), record.job,
-        ].map { TreeName.file(name, kind, isBare: isBare, distinguishedBy: $0) }
+        ].map { TreeName.file(name, kind, piece: piece.nameMark, isBare: isBare, distinguishedBy: $0) }
         for candidate in candidates {
             if CPath.with(candidate, { faccessat(folder, $0, F_OK, AT_SYMLINK_NOFOLLOW) }) != 0 {
                 if errno == ENOENT { return candidate }

@@ -9,7 +9,8 @@ import WorkerPool
 private let partialHint: String = "add partial=true to the URL to download what is there"
 
 extension AdminAnswers {
-    func download(_ batch: String, as format: Download.Format, isPartial: Bool) async throws(OperationError) -> Download
+    func download(_ batch: String, as format: Download.Format, isPartial: Bool, isForExcel: Bool)
+        async throws(OperationError) -> Download
     {
         if !isPartial, !format.listsFailures {
             let jobs: JobCounts = try await self.batch(batch).batch.jobs
@@ -25,7 +26,7 @@ extension AdminAnswers {
         }
         let request = DownloadProcess.Request(
             batch: batch, format: format.rawValue, isPartial: isPartial, dataDirectory: machine.directory,
-            configurationFile: configurationFile)
+            configurationFile: configurationFile, isForExcel: isForExcel)
         do throws(OperationError) {
             return try await Self.asking { try await DownloadProcess.start(request, try downloads.take()) }
         } catch {

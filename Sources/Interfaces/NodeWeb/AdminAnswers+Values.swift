@@ -167,6 +167,8 @@ extension JobRow {
             page: line.hasFirstPage ? Int(line.firstPage) : nil, reason: line.hasFailure ? line.failure.code : nil,
             detail: line.hasFailure ? line.failure.detail : nil, confidence: line.hasConfidence ? line.confidence : nil,
             poorPages: line.poorPages.map { Int($0) })
+        unreadInkPages = line.unreadInkPages.map { Int($0) }
+        if line.hasQuality { advice = PoorPages.nextOption(after: line.quality) }
     }
 }
 
@@ -209,6 +211,7 @@ extension PageAnswer {
         pageCount = result.filePageCount ?? last
         if let reading = page.notes.secondReading, reading.isKept { reader = reading.reader }
         hasUnreadInk = page.notes.hasUnreadInk
+        tables = PageTable.all(in: page.text).map { TableLines(firstLine: $0.firstLine, rowCount: $0.rows.count) }
     }
 
     /// The words of a page by the output `tsv`, which is all that `node run` can ask for.

@@ -23,6 +23,8 @@ package final class DownloadProcess: Sendable {
         let configurationFile: String?
         /// Only this file, as a `DocumentFormat`.
         var source: [UInt8]?
+        /// Of tables.
+        var isForExcel: Bool?
     }
 
     /// The first argument of the child; not for people.
@@ -95,7 +97,7 @@ package final class DownloadProcess: Sendable {
             if let source = request.source, let format = DocumentFormat(rawValue: request.format) {
                 try await context.document(
                     of: SourceReference(bytes: source), in: request.batch, as: format,
-                    acceptsPartial: request.isPartial,
+                    acceptsPartial: request.isPartial, isForExcel: request.isForExcel == true,
                     to: try OutputFile(path: nil))
                 return 0
             }
@@ -104,7 +106,8 @@ package final class DownloadProcess: Sendable {
             }
             var plan = ExportPlan(format: format, path: nil)
             plan.isPacked = format.tree != nil
-            plan.isForExcel = format == .csv
+            plan.isForExcel = format == .csv || format == .tables && request.isForExcel == true
+            plan.requiresTables = format == .tables
             _ = try await context.export(
                 ExportRequest(batch: request.batch, plan: plan, acceptsPartial: request.isPartial),
                 stream: try OutputFile(path: nil))

@@ -213,7 +213,9 @@ extension StatusReport {
     /// Behind an empty line, what is to be looked at although it is done.
     private var poorLines: [String] {
         let work = response.work
-        return PoorPages.note(work.poorPages, isComplete: work.poorPagesComplete).map { ["", $0] } ?? []
+        return PoorPages.note(
+            work.poorPages, quality: PoorPages.quality(of: response.batches), isComplete: work.poorPagesComplete
+        ).map { ["", $0] } ?? []
     }
 
     /// Where the web page of several nodes is: at the one that answered, else at another. One alone says it with its machine.

@@ -22,6 +22,7 @@ struct NodeEntry {
         if arguments.count == 3, arguments[1] == DownloadProcess.command {
             exit(await DownloadProcess.serve(arguments[2]))
         }
+        if arguments.count == 2, arguments[1] == ScoreWorker.command { exit(ScoreWorker.serve()) }
         await RootCommand.runNamed()
     }
 

@@ -49,7 +49,7 @@ extension ConfidenceIndex {
             return PageRating(
                 pageCount: result.pages.count - result.unreadPageCount,
                 poorCount: result.poorPages(below: Limits.poorConfidence).count,
-                lowest: result.pages.compactMap(\.confidence).min())
+                lowest: result.pages.compactMap(\.reviewConfidence).min())
         }
     }
 }

@@ -33,7 +33,9 @@ struct DoubtfulPages {
             let words = lines.popFirst().flatMap { try? JSONDecoder().decode([Word].self, from: Data($0)) } ?? []
             let read = words.map { FirstWord(text: $0.text, confidence: $0.confidence) }
             let page = recognition.pages[index]
-            guard !page.isEmpty, !page.notes.isUnread, page.notes.textOrigin == nil, TextChoice.isDoubtful(read) else {
+            guard !page.isEmpty, !page.notes.isUnread, page.notes.textOrigin == nil,
+                page.notes.hasUnreadInk || TextChoice.isDoubtful(read)
+            else {
                 continue
             }
             recognition.pages[index].notes.doubt = PageDoubt(certainWords: TextChoice.certain(read))
@@ -46,7 +48,7 @@ extension JobResult {
     /// letters: whoever reads the page again looks more closely.
     package var isDoubtful: Bool {
         pages.contains { page in
-            page.confidence.map { $0 < TextChoice.doubtfulConfidence } ?? page.notes.hasUnreadInk
+            page.reviewConfidence.map { $0 < TextChoice.doubtfulConfidence } ?? false
         }
     }
 }

@@ -80,8 +80,8 @@ package final class ConfidenceIndex: Sendable {
         var goneBefore: Int64 = -1
     }
 
-    /// Shape of the tables: `PRAGMA user_version`. Another one is made anew.
-    private static let version = 2
+    /// Shape and meaning of the tables: `PRAGMA user_version`. Another one is made anew.
+    private static let version = 3
     /// Bodies that one step has in memory.
     private static let stepByteCount = 8 << 20
     private static let stepCount = 200

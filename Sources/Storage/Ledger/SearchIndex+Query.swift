@@ -175,8 +175,8 @@ extension SearchIndex {
         return Array(hits.prefix(limit))
     }
 
-    /// Each page that matches, from 0, with its words around the match. If only the pages together match, the one with most
-    /// of the words.
+    /// Each page that matches, from 0, with its words around the match, or its matching rows. If only the pages together
+    /// match, the one with most of the words.
     private static func matches(
         _ connection: SQLConnection, _ pages: [String], _ pattern: String
     ) throws(LedgerError) -> [(page: Int, snippet: String)] {
@@ -190,11 +190,17 @@ extension SearchIndex {
             try insert.run()
         }
         let each = try connection.prepare(
-            "SELECT rowid, snippet(hit, 0, char(2), char(3), '…', ?) FROM temp.hit WHERE hit MATCH ? ORDER BY rowid")
+            """
+            SELECT rowid, replace(snippet(hit, 0, char(2), char(3), '…', ?), char(9), ' '),
+                CASE WHEN instr(text, char(9)) THEN highlight(hit, 0, char(2), char(3)) ELSE '' END
+            FROM temp.hit WHERE hit MATCH ? ORDER BY rowid
+            """)
         each.bind(1, Script.isUnspaced(pages) ? snippetCharacterCount : snippetWordCount)
         each.bind(2, pattern)
         var matches: [(page: Int, snippet: String)] = []
-        while try each.step() { matches.append((Int(each.integer(0)), each.text(1))) }
+        while try each.step() {
+            matches.append((Int(each.integer(0)), RowSnippet.rows(of: each.text(2)) ?? each.text(1)))
+        }
         guard matches.isEmpty, pages.count > 1 else { return matches }
         // The words are on several pages: that with most of them is named.
         insert.bind(1, pages.count)
@@ -207,13 +213,15 @@ extension SearchIndex {
         let marked = all.text(0).split(separator: "\u{0C}", omittingEmptySubsequences: false)
         let counts = marked.map { page in page.utf8.count { $0 == 2 } }
         guard let most = counts.max(), most > 0, let page = counts.firstIndex(of: most) else { return [] }
-        return [(page, wordsAroundMark(marked[page]))]
+        return [(page, RowSnippet.rows(of: marked[page]) ?? wordsAroundMark(marked[page]))]
     }
 
     /// A piece of a text around its first marked word.
     private static func wordsAroundMark(_ text: Substring) -> String {
         let isUnspaced = Script.isUnspaced([String(text)])
-        let words = isUnspaced ? text.map { Substring(String($0)) } : text.split(whereSeparator: \.isWhitespace)
+        let words =
+            isUnspaced
+            ? text.map { $0 == "\t" ? " " : Substring(String($0)) } : text.split(whereSeparator: \.isWhitespace)
         let count = isUnspaced ? snippetCharacterCount : snippetWordCount
         let marked = words.firstIndex { $0.unicodeScalars.contains("\u{2}") } ?? 0
         let first = max(0, marked - count / 3)

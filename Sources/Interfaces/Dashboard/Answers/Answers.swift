@@ -9,8 +9,10 @@ package protocol Answers: Sendable {
     func figures() async throws(OperationError) -> NodeFigures
     func batch(_ name: String) async throws(OperationError) -> BatchAnswer
     func files(_ question: FilesQuestion) async throws(OperationError) -> FilesAnswer
-    /// Refuses a download that would not account for every job, unless `isPartial` allows that.
-    func download(_ batch: String, as format: Download.Format, isPartial: Bool) async throws(OperationError) -> Download
+    /// Refuses a download that would not account for every job, unless `isPartial` allows that. `isForExcel` is about
+    /// `tables`: `csv` is always written for Excel.
+    func download(_ batch: String, as format: Download.Format, isPartial: Bool, isForExcel: Bool)
+        async throws(OperationError) -> Download
     /// Jobs of which a page was read with less confidence, the worst first.
     func review(_ question: ReviewQuestion) async throws(OperationError) -> ReviewAnswer
     func page(_ question: PageQuestion) async throws(OperationError) -> PageAnswer

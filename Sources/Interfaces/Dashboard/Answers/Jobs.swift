@@ -62,6 +62,9 @@ package struct JobRow: Encodable, Hashable, Sendable {
     /// Of its worst page, 0...100, where that was asked for.
     @Known package var confidence: Float?
     package var poorPages: [Int]
+    /// Of a job to review: its pages on which much ink gave no words, and the option to try next.
+    package var unreadInkPages: [Int] = []
+    package var advice: String?
 
     package init(
         job: String, source: String, batch: String, page: Int? = nil, reason: String? = nil, detail: String? = nil,

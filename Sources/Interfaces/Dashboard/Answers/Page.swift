@@ -14,6 +14,8 @@ package struct PageAnswer: Encodable, Hashable, Sendable {
     @Known package var previous: PagePlace?
     @Known package var next: PagePlace?
     package var text: String
+    /// The lines of `text` that are rows of tables.
+    package var tables: [TableLines] = []
     /// 0...100; nil where there is no word.
     @Known package var confidence: Float?
     /// Pixels of the upright page, to which the boxes of words belong.
@@ -27,7 +29,7 @@ package struct PageAnswer: Encodable, Hashable, Sendable {
     @Known package var words: [WordBox]?
     /// The second reader whose text `text` is; nil where it is Tesseract's.
     @Known package var reader: String?
-    /// No word was read, and yet the page is not empty.
+    /// Much of the ink on the page gave no words.
     package var hasUnreadInk = false
     /// What of the page is damaged.
     @Known package var damage: String?
@@ -61,6 +63,18 @@ package struct PageAnswer: Encodable, Hashable, Sendable {
     }
 }
 
+/// Where a table is in the text of a page.
+package struct TableLines: Encodable, Hashable, Sendable {
+    /// From 0.
+    package var firstLine: Int
+    package var rowCount: Int
+
+    package init(firstLine: Int, rowCount: Int) {
+        self.firstLine = firstLine
+        self.rowCount = rowCount
+    }
+}
+
 /// Where a page is to be had.
 package struct PagePlace: Encodable, Hashable, Sendable {
     /// 32 hexadecimal digits.
@@ -82,6 +96,10 @@ package struct WordBox: Codable, Hashable, Sendable {
     package var box: [Int]
     package var line: Int
     package var block: Int
+    /// Of a word in a table, each from 1.
+    package var table: Int?
+    package var row: Int?
+    package var column: Int?
 
     package init(text: String, confidence: Float, box: [Int], line: Int, block: Int) {
         self.text = text

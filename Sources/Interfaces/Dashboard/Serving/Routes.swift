@@ -194,7 +194,7 @@ struct Routes: Sendable {
         guard let isPartial = Bool(Self.value("partial", of: request) ?? "false") else {
             throw OperationError("`partial` is true or false", kind: .badUsage)
         }
-        let download = try await answers.download(batch, as: format, isPartial: isPartial)
+        let download = try await answers.download(batch, as: format, isPartial: isPartial, isForExcel: true)
         return Delivery(connection: connection, patience: patience).response(
             of: download, batch: batch, format: format, isPartial: isPartial)
     }

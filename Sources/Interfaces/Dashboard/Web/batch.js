@@ -5,7 +5,7 @@ import { address, bar, code, count, counted, h, name, percent, printable, sectio
 import { ask, change, keepFresh, session } from "./ask.js";
 import { distribution } from "./review.js";
 
-const FORMATS = ["text", "csv", "jsonl", "sqlite", "pdf", "hocr", "alto", "tsv", "words", "dolma", "opensearch"];
+const FORMATS = ["text", "csv", "jsonl", "sqlite", "tables", "pdf", "hocr", "alto", "tsv", "words", "dolma", "opensearch"];
 /** Only for batches that were submitted with them. */
 const OUTPUTS = ["pdf", "hocr", "alto", "tsv", "words"];
 

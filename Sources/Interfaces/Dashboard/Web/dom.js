@@ -30,6 +30,13 @@ export function h(tag, attributes = {}, ...children) {
 }
 
 /**
+ * A table of a page. It scrolls sideways if it is too wide, also by the keyboard.
+ * @param {any[][]} rows the children of each cell
+ */
+export const cells = (rows) => h("div.cells", { tabindex: 0, role: "group", "aria-label": "Table" },
+  h("table", { dir: "auto" }, h("tbody", {}, rows.map((row) => h("tr", {}, row.map((cell) => h("td", {}, cell)))))));
+
+/**
  * A text in which commands stand between backticks, as they have to be typed on the node's machine.
  * @param {string} text
  */

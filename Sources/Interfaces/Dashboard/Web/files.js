@@ -13,7 +13,7 @@ const TYPING_PAUSE = 300;
 const SLOW = 2_000;
 const STATES = ["pending", "done", "failed", "cancelled"];
 /** Formats of one document, with their file extensions. All but the first two need that output of the batch. */
-const EXTENSIONS = { text: "txt", json: "json", pdf: "pdf", hocr: "hocr", alto: "xml", tsv: "tsv" };
+const EXTENSIONS = { text: "txt", json: "json", tables: "csv", pdf: "pdf", hocr: "hocr", alto: "xml", tsv: "tsv" };
 
 /** @param {HTMLElement} main @param {URLSearchParams} questions */
 export async function files(main, questions) {
@@ -102,7 +102,7 @@ function stateOf(jobs) {
  */
 async function download(job, format) {
   const file = `${baseName(job.source)}.${EXTENSIONS[/** @type {keyof EXTENSIONS} */ (format)]}`;
-  await save(address(`/v1/jobs/${job.job}/document`, { format }), file);
+  await save(address(`/v1/jobs/${job.job}/document`, { format, excel: "true" }), file);
   return `Downloaded ${file}.`;
 }
 
@@ -114,7 +114,7 @@ export function downloads(job) {
   const formats = h("div.tools");
   const fill = async () => {
     const { outputs } = await ask("batch", { name: job.batch }).catch(() => ({ outputs: [] }));
-    show(formats, Object.keys(EXTENSIONS).filter((format, index) => index < 2 || outputs.includes(format) || outputs.includes(`${format}-layer`))
+    show(formats, Object.keys(EXTENSIONS).filter((format, index) => index < 3 || outputs.includes(format) || outputs.includes(`${format}-layer`))
       .map((format) => button(format, () => download(job, format))));
   };
   return h("details.again.save", { ontoggle: fill }, h("summary", {}, "Download document…"), formats);

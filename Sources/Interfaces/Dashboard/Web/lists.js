@@ -1,7 +1,7 @@
 // @ts-check
 // Pages that hold a text, and the way through any list of pages.
 
-import { address, code, count, h, name, printable, section, show } from "./dom.js";
+import { address, cells, code, count, h, name, printable, section, show } from "./dom.js";
 import { ask } from "./ask.js";
 
 /** Pages that a search shows when more of them are wanted. */
@@ -26,6 +26,26 @@ export function neighbours(job, page) {
   return { noun, index, total: places.length, before: places[index - 1], behind: index < 0 ? undefined : places[index + 1] };
 }
 
+/**
+ * The words around a match, or the matching rows of a table, which alone have tabs.
+ * @param {{text: string, is_match: boolean}[]} parts
+ */
+function snippet(parts) {
+  const marked = (/** @type {string} */ text, /** @type {boolean} */ isMatch) => (isMatch ? h("mark", {}, text) : text);
+  if (!parts.some((part) => part.text.includes("\t"))) return h("p", { dir: "auto" }, parts.map((part) => marked(part.text, part.is_match)));
+  /** @type {any[][][]} */
+  const rows = [[[]]];
+  for (const part of parts) {
+    for (const piece of part.text.split(/([\t\n])/)) {
+      const row = rows[rows.length - 1];
+      if (piece === "\n") rows.push([[]]);
+      else if (piece === "\t") row.push([]);
+      else if (piece !== "") row[row.length - 1].push(marked(piece, part.is_match));
+    }
+  }
+  return cells(rows);
+}
+
 /** @param {HTMLElement} main @param {URLSearchParams} questions */
 export async function search(main, questions) {
   const q = questions.get("q") ?? "";
@@ -42,7 +62,7 @@ export async function search(main, questions) {
     h("ol.hits", {}, hits.map((/** @type {any} */ hit) => h("li", {},
       h("a", { href: address("/page", { job: hit.job, page: hit.page, word: wordOf(hit) }) }, name(hit.source)),
       hit.pages > 1 && h("span.quiet", {}, ` page ${hit.page} of ${hit.pages}`),
-      h("p", { dir: "auto" }, hit.snippet.map((/** @type {any} */ part) => (part.is_match ? h("mark", {}, part.text) : part.text)))))),
+      snippet(hit.snippet)))),
     isCut && h("p", {}, limit < MOST ? h("a", { href: address("/search", { q, batch, limit: MOST }) }, "Show more")
       : code("More pages match. Narrow the search, or use `node search --limit 10000`.")),
     h("p.quiet", {}, "This searches the text. ", h("a", { href: address("/files", { q, batch }) }, "Search file names instead"))));

@@ -1,7 +1,7 @@
 // @ts-check
 // A page beside its text: pointing at a word in one marks it in the other.
 
-import { address, count, h, name, printable, show } from "./dom.js";
+import { address, cells, count, h, name, printable, show } from "./dom.js";
 import { ask, awaitOther, change, session } from "./ask.js";
 import { button } from "./batch.js";
 import { baseName, downloads } from "./files.js";
@@ -44,7 +44,7 @@ export function present(main, answer, wanted, mayChange) {
   // A phrase is marked by its first word.
   const found = wanted.length === 0 ? -1 : words.findIndex((_, index) =>
     wanted.every((part, step) => words[index + step]?.text.toLowerCase().includes(part)));
-  const text = h("pre", { dir: "auto" }, spans(answer, words, wanted, found));
+  const text = h("div.text", {}, blocks(answer, places(answer, words, wanted, found), words));
   /** @type {Element[]} */
   const marked = [...text.querySelectorAll("[data-word]")];
   const keys = wordKeys((index) => {
@@ -92,7 +92,7 @@ export function present(main, answer, wanted, mayChange) {
     point(found);
     mark.scrollIntoView({ block: "center", inline: "center" });
   }
-  text.querySelector(".here")?.scrollIntoView({ block: "center" });
+  text.querySelector(".here")?.scrollIntoView({ block: "center", inline: "nearest" });
 }
 
 /** @param {any} answer */
@@ -138,7 +138,8 @@ function hitIn(text, wanted) {
 function fit(text) {
   const [least, most] = [12, 17];
   Object.assign(text.style, { fontSize: `${most}px`, whiteSpace: "pre" });
-  const size = Math.floor((10 * most * text.clientWidth) / text.scrollWidth) / 10;
+  const widest = Math.max(text.scrollWidth, ...[...text.children].map((block) => block.scrollWidth));
+  const size = Math.floor((10 * most * text.clientWidth) / widest) / 10;
   Object.assign(text.style, { fontSize: `${Math.max(least, size)}px`, whiteSpace: "" });
 }
 
@@ -196,21 +197,50 @@ function sharedPlaces(text, words) {
 }
 
 /**
- * The text, its words in elements of their own. What was searched for is marked where no such word stands for it.
+ * Where the words stand in the text, in its order. What was searched for is marked where no such word stands for it.
  * @param {any} answer @param {Word[]} words @param {string[]} wanted @param {number} found index of the word; -1: none
+ * @returns {Place[]}
  */
-function spans({ text, reader }, words, wanted, found) {
-  let places = (reader === null ? ownPlaces : sharedPlaces)(text, words);
-  const hit = places.some((place) => place.index === found) ? null : hitIn(text, wanted);
-  if (hit) places = [hit, ...places.filter(({ start, end }) => end <= hit.start || start >= hit.end)];
-  const parts = [];
-  let shown = 0;
-  for (const { start, end, index } of places.sort((one, other) => one.start - other.start)) {
-    parts.push(text.slice(shown, start), index < 0 ? h("mark.here", {}, text.slice(start, end))
-      : h("span", { "data-word": index, title: reader === null && `${Math.round(words[index].confidence)} %` }, text.slice(start, end)));
-    shown = end;
+function places({ text, reader }, words, wanted, found) {
+  let all = (reader === null ? ownPlaces : sharedPlaces)(text, words);
+  const hit = all.some((place) => place.index === found) ? null : hitIn(text, wanted);
+  if (hit) all = [hit, ...all.filter(({ start, end }) => end <= hit.start || start >= hit.end)];
+  return all.sort((one, other) => one.start - other.start);
+}
+
+/**
+ * The text as its tables and the lines between them, with its words in elements of their own.
+ * @param {any} answer @param {Place[]} all @param {Word[]} words
+ */
+function blocks({ text, reader, tables }, all, words) {
+  let [shown, next] = [0, 0];
+  /** The next characters of the text, without the tab or line break behind them. @param {string} piece */
+  const take = (piece) => {
+    const limit = shown + piece.length;
+    const parts = [];
+    for (; next < all.length && all[next].start < limit; next++) {
+      const { start, end, index } = all[next];
+      const word = text.slice(Math.max(start, shown), Math.min(end, limit));
+      parts.push(text.slice(shown, start), index < 0 ? h("mark.here", {}, word)
+        : h("span", { "data-word": index, title: reader === null && `${Math.round(words[index].confidence)} %` }, word));
+      shown = Math.min(end, limit);
+      // A phrase can continue in the next cell.
+      if (end > limit) break;
+    }
+    parts.push(text.slice(shown, limit));
+    shown = limit + 1;
+    return parts;
+  };
+  /** @type {string[]} */
+  const lines = text.split("\n");
+  const prose = (/** @type {string[]} */ some) => some.length > 0 && h("pre", { dir: "auto" }, take(some.join("\n")));
+  const made = [];
+  let line = 0;
+  for (const { first_line: first, row_count: rows } of tables) {
+    made.push(prose(lines.slice(line, first)), cells(lines.slice(first, first + rows).map((row) => row.split("\t").map(take))));
+    line = first + rows;
   }
-  return [...parts, text.slice(shown)];
+  return [...made, prose(lines.slice(line))];
 }
 
 /**
@@ -267,7 +297,7 @@ function notes(answer) {
     answer.is_elsewhere && "The text is in the batch's sink and no longer stored in the cluster.",
     isAwaited(answer) && "Not processed yet.",
     answer.outcome === "cancelled" && "Cancelled.",
-    answer.has_unread_ink && "Much of the ink on this page gave no words.",
+    answer.has_unread_ink && "Much of the ink on this page gave no words. Reprocess it at a higher quality, or try a fallback engine.",
     answer.reader !== null && answer.words !== null && "Only words that Tesseract also found can be highlighted on the image.",
     answer.words === null && answer.outcome === "done" && !answer.is_elsewhere
       && "No word coordinates: submit with --outputs text,words, or run with --format text,tsv, to highlight words on the image.",

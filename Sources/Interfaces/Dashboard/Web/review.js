@@ -40,7 +40,8 @@ async function part(batch, below, offset, found) {
   const answer = await ask("review", { batch, below, offset, limit: PART });
   const rows = answer.jobs.flatMap((/** @type {any} */ job) =>
     (job.poor_pages.length > 0 ? job.poor_pages : [job.page]).map((/** @type {number | null} */ page) =>
-      ({ job: job.job, page, confidence: job.confidence, source: job.source, batch: job.batch })));
+      ({ job: job.job, page, confidence: job.confidence, source: job.source, batch: job.batch, advice: job.advice,
+        isUnread: job.unread_ink_pages.includes(page ?? 1), hasUnread: job.unread_ink_pages.length > 0 })));
   return [answer, rows, rows.filter((/** @type {any} */ row) => !found.has(mark(row)))];
 }
 
@@ -97,9 +98,11 @@ function table(rows) {
   return h("table", {},
     h("thead", {}, h("tr", {}, h("th.number.narrow", { title: "Confidence" }, "Conf."), h("th", {}, "Page"), h("th.optional", {}, "Batch"))),
     h("tbody", {}, rows.map((row) => h("tr", {},
-      h("td.number", {}, row.confidence === null ? "–" : `${Math.round(row.confidence)} %`),
+      h("td.number", {}, row.confidence === null || row.hasUnread ? "–" : `${Math.round(row.confidence)} %`),
       h("td", {}, h("a", { href: address("/page", { job: row.job, page: row.page }) }, name(row.source)),
-        row.page > 1 && h("span.quiet", {}, ` page ${row.page}`)),
+        row.page > 1 && h("span.quiet", {}, ` page ${row.page}`),
+        row.isUnread && h("span.damaged", {}, " · much ink gave no words"),
+        row.advice && h("span.quiet", {}, " · try ", h("code", {}, row.advice))),
       h("td.quiet.optional", {}, name(row.batch))))));
 }
 
@@ -133,14 +136,16 @@ export function again(label, what, send = change) {
   const language = h("input", { name: "language", placeholder: "unchanged", size: 10, autocomplete: "off", spellcheck: "false" });
   const models = h("select", { name: "models" }, h("option", { value: "" }, "unchanged"),
     h("option", { value: "best" }, "better, slower"), h("option", { value: "fast" }, "fast"));
-  const [turned, prepared] = [h("input", { type: "checkbox" }), h("input", { type: "checkbox" })];
+  const quality = h("select", { name: "quality" }, h("option", { value: "" }, "unchanged"),
+    ["better", "best"].map((level) => h("option", { value: level }, level)));
+  const turned = h("input", { type: "checkbox" });
   return h("details.again", {}, h("summary", {}, label), h("div.tools", {},
     h("label", {}, "Language ", language), h("label", {}, "Models ", models), h("label", {}, turned, " Auto-rotate"),
-    h("label", { title: "Enlarges small text and removes shadows and noise" }, prepared, " Enhance image"),
+    h("label", { title: "Higher levels clean up the image and recognise tables" }, "Quality ", quality),
     button("Reprocess", () => {
       const reading = {
         language: language.value.trim(), models: models.value, rotates_pages: turned.checked,
-        quality: prepared.checked ? "better" : "",
+        quality: quality.value,
       };
       if (!Object.values(reading).some(Boolean)) return "Change at least one option.";
       return send({ kind: "redo", ...what, ...reading });

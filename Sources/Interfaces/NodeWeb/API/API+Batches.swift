@@ -114,7 +114,8 @@ extension API {
                     hint: "add partial=true to export what is there")
             }
         }
-        let download: Download = try await answers.download(batch, as: format, isPartial: isPartial)
+        let download: Download = try await answers.download(
+            batch, as: format, isPartial: isPartial, isForExcel: call.flag("excel"))
         return Delivery(connection: call.connection).response(
             of: download, batch: batch, format: format, isPartial: isPartial)
     }

@@ -65,7 +65,8 @@ extension API {
         let source: [UInt8] = Array(file.jobs[0].line.source)
         let request = DownloadProcess.Request(
             batch: file.batch.id.selector, format: format.rawValue, isPartial: call.flag("partial"),
-            dataDirectory: service.facts.dataDirectory, configurationFile: context.configurationFile, source: source)
+            dataDirectory: service.facts.dataDirectory, configurationFile: context.configurationFile, source: source,
+            isForExcel: call.flag("excel"))
         let download: Download = try await DownloadProcess.start(request, try documents.take())
         let name = String(decoding: source.split(separator: UInt8(ascii: "/")).last ?? [], as: UTF8.self)
         return Delivery(connection: call.connection).response(

@@ -33,12 +33,12 @@ extension API {
         options["outputs"] = (format.kind ?? .words).preferredOutput.rawValue
         let (language, profile) = try await service.localRecognition(language: call.text("language"), options: options)
         let records: [ExportRecord] = try await records(of: file, language: language, profile: profile)
-        let acceptsPartial: Bool = call.flag("partial")
+        let (acceptsPartial, isForExcel): (Bool, Bool) = (call.flag("partial"), call.flag("excel"))
         let (bytes, warnings): ([UInt8], [String]) = try await BlockingQueue("document").run { [assemblers] in
             let output = BufferedOutput()
             // For a PDF this only checks that no page is missing.
             let document = try SingleDocument(
-                format == .pdf ? .json : format, acceptsPartial: acceptsPartial, to: output)
+                format == .pdf ? .json : format, acceptsPartial: acceptsPartial, isForExcel: isForExcel, to: output)
             for record in records { try document.add(record) }
             do { try document.finish() } catch let error as OperationError where error.code == "pages-missing" {
                 throw OperationError.refused("unprocessable", error.message, hint: error.hint)

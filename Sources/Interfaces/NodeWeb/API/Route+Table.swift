@@ -21,6 +21,9 @@ extension Route {
         "language", .text(1...Limits.languageByteCount), "Such as deu, deu+eng or auto. In a URL, write + as %2B.")
     private static let format: Schema.Field = .optional(
         "format", .choice(DocumentFormat.allCases.map(\.rawValue)), "The default is text.")
+    private static let excel: Schema.Field = .optional(
+        "excel", .flag,
+        "With the format tables: add a byte order mark, and prefix text that looks like a formula with '.")
     private static let fileName: Schema.Field = .optional(
         "name", .text(1...IncomingFile.nameLength), "The name of a file that is sent as the body.")
     private static let paging: [Schema.Field] = [
@@ -47,7 +50,7 @@ extension Route {
         Route(
             method: .post, path: "/v1/ocr", name: "recognise",
             summary: "Recognise one file ahead of batch work, and return its document.", role: .operating,
-            parameters: [format, language, fileName, partial]
+            parameters: [format, language, fileName, partial, excel]
                 + Profile.options.filter { $0.name != "outputs" && $0.name != "reader" }.map(Schema.Field.init),
             body: .files, reply: .media(documentTypes), handle: { try await $0.recognise($1) }),
         Route(
@@ -95,10 +98,10 @@ extension Route {
             body: .json(webhook), reply: .json(.batch, status: 202), handle: { try await $0.addWebhook($1) }),
         Route(
             method: .get, path: "/v1/batches/{batch}/export", name: "exportBatch",
-            summary: "Stream all results. Formats with one file per source are tar archives.", role: .reading,
+            summary: "Stream all results. Formats with one file per source or table are tar archives.", role: .reading,
             parameters: [
                 batch, .optional("format", .choice(Download.Format.allCases.map(\.rawValue)), "The default is jsonl."),
-                partial,
+                partial, excel,
             ], reply: .media(Download.Format.allCases.map(\.type)), handle: { try await $0.export($1) }),
     ]
 
@@ -118,8 +121,9 @@ extension Route {
             role: .reading, parameters: [job, wait], reply: .json(.job), handle: { try await $0.jobState($1) }),
         Route(
             method: .get, path: "/v1/jobs/{id}/document", name: "getDocument",
-            summary: "Get the document of a file. Formats other than text and json must be among the batch's outputs.",
-            role: .reading, parameters: [job, format, partial], reply: .media(documentTypes),
+            summary:
+                "Get the document of a file. Formats other than text, json and tables must be among the batch's outputs.",
+            role: .reading, parameters: [job, format, partial, excel], reply: .media(documentTypes),
             handle: { try await $0.document($1) }),
         Route(
             method: .post, path: "/v1/jobs/{id}/retry", name: "retryJob",

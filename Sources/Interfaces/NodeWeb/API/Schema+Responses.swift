@@ -87,7 +87,10 @@ extension Schema {
         "Hit",
         .object([
             .required("job", .text()), .required("batch", .text()), .required("source", .text()),
-            .required("page", .nullable(.integer())), .required("snippet", .text(), "Matches are in square brackets."),
+            .required("page", .nullable(.integer())),
+            .required(
+                "snippet", .text(),
+                "Matches are in square brackets. In a table, whole rows with tabs between their cells."),
         ]))
 
     private static let word: Schema = .named(
@@ -96,6 +99,8 @@ extension Schema {
             .required("text", .text()), .required("confidence", .number),
             .required("box", .array(.integer(), 4...4), "x0, y0, x1, y1 in pixels of the upright page."),
             .required("line", .integer()), .required("block", .integer()),
+            .optional("table", .integer(), "Of a word in a table: its table on the page, from 1."),
+            .optional("row", .integer(), "From 1."), .optional("column", .integer(), "From 1."),
         ]))
 
     private static let documentPage: Schema = .named(

@@ -84,6 +84,7 @@ private final class ExportReception: RecordConsumer, @unchecked Sendable {
             guard let run else { throw OperationError("the export did not begin") }
             try stage.requireListed(acceptsPartial: acceptsPartial)
             if let counts { try check(run.tally, against: counts) }
+            if request.plan.requiresTables, run.tally.tableCount == 0 { throw NoTables.error }
             try run.finish()
             try await afterRow?()
             return run.tally

@@ -7,7 +7,7 @@ import Wire
 
 /// What one file is delivered as.
 package enum DocumentFormat: String, CaseIterable, Codable, Sendable {
-    case text, json, hocr, alto, tsv, words, pdf
+    case text, json, hocr, alto, tsv, words, pdf, tables
 
     /// Nil for `json`, which has the words if the result does.
     package var kind: TreeKind? { TreeKind(rawValue: rawValue) }
@@ -22,12 +22,14 @@ package enum DocumentFormat: String, CaseIterable, Codable, Sendable {
         case .tsv: "text/tab-separated-values; charset=utf-8"
         case .words: "application/jsonl"
         case .pdf: "application/pdf"
+        case .tables: "text/csv; charset=utf-8"
         }
     }
 }
 
 /// Puts the jobs of one file together. Writes nothing before `finish`. Its calls block.
 package final class SingleDocument {
+    private let format: DocumentFormat
     private let acceptsPartial: Bool
     private let output: any ByteOutput
     /// Nil for JSON.
@@ -41,10 +43,15 @@ package final class SingleDocument {
     private var problem: String?
 
     /// - Parameter acceptsPartial: whether pages may be missing.
-    package init(_ format: DocumentFormat, acceptsPartial: Bool, to output: any ByteOutput) throws {
+    package init(_ format: DocumentFormat, acceptsPartial: Bool, isForExcel: Bool = false, to output: any ByteOutput)
+        throws
+    {
+        self.format = format
         self.acceptsPartial = acceptsPartial
         self.output = output
-        stream = try format.kind.map { try DocumentStream($0, to: output) }
+        stream = try format.kind.map {
+            try DocumentStream($0, style: DocumentStyle(isForExcel: isForExcel), to: output)
+        }
     }
 
     /// Takes the next job, in page order.
@@ -84,7 +91,8 @@ package final class SingleDocument {
         }
     }
 
-    /// Writes the document. Throws an error with the code "pages-missing" if it is not whole and should be.
+    /// Writes the document. Throws an error with the code "pages-missing" if it is not whole and should be,
+    /// and with "no-tables" if it would be empty.
     package func finish() throws {
         guard let source else { throw OperationError.notFound("the batch has no such file") }
         let isComplete: Bool = problem == nil && readCount == pageCount
@@ -95,7 +103,11 @@ package final class SingleDocument {
                     + (problem.map { ": \($0)" } ?? ""),
                 hint: pageCount == nil ? "" : "add partial=true to get those pages")
         }
-        if let stream { return try stream.finish() }
+        if let stream {
+            try stream.finish()
+            if format == .tables, stream.count == 0 { throw NoTables.error }
+            return
+        }
         var head: [UInt8] = []
         JSONValue.object([
             ("source", .text(source.text)), ("complete", .bool(isComplete)), ("page_count", JSONValue(pageCount)),
@@ -110,10 +122,12 @@ extension OperationContext {
     /// Writes the document of one file of a batch, from the nodes or from the batch's sink.
     package func document(
         of source: SourceReference, in batch: String, as format: DocumentFormat, acceptsPartial: Bool,
-        to output: any ByteOutput
+        isForExcel: Bool = false, to output: any ByteOutput
     ) async throws {
         let selection = FileSelection(
-            source, format, try SingleDocument(format, acceptsPartial: acceptsPartial, to: output), context: self)
+            source, format,
+            try SingleDocument(format, acceptsPartial: acceptsPartial, isForExcel: isForExcel, to: output),
+            context: self)
         var request = Ocr_V1_ExportRequest()
         // Other files of the batch may be in any state.
         (request.batch, request.partial) = (batch, true)

@@ -13,6 +13,13 @@ struct PlanMeasurement: Hashable, Sendable {
     var isFirst = false
     /// What a second reader had of its pages.
     var secondReadings = PlanReadings()
+    /// Of its worker, for the pages that were recognised.
+    var cpuSeconds: Double = 0
+    var pageCount: Int = 0
+    /// Of the whole file, if only its first pages were recognised.
+    var filePageCount: Int?
+    /// Of each page; kept only to compare with transcriptions.
+    var texts: [String] = []
 }
 
 /// Pages that a second reader had: of one image, or of all.
@@ -75,6 +82,8 @@ package struct PlanForecast: Hashable, Sendable {
 
     /// Of one slot for one image; nil where no image of the sample was recognised.
     package let secondsPerImage: PlanEstimate?
+    /// Of Tesseract's workers, without a fallback engine's own time.
+    package let cpuSecondsPerPage: Double?
     package let hours: PlanEstimate?
     package let dollars: PlanEstimate?
     /// Mean over the images that have words, and the part of those below `lowConfidence`, 0...1.
@@ -82,7 +91,7 @@ package struct PlanForecast: Hashable, Sendable {
     package let lowConfidenceShare: Double?
     package let failedShare: Double
     /// What a second reader would have of all images.
-    let secondReadings: PlanReadings
+    package let secondReadings: PlanReadings
     /// Failures of the sample by their names, the most frequent first.
     package let failures: [FailureCount]
     let sampleCount: Int
@@ -105,8 +114,11 @@ package struct PlanForecast: Hashable, Sendable {
         secondReadings =
             measurements.map(\.secondReadings).reduce(PlanReadings(), +)
             * (Double(imageCount) / Double(max(1, measurements.count)))
-        let warm = measurements.filter { !$0.isFirst }.compactMap(\.seconds)
-        let times = warm.isEmpty ? measurements.compactMap(\.seconds) : warm
+        let done = measurements.filter { $0.seconds != nil }
+        let timed = done.allSatisfy(\.isFirst) ? done : done.filter { !$0.isFirst }
+        let times = timed.compactMap(\.seconds)
+        let pageCount: Int = timed.reduce(0) { $0 + $1.pageCount }
+        cpuSecondsPerPage = pageCount > 0 ? timed.reduce(0) { $0 + $1.cpuSeconds } / Double(pageCount) : nil
         let failed = measurements.compactMap(\.failure)
         failedShare = measurements.isEmpty ? 0 : Double(failed.count) / Double(measurements.count)
         failures = Dictionary(grouping: failed, by: \.code.name).map {

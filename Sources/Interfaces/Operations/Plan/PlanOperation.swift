@@ -6,6 +6,7 @@ import NodeEngine
 import NodeServices
 import NodeSupport
 import OCR
+import ObjectStorage
 import Readers
 import Submission
 import SystemSupport
@@ -21,6 +22,8 @@ package struct PlanRequest: Sendable {
     package var machines: Int = 1
     /// Dollars per machine; nil for the configured cost.
     package var costPerHour: Double?
+    /// A folder of transcriptions. The sample is then taken from the images that have one.
+    package var truth: String?
 
     package init(_ list: SourceList, _ recognition: RecognitionRequest) {
         self.list = list
@@ -57,24 +60,28 @@ private struct PlanOperation {
         ]
     }
 
-    /// The second reader that was asked for. Throws `OperationError` where this machine has none of that name.
-    private func definition(_ settings: NodeConfiguration, slots: Int) throws -> ReaderDefinition? {
-        guard let reader = request.recognition.options["reader"], !reader.isEmpty else { return nil }
+    /// The fallback engines to try: the one that was asked for, else with transcriptions all. Throws `OperationError` where
+    /// this machine has none of that name.
+    private func readers(_ settings: NodeConfiguration, slots: Int) throws -> [ReaderDefinition] {
+        let reader: String? = request.recognition.options["reader"]
+        guard reader.map({ !$0.isEmpty }) ?? (request.truth != nil) else { return [] }
         let definitions = ReaderSettings.definitions(
             settings, dataDirectory: try context.absoluteDataDirectory(), slots: slots,
             share: MachineShare.current())
+        guard let reader else { return definitions }
         guard let found = definitions.first(where: { $0.name == reader }) else {
             throw OperationError(
                 "this machine has no reader '\(reader)'", hint: "`node readers` lists the available readers",
                 kind: .refused)
         }
-        return found
+        return [found]
     }
 
     /// Blocks.
     func plan(_ feed: SourceFeed, _ settings: NodeConfiguration) throws -> PlanReport {
         let sets = try modelSets(settings)
         var found = PlanSample<PlanImage>(limit: request.sampleCount)
+        var folder: TruthFolder? = try request.truth.map(TruthFolder.init)
         var byteCount: Int64 = 0
         var skipped = 0
         var leftOut = SkippedSources()
@@ -100,11 +107,12 @@ private struct PlanOperation {
             case .note: break
             case .entry(let entry):
                 byteCount += entry.fingerprint?.byteCount ?? 0
-                found.add(
-                    PlanImage(
-                        source: entry.source.withoutSecrets, fingerprint: entry.fingerprint,
-                        language: read(entry.language ?? request.recognition.language ?? settings.ocr.language),
-                        signedURL: entry.source.withoutSecrets == entry.source ? nil : SignedURL(entry.source)))
+                let image = PlanImage(
+                    source: entry.source.withoutSecrets, fingerprint: entry.fingerprint,
+                    language: read(entry.language ?? request.recognition.language ?? settings.ocr.language),
+                    signedURL: entry.source.withoutSecrets == entry.source ? nil : SignedURL(entry.source))
+                found.add(image)
+                folder?.offer(image)
                 if ContinuousClock.now - shown > OperationContext.progressInterval {
                     shown = .now
                     context.report(.listing(found: found.count))
@@ -114,7 +122,8 @@ private struct PlanOperation {
         }
         for line in leftOut.summary { context.report(.detail(line)) }
         guard found.count > 0 else { throw OperationError("no images were found") }
-        let images = found.elements
+        let pairs = try folder?.pairs(limit: request.sampleCount) { context.report(.warning($0)) }
+        let images: [PlanImage] = pairs?.map(\.image) ?? found.elements
         let machines: Int = request.machines
         let slots = request.workers ?? settings.workerCount(cores: MachineShare.current().workerCount)
         let price = request.costPerHour ?? (settings.costPerHour > 0 ? settings.costPerHour : nil)
@@ -124,36 +133,91 @@ private struct PlanOperation {
         var report = PlanReport(
             imageCount: found.count, byteCount: byteCount, skippedCount: skipped, sampleCount: images.count,
             slots: slots, machines: machines, costPerHour: price, forecasts: [])
-        let stores = try StoreAccess.stores(settings, environment: context.environment)
-        let definition = try definition(settings, slots: slots)
-        report.reader = definition.map { ($0.name, $0.parallelCount) }
-        for models in sets {
-            var models = models
-            var forecast: PlanForecast?
-            if let directory = models.directory {
-                var missing = Set(images.map(\.language)).sorted().flatMap {
-                    ModelDirectory.missing(specification: $0, in: directory)
-                }
-                if profile.needsDetector, !ModelDirectory.hasOrientationModel(in: directory) { missing.append("osd") }
-                if missing.isEmpty {
-                    // It reads the sample once: the pages that are doubtful with the ordinary models.
-                    let secondReader = report.forecasts.isEmpty ? definition : nil
-                    profile.reader = secondReader?.name
-                    let run = PlanRun(images, profile: profile) { [name = models.name] ended in
-                        context.report(.sampling(models: name, ended: ended, total: images.count))
-                    }
-                    forecast = PlanForecast(
-                        run.run(
-                            NodeSettings.workers(settings, slotCount: slots, tessdata: directory), stores: stores,
-                            prefetchBytes: settings.worker.prefetchByteCount, reader: secondReader,
-                            conditions: ReaderSettings.conditions(context.environment)),
-                        imageCount: found.count, slots: slots, machines: machines, costPerHour: price)
-                } else {
-                    models.complaint = "no model for \(Set(missing).sorted().joined(separator: ", ")) in \(directory)"
-                }
+        report.unmatched = folder.map { ($0.loneImages, $0.loneTranscriptions) }
+        let readers: [ReaderDefinition] = try readers(settings, slots: slots)
+        let asked: ReaderDefinition? = request.recognition.options["reader"] == nil ? nil : readers.first
+        report.reader = asked.map { ($0.name, $0.parallelCount) }
+        var trials = PlanTrials(
+            images: images, truths: pairs?.map(\.truth), report: report, settings: settings, context: context,
+            stores: try StoreAccess.stores(settings, environment: context.environment))
+        for var models in sets {
+            // The reader reads the sample once: the pages that are doubtful with the ordinary models.
+            let reader: ReaderDefinition? = report.forecasts.isEmpty ? asked : nil
+            let level: PlanLevel? = models.directory.map {
+                trials.level(profile, in: $0, reader: reader, label: models.name)
             }
-            report.forecasts.append((models, forecast))
+            models.complaint = models.complaint ?? level?.complaint
+            report.forecasts.append((models, level?.forecast))
+        }
+        guard let ordinary = sets.first?.directory else { return report }
+        for quality in Profile.Quality.allCases {
+            var profile: Profile = profile
+            profile.quality = quality
+            report.levels.append(trials.level(profile, in: ordinary, reader: nil, label: quality.rawValue))
+        }
+        for reader in readers where pairs != nil {
+            report.levels.append(trials.level(profile, in: ordinary, reader: reader, label: reader.name))
         }
         return report
+    }
+}
+
+/// Recognises one sample in several ways, in each of them once.
+private struct PlanTrials {
+    struct Way: Hashable {
+        let profile: Profile
+        let directory: String
+    }
+
+    let images: [PlanImage]
+    /// Of each image.
+    let truths: [Transcription]?
+    /// For the sizes of the batch and the fleet.
+    let report: PlanReport
+    let settings: NodeConfiguration
+    let context: OperationContext
+    let stores: RemoteStores
+    var known: [Way: PlanLevel] = [:]
+
+    /// Blocks.
+    ///
+    /// - Parameters:
+    ///   - directory: of Tesseract's models.
+    ///   - label: what the progress bar says.
+    mutating func level(_ profile: Profile, in directory: String, reader: ReaderDefinition?, label: String) -> PlanLevel
+    {
+        var profile: Profile = profile
+        profile.reader = reader?.name
+        let way = Way(profile: profile, directory: directory)
+        let level: PlanLevel = known[way] ?? measure(profile, in: directory, reader: reader, label: label)
+        known[way] = level
+        return level
+    }
+
+    private func measure(_ profile: Profile, in directory: String, reader: ReaderDefinition?, label: String)
+        -> PlanLevel
+    {
+        var level = PlanLevel(quality: profile.quality.rawValue, reader: reader?.name)
+        var missing = Set(
+            Set(images.map(\.language)).flatMap { ModelDirectory.missing(specification: $0, in: directory) })
+        if profile.needsDetector, !ModelDirectory.hasOrientationModel(in: directory) { missing.insert("osd") }
+        guard missing.isEmpty else {
+            level.complaint = "no model for \(missing.sorted().joined(separator: ", ")) in \(directory)"
+            return level
+        }
+        let run = PlanRun(images, profile: profile, keepsTexts: truths != nil) { [context, images] ended in
+            context.report(.sampling(models: label, ended: ended, total: images.count))
+        }
+        let measurements: [PlanMeasurement] = run.run(
+            NodeSettings.workers(settings, slotCount: report.slots, tessdata: directory), stores: stores,
+            prefetchBytes: settings.worker.prefetchByteCount, reader: reader,
+            conditions: ReaderSettings.conditions(context.environment))
+        level.complaint = PlanLevel.complaint(about: measurements, profile)
+        guard level.complaint == nil else { return level }
+        level.forecast = PlanForecast(
+            measurements, imageCount: report.imageCount, slots: report.slots, machines: report.machines,
+            costPerHour: report.costPerHour)
+        level.accuracy = truths.map { PlanAccuracy(images, $0, measurements) }
+        return level
     }
 }

@@ -23,9 +23,16 @@ package struct PlanReport: Sendable {
     /// The second reader that was asked for, and pages that it reads at the same time.
     package var reader: (name: String, parallelCount: Int)?
     package var forecasts: [(models: Models, forecast: PlanForecast?)]
+    /// Each quality level with the ordinary models; with transcriptions, then each fallback engine.
+    package var levels: [PlanLevel] = []
+    /// Nil without transcriptions.
+    package var unmatched: (images: UnmatchedFiles, transcriptions: UnmatchedFiles)?
 
-    /// Whether there is a prediction at all.
-    package var hasForecast: Bool { forecasts.contains { $0.forecast?.hours != nil } }
+    /// Whether there is a prediction at all, and with transcriptions a score.
+    package var hasForecast: Bool {
+        forecasts.contains { $0.forecast?.hours != nil }
+            && (unmatched == nil || levels.contains { $0.accuracy?.pages.isEmpty == false })
+    }
 
     // MARK: JSON
 
@@ -37,7 +44,16 @@ package struct PlanReport: Sendable {
                 ("sample", JSONValue(sampleCount)), ("machines", JSONValue(machines)), ("workers", JSONValue(slots)),
                 ("cost_per_hour", costPerHour.map { .double($0) } ?? .null),
                 ("profiles", .array(forecasts.map { Self.json($0.models, $0.forecast) })),
-            ] + readerMembers)
+                ("levels", .array(levels.map(Self.json))),
+            ] + readerMembers + truthMembers)
+    }
+
+    private var truthMembers: [(String, JSONValue)] {
+        guard let unmatched else { return [] }
+        return [("unmatched_images", unmatched.images), ("unmatched_transcriptions", unmatched.transcriptions)].flatMap
+        {
+            [($0, .array($1.names.map(JSONValue.text))), ("\($0)_total", JSONValue($1.count))]
+        }
     }
 
     /// Of the first set of models.
@@ -56,6 +72,25 @@ package struct PlanReport: Sendable {
     }
 
     private static func json(_ models: Models, _ forecast: PlanForecast?) -> JSONValue {
+        .object(
+            [("profile", .text(models.name)), ("models", JSONValue(models.directory))]
+                + members(forecast, reason: models.complaint))
+    }
+
+    private static func json(_ level: PlanLevel) -> JSONValue {
+        var members: [(String, JSONValue)] = [("quality", .text(level.quality)), ("reader", JSONValue(level.reader))]
+        members += Self.members(level.forecast, reason: level.complaint)
+        if level.reader != nil, let all = level.forecast?.secondReadings {
+            members += [
+                ("reader_pages", JSONValue(Int(all.pages.rounded()))),
+                ("reader_seconds_per_page", all.pages > 0 ? .double(all.seconds / all.pages) : .null),
+                ("reader_dollars", .double(all.dollars)),
+            ]
+        }
+        return .object(members + (level.accuracy?.members ?? []))
+    }
+
+    private static func members(_ forecast: PlanForecast?, reason: String?) -> [(String, JSONValue)] {
         func number(_ value: Double?) -> JSONValue {
             value.flatMap { $0.isFinite ? .double($0) : nil } ?? .null
         }
@@ -65,19 +100,13 @@ package struct PlanReport: Sendable {
                 ("\(name)_high", number(estimate?.high)),
             ]
         }
-        return .object(
-            [("profile", .text(models.name)), ("models", JSONValue(models.directory))]
-                + estimate("seconds_per_image", forecast?.secondsPerImage) + estimate("hours", forecast?.hours)
-                + estimate("dollars", forecast?.dollars) + [
-                    ("confidence", number(forecast?.confidence)),
-                    ("low_confidence_share", number(forecast?.lowConfidenceShare)),
-                    ("failed_share", number(forecast?.failedShare)),
-                    (
-                        "failures",
-                        .object((forecast?.failures ?? []).map { ($0.name, JSONValue($0.count)) })
-                    ),
-                    ("reason", JSONValue(models.complaint)),
-                ])
+        let failures: JSONValue = .object((forecast?.failures ?? []).map { ($0.name, JSONValue($0.count)) })
+        return estimate("seconds_per_image", forecast?.secondsPerImage) + estimate("hours", forecast?.hours)
+            + estimate("dollars", forecast?.dollars) + [
+                ("cpu_seconds_per_page", number(forecast?.cpuSecondsPerPage)),
+                ("confidence", number(forecast?.confidence)),
+                ("low_confidence_share", number(forecast?.lowConfidenceShare)),
+                ("failed_share", number(forecast?.failedShare)), ("failures", failures), ("reason", JSONValue(reason)),
+            ]
     }
-
 }

@@ -26,18 +26,22 @@ final class PlanRun: Sendable {
         var measurements: [PlanMeasurement?]
         /// Languages that each slot has had.
         var loaded: [SlotIndex: Set<String>] = [:]
+        /// The CPU time of each slot at the end of its last image.
+        var cpuSeconds: [SlotIndex: Double] = [:]
     }
 
     private let images: [PlanImage]
     private let profile: Profile
+    private let keepsTexts: Bool
     private let state: Mutex<State>
     private let finished = DispatchSemaphore(value: 0)
     private let progress: @Sendable (Int) -> Void
 
     /// - Parameter progress: told how many have ended; on the slots' threads.
-    init(_ images: [PlanImage], profile: Profile, progress: @escaping @Sendable (Int) -> Void) {
+    init(_ images: [PlanImage], profile: Profile, keepsTexts: Bool, progress: @escaping @Sendable (Int) -> Void) {
         self.images = images
         self.profile = profile
+        self.keepsTexts = keepsTexts
         self.progress = progress
         state = Mutex(State(measurements: Array(repeating: nil, count: images.count)))
     }
@@ -78,7 +82,7 @@ final class PlanRun: Sendable {
         if isFinished { finished.signal() }
         guard let taken else { return }
         workers.recognise(assignment(taken)) { [self] slot, outcome in
-            note(outcome, of: taken, on: slot)
+            note(outcome, of: taken, on: slot, cpuSeconds: slot.flatMap(workers.cpuSeconds))
             give(workers)
         }
     }
@@ -94,11 +98,11 @@ final class PlanRun: Sendable {
             profile: profile)
     }
 
-    private func note(_ outcome: WorkOutcome, of index: Int, on slot: SlotIndex?) {
+    private func note(_ outcome: WorkOutcome, of index: Int, on slot: SlotIndex?, cpuSeconds: Double?) {
         let isFirst = state.withLock { state in
             slot.map { state.loaded[$0, default: []].insert(images[index].language).inserted } ?? true
         }
-        let measurement: PlanMeasurement
+        var measurement: PlanMeasurement
         switch outcome {
         case .recognised(let stored): measurement = Self.measurement(stored, pageCount: nil, isFirst: isFirst)
         case .recognisedInPart(let stored, let pageCount):
@@ -106,7 +110,12 @@ final class PlanRun: Sendable {
         case .failed(let failure): measurement = PlanMeasurement(failure: failure, isFirst: isFirst)
         case .returned: measurement = PlanMeasurement(failure: Failure(.interrupted, "given back"), isFirst: isFirst)
         }
+        if !keepsTexts { measurement.texts = [] }
         let ended = state.withLock { state in
+            if let slot, let cpuSeconds {
+                measurement.cpuSeconds = max(
+                    0, cpuSeconds - (state.cpuSeconds.updateValue(cpuSeconds, forKey: slot) ?? 0))
+            }
             state.measurements[index] = measurement
             state.running -= 1
             return state.next - state.running
@@ -122,6 +131,7 @@ final class PlanRun: Sendable {
         let part = pageCount.map { Double($0) / Double(max(1, result.pages.count)) } ?? 1
         return PlanMeasurement(
             seconds: Double(result.milliseconds) / 1_000 * part, confidence: result.confidence.map(Double.init),
-            isFirst: isFirst, secondReadings: PlanReadings(result.pages, part: part))
+            isFirst: isFirst, secondReadings: PlanReadings(result.pages, part: part), pageCount: result.pages.count,
+            filePageCount: result.filePageCount, texts: result.pages.map(\.text))
     }
 }

@@ -247,11 +247,12 @@ private final class RunOperation: Sendable {
                         "give it the credentials to list the bucket, or remove the batch: node batch rm \(tally.batch)")
             }
             let obstacle = try await follow(tally.batch, writer, admin)
-            let summary = try await writer.pass(admin, batch: tally.batch, isLast: obstacle == nil)
+            var summary = try await writer.pass(admin, batch: tally.batch, isLast: obstacle == nil)
+            if summary.poorPages > 0 { summary.quality = await admin.qualityOfPoorPages(in: tally.batch) }
             if obstacle == nil { try writer.findStale(prunes: request.prunes, prefixes: input.prefixes) }
             return RunResult(
                 submission: tally, summary: summary, node: worker.node, written: writer.written, folder: writer.report,
-                obstacle: obstacle.map { failure($0, pending: summary.pending) })
+                lacksTables: writer.lacksTables, obstacle: obstacle.map { failure($0, pending: summary.pending) })
         }
     }
 
@@ -314,7 +315,7 @@ private final class RunOperation: Sendable {
         guard tally.accepted > 0, !selection.isEmpty else { throw OperationError("no scans were found") }
         // Texts follow each other in a stream; of the others two in one stream are none.
         let count: UInt64 = input.prefixes.isEmpty ? UInt64(selection.count) : tally.accepted
-        if request.folder == nil, let kind = request.kinds.first, kind != .text, count > 1,
+        if request.folder == nil, let kind = request.kinds.first, kind != .text, kind != .tables, count > 1,
             request.documents.join == nil
         {
             throw OperationError(
@@ -341,7 +342,8 @@ private final class RunOperation: Sendable {
         -> Ocr_V1_SubmitHeader
     {
         var recognition: RecognitionRequest = request.recognition
-        let outputs: [String] = kinds.map(\.rawValue)
+        // Tables are made of the text.
+        let outputs: [String] = kinds.enumerated().filter { kinds.firstIndex(of: $1) == $0 }.map(\.element.rawValue)
         if outputs != ["text"] { recognition.options["outputs"] = outputs.joined(separator: ",") }
         var header = recognition.header(request.list.rules)
         header.exactOptions = true

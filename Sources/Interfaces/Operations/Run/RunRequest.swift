@@ -35,6 +35,8 @@ package struct RunRequest: Sendable {
     /// Whether local files are compared by content as well as by size and modification time.
     package var comparesChecksums: Bool = false
     package var documents = DocumentOptions()
+    /// Whether tables are written for Excel.
+    package var isForExcel: Bool = false
 
     package init(_ list: SourceList, _ recognition: RecognitionRequest, kinds: [TreeKind], to destination: Destination)
         throws
@@ -67,6 +69,8 @@ package struct RunResult: Sendable {
     package let written: UInt64
     /// Nil unless the destination is a folder.
     package let folder: FolderReport?
+    /// Whether tables were asked for, and no page has one.
+    package let lacksTables: Bool
     /// Why work remains.
     package let obstacle: OperationError?
 

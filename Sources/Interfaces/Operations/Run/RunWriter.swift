@@ -32,6 +32,9 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     private let isFiltered: Bool
     /// Sources of the selection that had a row in this pass.
     private var namedCount: Int = 0
+    private let countsTables: Bool
+    /// Of this pass.
+    private var tableCount: Int = 0
     /// Time between two passes is so many times what one takes: reading results again must not slow down the work.
     private static let restFactor = 20
     private static let shortestRest = Duration.seconds(2)
@@ -48,16 +51,18 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
         stage.acceptsUnfinished = false
         isFiltered = !request.list.filter.isEmpty
         file = try request.file.map { try OutputFile(path: $0) }
+        countsTables = request.kinds.contains(.tables)
+        let style = DocumentStyle(isForExcel: request.isForExcel)
         if let folder = request.folder {
             // The document of a folder stands beside the others' folders, and that of the whole input needs a name too.
             let parent: [UInt8] = Array(base[..<(base.lastIndex(of: UInt8(ascii: "/")) ?? 0)])
             let documents = try DocumentFolder(
                 folder, kinds: request.kinds, base: request.documents.join == nil ? base : parent,
-                overwrites: request.overwrites, stripsExtension: request.documents.stripsExtension)
+                overwrites: request.overwrites, stripsExtension: request.documents.stripsExtension, style: style)
             stage.hasPDF = documents.hasPDF
             target = .folder(documents)
         } else {
-            target = .stream(try DocumentStream(request.kinds.first ?? .text, to: file ?? stream))
+            target = .stream(try DocumentStream(request.kinds.first ?? .text, style: style, to: file ?? stream))
         }
     }
 
@@ -71,6 +76,9 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
         case .stream(let stream): stream.count
         }
     }
+
+    /// Whether tables were asked for, and the last pass found results but no table.
+    var lacksTables: Bool { countsTables && tableCount == 0 && summary.done > 0 }
 
     var report: FolderReport? {
         if case .folder(let folder) = target { folder.report } else { nil }
@@ -92,7 +100,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     /// - Parameter isLast: whether every job must be there; before, what no node answers for comes with a later pass.
     func pass(_ admin: AdminClient, batch: String, isLast: Bool) async throws -> RunSummary {
         summary = RunSummary()
-        (sinkProblem, previous, namedCount) = (nil, nil, 0)
+        (sinkProblem, previous, namedCount, tableCount) = (nil, nil, 0, 0)
         if case .folder(let folder) = target { folder.beginPass() }
         var request = Ocr_V1_ExportRequest()
         request.batch = batch
@@ -145,6 +153,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
 
     private func write(_ record: ExportRecord) throws {
         summary.add(record, isUnchanged: history.isUnchanged(job: record.job))
+        if countsTables { tableCount += record.result?.tableCount ?? 0 }
         switch target {
         case .folder(let folder): try folder.write(record)
         case .stream(let stream): try stream.write(record)

@@ -14,7 +14,8 @@ package struct ExportCommand: AsyncParsableCommand {
         discussion: """
             Each job is exported once, in source order. Single-file formats: jsonl and csv (one job per line), \
             opensearch (a _bulk request body, one document per page), dolma (one document per source) and sqlite (with \
-            a full-text index). Folder formats, with one file per source: text, hocr, alto, tsv, words and pdf.
+            a full-text index). Folder formats, with one file per source: text, hocr, alto, tsv, words and pdf. The \
+            format tables is a folder with one CSV file per table.
 
             Every export comes with a manifest (counts, digests and versions) and a list of failures that you can pass \
             to submit --manifest: FILE.manifest.json and FILE.failures.jsonl next to a file, or manifest.json and \
@@ -46,7 +47,7 @@ package struct ExportCommand: AsyncParsableCommand {
     @Option(
         help: ArgumentHelp(
             "Output format: jsonl, csv, opensearch, dolma or sqlite; or a folder of text, hocr, alto, tsv, "
-                + "words or pdf.",
+                + "words, pdf or tables.",
             valueName: "format"))
     package var format: String = "jsonl"
 
@@ -128,7 +129,9 @@ package struct ExportCommand: AsyncParsableCommand {
             throw ValidationError("--strip-extension requires a folder format.")
         }
         if !originals.isEmpty, format != .pdf { throw ValidationError("--originals requires --format pdf.") }
-        if excel, format != .csv { throw ValidationError("--excel requires --format csv.") }
+        if excel, format != .csv, format != .tables {
+            throw ValidationError("--excel requires --format csv or tables.")
+        }
         if paragraphs, format != .text { throw ValidationError("--paragraphs requires --format text.") }
         if index != nil, format != .opensearch { throw ValidationError("--index requires --format opensearch.") }
         if let index, index != ExportFormat.indexName(index) {
@@ -147,21 +150,26 @@ package struct ExportCommand: AsyncParsableCommand {
                 request.object = SourceReference(bytes: RawArguments.process.bytes(of: output))
             }
             let tally = try await client.context().export(request, stream: try OutputFile(path: nil))
-            report(tally, batch: from == nil ? batch : nil)
+            await report(tally, batch: from == nil ? batch : nil)
             return tally.lackingCount > 0 && !partial && !allowFailed ? OperationError.Kind.incomplete.exitStatus : 0
         }
     }
 
     /// - Parameter batch: the one in the cluster; nil for results of a sink alone.
-    private func report(_ tally: ExportTally, batch: String?) {
+    private func report(_ tally: ExportTally, batch: String?) async {
         if Terminal.isInteractive(STDERR_FILENO) { Output.draw("") }
         Output.message(tally.summary)
         if let counts = tally.damageCounts {
             Output.message(counts + (batch.map { ": \(DamagedJobs.command(batch: $0))" } ?? ""))
         }
-        if let note = PoorPages.note(UInt64(tally.poorPageCount), batch: batch, isListed: batch != nil) {
-            Output.message(note)
+        if tally.poorPageCount > 0 {
+            let quality: String? =
+                batch == nil ? nil : try? await client.withNode { await $0.qualityOfPoorPages(in: batch) }
+            let note = PoorPages.note(
+                UInt64(tally.poorPageCount), quality: quality, batch: batch, isListed: batch != nil)
+            if let note { Output.message(note) }
         }
+        if format == ExportFormat.tables.rawValue, tally.tableCount == 0 { Output.message(NoTables.text) }
     }
 
     /// What the options ask for. Throws bad usage for what does not go together.

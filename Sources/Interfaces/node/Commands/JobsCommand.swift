@@ -22,7 +22,8 @@ package struct JobsCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Only done jobs with a page below this confidence (0 to 100).", valueName: "confidence"))
+            "Only done jobs with a page below this confidence (0 to 100). A page on which much ink gave no words counts as 0.",
+            valueName: "confidence"))
     package var below: Float?
 
     @Flag(help: "Only done jobs with a damaged or unread page.")
@@ -89,16 +90,7 @@ enum JobText {
             ("epoch", .unsigned(UInt64(line.epoch))), ("reason", reason(line.hasFailure, line.failure)),
             ("damage", .known(line.hasDamage, line.damage)),
         ]
-        return members + confidence(line)
-    }
-
-    /// Nothing where it was not asked for.
-    private static func confidence(_ line: Ocr_V1_JobLine) -> [(String, JSONValue)] {
-        guard line.hasConfidence else { return [] }
-        return [
-            ("confidence", .float(line.confidence)),
-            ("poor_pages", .array(line.poorPages.map { .unsigned(UInt64($0)) })),
-        ]
+        return members + (line.hasConfidence ? PageReview(line).members : [])
     }
 
     static func reason(_ isThere: Bool, _ failure: Ocr_V1_FailureMessage) -> JSONValue {

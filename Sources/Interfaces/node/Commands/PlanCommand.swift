@@ -11,12 +11,15 @@ import Submission
 /// `node plan`.
 package struct PlanCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "plan", abstract: "Estimate time, cost and confidence from a sample.",
+        commandName: "plan", abstract: "Estimate time, cost and accuracy from a sample.",
         discussion: """
             Lists all sources and recognises a sample on this machine with the installed models (fast) and, if \
-            present, with tessdata_best (best). Nothing is submitted and no node is required. If a busy node shares \
+            present, with tessdata_best (best), and at each --quality level. Nothing is submitted and no node is required. If a busy node shares \
             this machine's cores, the time estimate will be too high. --reader runs on the \
             sample's low-confidence pages, and its usual charges apply.
+
+            --truth compares each level, and every configured fallback engine, with your transcriptions. Paid engines \
+            charge for it: select one with --reader NAME, or none with --reader "".
 
             Example: node plan s3://scans/1914/ --language deu --cost-per-hour 0.17 --machines 50
             """)
@@ -31,6 +34,12 @@ package struct PlanCommand: AsyncParsableCommand {
 
     @Option(help: ArgumentHelp("Number of images to sample, 1 to 100000.", valueName: "n"))
     package var sample = 200
+
+    @Option(
+        help: ArgumentHelp(
+            "A folder of transcriptions (text or ALTO) named like the images, to measure error rates.", valueName: "dir"
+        ))
+    package var truth: String?
 
     @OptionGroup package var recognition: RecognitionOptions<PlanFlags>
 
@@ -55,6 +64,7 @@ package struct PlanCommand: AsyncParsableCommand {
 
     package func validate() throws {
         if sources.isEmpty, manifest == nil { throw ValidationError("Specify a SOURCE or --manifest.") }
+        if truth?.isEmpty == true { throw ValidationError("--truth must name a folder.") }
         if !(1...100_000).contains(sample) { throw ValidationError("--sample must be 1 to 100000.") }
         if !(1...1_000_000).contains(machines) { throw ValidationError("--machines must be 1 to 1000000.") }
         if let workers, !(1...Limits.workerCount).contains(workers) {
@@ -72,6 +82,7 @@ package struct PlanCommand: AsyncParsableCommand {
             (request.sampleCount, request.workers, request.machines, request.costPerHour) = (
                 sample, workers, machines, costPerHour
             )
+            request.truth = truth
             let report = try await client.context { Output.show($0, showsProgress: !json) }.plan(request)
             Output.result(json ? report.json.line + "\n" : report.text)
             return report.hasForecast ? 0 : 1

@@ -13,26 +13,7 @@ extension PlanReport {
                 + "; \(HumanText.count(UInt64(sampleCount))) of them recognised; "
                 + "\(HumanText.count(UInt64(machines))) \(machines == 1 ? "machine" : "machines") of \(slots) workers"
         ]
-        var table = TextTable([
-            .text("PROFILE"), .number("S/IMAGE"), .number("HOURS"), .text("(95 %)"), .number("DOLLARS"),
-            .number("CONFIDENCE"), .number("BELOW 60"), .number("FAILED"),
-        ])
-        for (models, forecast) in forecasts {
-            guard let forecast else { continue }
-            let below = forecast.lowConfidenceShare
-            table.add([
-                models.name, HumanText.amount(forecast.secondsPerImage?.value), HumanText.amount(forecast.hours?.value),
-                Self.range(forecast.hours), HumanText.amount(forecast.dollars?.value),
-                HumanText.rate(forecast.confidence), HumanText.percent(below), HumanText.percent(forecast.failedShare),
-            ])
-        }
-        lines += table.lines
-        for (models, forecast) in forecasts {
-            if let complaint = models.complaint { lines.append("\(models.name): \(complaint)") }
-            guard let failures = forecast?.failures, !failures.isEmpty else { continue }
-            let list = failures.map { "\($0.count) \($0.name)" }.joined(separator: ", ")
-            lines.append("\(models.name): failures in the sample: \(list)")
-        }
+        lines += Self.estimates("PROFILE", forecasts.map { ($0.models.name, $0.forecast, $0.models.complaint) })
         if let (name, all, hours) = readings {
             lines.append(
                 "\(name) would read \(HumanText.count(UInt64(all.pages.rounded()))) low-confidence pages in "
@@ -42,7 +23,88 @@ extension PlanReport {
         if costPerHour == nil {
             lines.append("no cost estimate: set --cost-per-hour, or cost_per_hour in cluster.conf")
         }
+        if !levels.isEmpty {
+            lines += [""] + Self.estimates("QUALITY", levels.map { ($0.name, $0.forecast, $0.complaint) })
+        }
+        if let unmatched {
+            lines += [""] + accuracyLines
+            lines += Self.listed("images without a transcription", unmatched.images.names, of: unmatched.images.count)
+            lines += Self.listed(
+                "transcriptions without an image", unmatched.transcriptions.names, of: unmatched.transcriptions.count)
+        }
         return lines.joined(separator: "\n") + "\n"
+    }
+
+    /// A table of forecasts, then what went wrong.
+    private static func estimates(_ title: String, _ rows: [(name: String, PlanForecast?, complaint: String?)])
+        -> [String]
+    {
+        var table = TextTable([
+            .text(title), .number("S/IMAGE"), .number("HOURS"), .text("(95 %)"), .number("DOLLARS"),
+            .number("CONFIDENCE"), .number("BELOW 60"), .number("FAILED"),
+        ])
+        var notes: [String] = []
+        for (name, forecast, complaint) in rows {
+            if let complaint { notes.append("\(name): \(ProgramName.spelled(HumanText.printable(complaint)))") }
+            guard let forecast else { continue }
+            table.add([
+                name, HumanText.amount(forecast.secondsPerImage?.value), HumanText.amount(forecast.hours?.value),
+                range(forecast.hours), HumanText.amount(forecast.dollars?.value), HumanText.rate(forecast.confidence),
+                HumanText.percent(forecast.lowConfidenceShare), HumanText.percent(forecast.failedShare),
+            ])
+            guard !forecast.failures.isEmpty else { continue }
+            let list = forecast.failures.map { "\($0.count) \($0.name)" }.joined(separator: ", ")
+            notes.append("\(name): failures in the sample: \(list)")
+        }
+        return table.lines + notes
+    }
+
+    private static let worstPageCount: Int = 3
+    private static let namedFileCount: Int = 20
+
+    /// The comparison with the transcriptions.
+    private var accuracyLines: [String] {
+        var table = TextTable([
+            .text("QUALITY"), .number("PAGES"), .number("CER"), .number("WER"), .number("WORDS FOUND"),
+            .number("SURNAMES"), .number("NUMBERS"), .number("CPU S/PAGE"),
+        ])
+        var notes: [String] = []
+        for level in levels {
+            guard let accuracy = level.accuracy, let forecast = level.forecast else { continue }
+            let total: TextScore? = accuracy.total
+            let shares: [Double?] = [
+                total?.characterErrorRate, total?.wordErrorRate, total?.words.share, total?.surnames.share,
+                total?.numbers.share,
+            ]
+            table.add(
+                [level.name, "\(accuracy.pages.count)"] + shares.map(HumanText.percent)
+                    + [HumanText.amount(forecast.cpuSecondsPerPage)])
+            if let reader = level.reader, case let all = forecast.secondReadings, all.pages > 0 {
+                notes.append(
+                    "\(reader) adds \(HumanText.amount(all.seconds / all.pages)) s and "
+                        + "\(HumanText.amount(all.dollars / all.pages)) dollars for each low-confidence page")
+            }
+            let worst = accuracy.pages.prefix(Self.worstPageCount).filter { $0.score.characterErrorRate > 0 }
+            if !worst.isEmpty { notes.append("worst pages, \(level.name):") }
+            notes += worst.map { page in
+                "  \(HumanText.printable(page.source))\(page.number.map { " page \($0)" } ?? ""): "
+                    + "CER \(HumanText.percent(page.score.characterErrorRate)), "
+                    + "WER \(HumanText.percent(page.score.wordErrorRate))"
+            }
+            notes += Self.listed(
+                "not scored, \(level.name)", accuracy.unscored.map { "\($0.source): \($0.reason)" },
+                of: accuracy.unscored.count)
+        }
+        return table.lines + notes
+    }
+
+    /// A heading and the first names; nothing if the count is 0.
+    private static func listed(_ heading: String, _ names: [String], of count: Int) -> [String] {
+        guard count > 0 else { return [] }
+        let more: Int = count - namedFileCount
+        return ["\(heading) (\(HumanText.count(UInt64(count)))):"]
+            + names.prefix(namedFileCount).map { "  " + HumanText.printable($0) }
+            + (more > 0 ? ["  … and \(HumanText.count(UInt64(more))) more (see --json)"] : [])
     }
 
     private static func range(_ estimate: PlanEstimate?) -> String {

@@ -139,7 +139,11 @@ package struct RunCommand: AsyncParsableCommand {
             throw OperationError.badUsage(
                 "cannot write a PDF to a terminal", hint: "specify a file with -o, or a folder with --to")
         }
+        if output.excel, !kinds.contains(.tables) {
+            throw OperationError.badUsage("--excel applies only to tables", hint: "add --format tables")
+        }
         var request = try RunRequest(list, recognition.request, kinds: kinds, to: destination)
+        request.isForExcel = output.excel
         if case .folder = destination {
             request.prunes = prune
         } else if prune {

@@ -7,7 +7,7 @@ import Results
 import Submission
 import SystemSupport
 
-/// `--to`, `--output` and `--format`.
+/// `--to`, `--output`, `--format` and `--excel`.
 package struct RunOutput: ParsableArguments {
     @Option(help: ArgumentHelp("Output folder, or - for standard output (the default).", valueName: "dir"))
     package var to: String?
@@ -20,8 +20,12 @@ package struct RunOutput: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Output formats: text (the default), hocr, alto, tsv, words, pdf (searchable).", valueName: "text,…"))
+            "Output formats: text (the default), hocr, alto, tsv, words, pdf (searchable), tables (CSV).",
+            valueName: "text,…"))
     package var format: String?
+
+    @Flag(help: "Write tables for Excel: add a byte order mark, and prefix text that looks like a formula with '.")
+    package var excel: Bool = false
 
     package init() {}
 
@@ -44,17 +48,17 @@ package struct RunOutput: ParsableArguments {
         var kinds: [TreeKind] = []
         for name in format.split(separator: ",") {
             guard let kind = TreeKind(rawValue: String(name)) else {
-                throw ValidationError("unknown format '\(name)'; expected one of text, hocr, alto, tsv, words, pdf.")
+                throw ValidationError("unknown format '\(name)'; expected one of \(TreeKind.names).")
             }
             if !kinds.contains(kind) { kinds.append(kind) }
         }
-        if kinds.isEmpty { throw ValidationError("--format must be text, hocr, alto, tsv, words or pdf.") }
+        if kinds.isEmpty { throw ValidationError("--format must be one of \(TreeKind.names).") }
         return kinds
     }
 
     private static let kindsByExtension: [String: TreeKind] = [
         "txt": .text, "hocr": .hocr, "html": .hocr, "alto": .alto, "xml": .alto, "tsv": .tsv, "json": .words,
-        "jsonl": .words, "pdf": .pdf,
+        "jsonl": .words, "pdf": .pdf, "csv": .tables,
     ]
 
     /// Where the documents go, and their formats.

@@ -8,8 +8,9 @@ import Results
 extension RunResult {
     /// What the user must know even with `--quiet`.
     var warnings: [String] {
-        guard let folder else { return [] }
-        return folder.backups.lines("renamed files that were edited or in the way")
+        let tables: [String] = lacksTables ? [NoTables.text] : []
+        guard let folder else { return tables }
+        return tables + folder.backups.lines("renamed files that were edited or in the way")
             + folder.conflicts.lines(
                 "documents not written, because other sources have their names",
                 advice: "specify another folder, or add --overwrite")

@@ -69,16 +69,23 @@ package struct SearchCommand: AsyncParsableCommand {
 
     private func line(_ hit: Ocr_V1_SearchHit, isColored: Bool) -> String {
         let source = HumanText.printable(SourceText.text(hit.source)) + (hit.pages > 1 ? " page \(hit.page)" : "")
-        return
-            "\(source): \(marked(hit.snippet, begin: isColored ? "\u{1B}[1m" : "[", end: isColored ? "\u{1B}[0m" : "]"))"
+        let (begin, end): (String, String) = isColored ? ("\u{1B}[1m", "\u{1B}[0m") : ("[", "]")
+        return "\(source): \(marked(hit.snippet, begin: begin, end: end, cell: " | ", row: " ‖ "))"
     }
 
-    /// The snippet on one line, its matches marked.
-    private func marked(_ snippet: String, begin: String, end: String) -> String {
-        snippet.map { character -> String in
+    /// The snippet with its matches marked. Only rows of tables have tabs; other snippets become one line.
+    ///
+    /// - Parameters:
+    ///   - cell: what stands between cells.
+    ///   - row: what stands between rows.
+    private func marked(_ snippet: String, begin: String, end: String, cell: String, row: String) -> String {
+        let hasRows: Bool = snippet.utf8.contains(UInt8(ascii: "\t"))
+        return snippet.map { character -> String in
             switch character {
             case "\u{2}": begin
             case "\u{3}": end
+            case "\t": cell
+            case "\n" where hasRows: row
             default: character.isWhitespace ? " " : HumanText.printable(String(character))
             }
         }.joined()
@@ -88,7 +95,7 @@ package struct SearchCommand: AsyncParsableCommand {
         .object([
             ("job", .text(hit.job)), ("source", .text(SourceText.text(hit.source))), ("batch", .text(hit.batch)),
             ("page", .known(hit.hasPage, UInt64(hit.page))), ("pages", .known(hit.hasPages, UInt64(hit.pages))),
-            ("snippet", .text(marked(hit.snippet, begin: "[", end: "]"))),
+            ("snippet", .text(marked(hit.snippet, begin: "[", end: "]", cell: "\t", row: "\n"))),
         ])
     }
 }

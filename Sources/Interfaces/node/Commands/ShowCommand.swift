@@ -32,7 +32,7 @@ package struct ShowCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Print the document instead: text, or hocr, alto, tsv, words or pdf if the batch has that output.",
+            "Print the document instead: text or tables, or hocr, alto, tsv, words or pdf if the batch has that output.",
             valueName: "format"))
     package var format: String?
 
@@ -41,7 +41,7 @@ package struct ShowCommand: AsyncParsableCommand {
     package func validate() throws {
         guard let format else { return }
         if TreeKind(rawValue: format) == nil {
-            throw ValidationError("unknown format '\(format)'; expected one of text, hocr, alto, tsv, words, pdf.")
+            throw ValidationError("unknown format '\(format)'; expected one of \(TreeKind.names).")
         }
         if text || otherText || json {
             throw ValidationError("--format cannot be combined with --text, --other-text or --json.")
@@ -125,15 +125,20 @@ package struct ShowCommand: AsyncParsableCommand {
             if result?.unreadPageCount != 0 { code = 1 }
             var row: ExportRecord = record(detail, result)
             row.lastPage = detail.line.hasLastPage ? Int(detail.line.lastPage) : nil
-            if kind == .pdf { rows.append(row) } else { try stream.write(row) }
+            rows.append(kind == .pdf ? row : row.withoutBodies)
+            if kind != .pdf { try stream.write(row) }
         }
-        if rows.areWhole, !rows.isEmpty {
+        if kind == .pdf, rows.areWhole, !rows.isEmpty {
             try await client.context().withPDF(of: rows) { row in
                 if let reason = row.reason { throw OperationError(HumanText.printable(reason)) }
                 try stream.write(row)
             }
         }
         try stream.finish()
+        if kind == .tables, stream.count == 0, code == 0, rows.areWhole {
+            Output.message(NoTables.text)
+            return 0
+        }
         guard stream.count > 0 || code != 0 else {
             throw OperationError(
                 "the job covers only some pages of its file", hint: "specify the source instead of the job ID")

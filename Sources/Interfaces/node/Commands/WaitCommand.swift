@@ -63,9 +63,12 @@ package struct WaitCommand: AsyncParsableCommand {
                     "note: \(HumanText.count(last.watches)) watches are running: more jobs may arrive (node watch ls)")
             }
             Output.resultLine(json ? JSONValue.object(Self.members(last, result.damaged)).line : last.summary)
+            let quality: String? =
+                json || last.poorPages == 0
+                ? nil : try? await client.withNode { await $0.qualityOfPoorPages(in: batch) }
             let notes = [
                 result.damaged.note(batch: batch),
-                PoorPages.note(last.poorPages, isComplete: last.poorPagesComplete, batch: batch),
+                PoorPages.note(last.poorPages, quality: quality, isComplete: last.poorPagesComplete, batch: batch),
             ]
             for case let note? in notes where !json { Output.message(note) }
             return allowFailed ? 0 : result.shortfall?.exitStatus ?? 0

@@ -840,6 +840,16 @@ package nonisolated struct Ocr_V1_BatchStatus: @unchecked Sendable {
   /// Clears the value of `pages`. Subsequent reads from it will return its default value.
   package mutating func clearPages() {_uniqueStorage()._pages = nil}
 
+  /// The quality level of its jobs; left out by older nodes.
+  package var quality: String {
+    get {_storage._quality ?? String()}
+    set {_uniqueStorage()._quality = newValue}
+  }
+  /// Returns true if `quality` has been explicitly set.
+  package var hasQuality: Bool {_storage._quality != nil}
+  /// Clears the value of `quality`. Subsequent reads from it will return its default value.
+  package mutating func clearQuality() {_uniqueStorage()._quality = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2897,6 +2907,22 @@ package nonisolated struct Ocr_V1_JobLine: @unchecked Sendable {
     get {_storage._poorPages}
     set {_uniqueStorage()._poorPages = newValue}
   }
+
+  /// With `confidence`: the numbers of the pages on which much ink gave no words, which count as confidence 0, and the quality
+  /// level that made the result.
+  package var unreadInkPages: [UInt32] {
+    get {_storage._unreadInkPages}
+    set {_uniqueStorage()._unreadInkPages = newValue}
+  }
+
+  package var quality: String {
+    get {_storage._quality ?? String()}
+    set {_uniqueStorage()._quality = newValue}
+  }
+  /// Returns true if `quality` has been explicitly set.
+  package var hasQuality: Bool {_storage._quality != nil}
+  /// Clears the value of `quality`. Subsequent reads from it will return its default value.
+  package mutating func clearQuality() {_uniqueStorage()._quality = nil}
 
   /// Instead of all others, where a form was asked for.
   package var printed: Ocr_V1_PrintedJobs {
@@ -5514,7 +5540,7 @@ nonisolated extension Ocr_V1_UnfinishedSubmission: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BatchStatus"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0\u{1}total\0\u{2}\u{d}sink\0\u{1}unsunk\0\u{3}sink_trouble\0\u{1}damaged\0\u{4}\u{11}poor_pages\0\u{2}\u{a}completeness\0\u{1}selector\0\u{2}\u{9}files\0\u{1}pages\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}pending\0\u{1}running\0\u{1}done\0\u{1}failed\0\u{1}cancelled\0\u{1}total\0\u{2}\u{d}sink\0\u{1}unsunk\0\u{3}sink_trouble\0\u{1}damaged\0\u{4}\u{11}poor_pages\0\u{2}\u{a}completeness\0\u{1}selector\0\u{2}\u{9}files\0\u{1}pages\0\u{1}quality\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -5533,6 +5559,7 @@ nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._
     var _selector: String = String()
     var _files: UInt64? = nil
     var _pages: UInt64? = nil
+    var _quality: String? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -5559,6 +5586,7 @@ nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._
       _selector = source._selector
       _files = source._files
       _pages = source._pages
+      _quality = source._quality
     }
   }
 
@@ -5593,6 +5621,7 @@ nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._
         case 51: try { try decoder.decodeSingularStringField(value: &_storage._selector) }()
         case 60: try { try decoder.decodeSingularUInt64Field(value: &_storage._files) }()
         case 61: try { try decoder.decodeSingularUInt64Field(value: &_storage._pages) }()
+        case 62: try { try decoder.decodeSingularStringField(value: &_storage._quality) }()
         default: break
         }
       }
@@ -5653,6 +5682,9 @@ nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._
       try { if let v = _storage._pages {
         try visitor.visitSingularUInt64Field(value: v, fieldNumber: 61)
       } }()
+      try { if let v = _storage._quality {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 62)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -5678,6 +5710,7 @@ nonisolated extension Ocr_V1_BatchStatus: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._selector != rhs_storage._selector {return false}
         if _storage._files != rhs_storage._files {return false}
         if _storage._pages != rhs_storage._pages {return false}
+        if _storage._quality != rhs_storage._quality {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -8265,7 +8298,7 @@ nonisolated extension Ocr_V1_PrintedJobs: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobLine"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}first_page\0\u{3}last_page\0\u{1}outcome\0\u{1}running\0\u{1}language\0\u{1}priority\0\u{1}attempts\0\u{1}epoch\0\u{1}failure\0\u{1}damage\0\u{2}\u{1b}confidence\0\u{3}poor_pages\0\u{2}\u{9}printed\0\u{2}L\u{2}distribution\0\u{2}\u{a}file\0\u{3}file_pages\0\u{3}next_files\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}first_page\0\u{3}last_page\0\u{1}outcome\0\u{1}running\0\u{1}language\0\u{1}priority\0\u{1}attempts\0\u{1}epoch\0\u{1}failure\0\u{1}damage\0\u{2}\u{1b}confidence\0\u{3}poor_pages\0\u{3}unread_ink_pages\0\u{1}quality\0\u{2}\u{7}printed\0\u{2}L\u{2}distribution\0\u{2}\u{a}file\0\u{3}file_pages\0\u{3}next_files\0")
 
   fileprivate class _StorageClass {
     var _job: String = String()
@@ -8283,6 +8316,8 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _damage: String? = nil
     var _confidence: Float? = nil
     var _poorPages: [UInt32] = []
+    var _unreadInkPages: [UInt32] = []
+    var _quality: String? = nil
     var _printed: Ocr_V1_PrintedJobs? = nil
     var _distribution: [UInt64] = []
     var _file: Ocr_V1_FileSummary? = nil
@@ -8313,6 +8348,8 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _damage = source._damage
       _confidence = source._confidence
       _poorPages = source._poorPages
+      _unreadInkPages = source._unreadInkPages
+      _quality = source._quality
       _printed = source._printed
       _distribution = source._distribution
       _file = source._file
@@ -8351,6 +8388,8 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 13: try { try decoder.decodeSingularStringField(value: &_storage._damage) }()
         case 40: try { try decoder.decodeSingularFloatField(value: &_storage._confidence) }()
         case 41: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._poorPages) }()
+        case 42: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._unreadInkPages) }()
+        case 43: try { try decoder.decodeSingularStringField(value: &_storage._quality) }()
         case 50: try { try decoder.decodeSingularMessageField(value: &_storage._printed) }()
         case 190: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._distribution) }()
         case 200: try { try decoder.decodeSingularMessageField(value: &_storage._file) }()
@@ -8413,6 +8452,12 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
       if !_storage._poorPages.isEmpty {
         try visitor.visitPackedUInt32Field(value: _storage._poorPages, fieldNumber: 41)
       }
+      if !_storage._unreadInkPages.isEmpty {
+        try visitor.visitPackedUInt32Field(value: _storage._unreadInkPages, fieldNumber: 42)
+      }
+      try { if let v = _storage._quality {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 43)
+      } }()
       try { if let v = _storage._printed {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
       } }()
@@ -8452,6 +8497,8 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._damage != rhs_storage._damage {return false}
         if _storage._confidence != rhs_storage._confidence {return false}
         if _storage._poorPages != rhs_storage._poorPages {return false}
+        if _storage._unreadInkPages != rhs_storage._unreadInkPages {return false}
+        if _storage._quality != rhs_storage._quality {return false}
         if _storage._printed != rhs_storage._printed {return false}
         if _storage._distribution != rhs_storage._distribution {return false}
         if _storage._file != rhs_storage._file {return false}

@@ -179,7 +179,7 @@ package final class SecondReaders: Sendable {
         page.text = reading.text + "\n"
         page.wordCount = reading.text.split(whereSeparator: \.isWhitespace).count
         // Nothing vouches for an unchecked text: its page stays among those that a person should look at.
-        page.confidence = isUnchecked ? firstConfidence : reading.confidence
+        page.confidence = isUnchecked ? page.reviewConfidence ?? 0 : reading.confidence
         page.isBlank = false
         page.notes.hasUnreadInk = false
     }

@@ -66,6 +66,11 @@ package final class SampleWorkers: Sendable {
 
     package var slotCount: Int { configuration.slots }
 
+    /// The CPU time that the workers of a slot have used since the start.
+    package func cpuSeconds(of slot: SlotIndex) -> Double? {
+        state.withLock { $0.pool }?.statistics()[slot.rawValue].cpuSeconds
+    }
+
     /// Once.
     package func start() {
         let pool = WorkerPool(

@@ -37,6 +37,7 @@ extension NodeAnswers {
             ? try await batchID(request.batch, request.hasGeneration ? request.generation : nil) : nil
         let (confidence, reader) = (indexes.confidence, reader)
         while try await !ratings.run({ try confidence.catchUp(within: Self.catchUpPatience) }) {}
+        let batches: [Batch] = try await self.batches(named: nil)
         var sent: UInt64 = 0
         var place: Int64 = 0
         while true {
@@ -49,7 +50,9 @@ extension NodeAnswers {
             place = last
             let lines = try await reads.run {
                 // One after the other: with outputs, results have megabytes.
-                try found.compactMap { try reader.records(at: [$0]).first.flatMap { Self.poorLine($0, below: limit) } }
+                try found.compactMap {
+                    try reader.records(at: [$0]).first.flatMap { Self.poorLine($0, below: limit, batches) }
+                }
             }
             for line in lines {
                 if request.limit > 0, sent >= request.limit { return }
@@ -75,7 +78,7 @@ extension NodeAnswers {
     }
 
     /// Nil for a job of which no page is below the confidence any more.
-    private static func poorLine(_ entry: ReadRecord, below limit: Float) -> Ocr_V1_JobLine? {
+    private static func poorLine(_ entry: ReadRecord, below limit: Float, _ batches: [Batch]) -> Ocr_V1_JobLine? {
         guard let stored = entry.result, let result = try? ResultCodec.decode(stored.body, withOutputs: false) else {
             return nil
         }
@@ -85,6 +88,19 @@ extension NodeAnswers {
         line.confidence = worst
         let first = if case .pages(let first, _) = entry.record.specification.pages { first } else { 1 }
         if result.pages.count > 1 || first > 1 { line.poorPages = poor.map { UInt32(clamping: first + $0.index) } }
+        line.unreadInkPages = poor.filter { result.pages[$0.index].notes.hasUnreadInk }.map {
+            UInt32(clamping: first + $0.index)
+        }
+        if let quality = quality(of: result, entry.record.specification, batches) { line.quality = quality.rawValue }
         return line
+    }
+
+    /// The quality level that made a result: that of its batch, or of the second pass whose result was kept.
+    private static func quality(of result: JobResult, _ job: JobSpecification, _ batches: [Batch]) -> Profile.Quality? {
+        let pass: Batch? = batches.first {
+            $0.improves == job.batch
+                && ProfileDigest.digest(of: $0.jobProfile, language: job.language) == result.profileDigest
+        }
+        return (pass ?? batches.first { $0.id == job.batch })?.profile.quality
     }
 }

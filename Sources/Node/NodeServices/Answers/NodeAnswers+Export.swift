@@ -111,7 +111,7 @@ extension NodeAnswers {
     /// at again.
     func poorRow(_ entry: ReadRecord, below limit: Float) -> Ocr_V1_ExportRow? {
         guard let stored = entry.result, let result = try? ResultCodec.decode(stored.body, withOutputs: false),
-            let confidence = result.confidence, confidence < limit
+            (result.confidence ?? limit) < limit || result.unreadInkPageCount > 0
         else { return nil }
         var row = row(entry.record, nil)
         row.specification = CoordinationCodec.encode(entry.record.specification)

@@ -128,6 +128,8 @@ extension ClusterQuestions {
         var status = status(of: batch.id, survey)
         status.completeness = survey.completenessStatus(of: [batch.id])
         if survey.hasTwin(batch.id) { status.selector = batch.id.selector }
+        // A second pass's pages are counted with the first one.
+        if batch.improves == nil { status.quality = batch.profile.quality.rawValue }
         guard let sink = batch.sink else { return status }
         status.sink = sink
         status.unsunk = UInt64(survey.unsunk[batch.id] ?? 0)

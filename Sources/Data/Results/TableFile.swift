@@ -1,0 +1,55 @@
+// The CSV file of one table (docs/guides/export.md#tables).
+
+import ClusterModel
+
+/// Where a table is, and how large.
+struct TableFile: Sendable {
+    /// The job whose result has the table.
+    let job: String
+    /// The page in its source, and in the document, which differ when sources are joined.
+    let page: Int
+    let documentPage: Int
+    /// On its page, from 1.
+    let number: Int
+    let rowCount: Int
+    let columnCount: Int
+
+    /// What tells its name from those of the document's other tables: ".p0003.t1".
+    var nameMark: String {
+        let digits = String(documentPage)
+        return ".p" + String(repeating: "0", count: max(0, 4 - digits.count)) + digits + ".t\(number)"
+    }
+
+    /// The header row.
+    var head: [UInt8] {
+        let names: [String] = ["source", "page", "table", "row"] + (1...columnCount).map { "column_\($0)" }
+        return CSVText.row(names.map(JSONValue.text))
+    }
+
+    /// The whole file.
+    func bytes(of table: PageTable, source: SourceReference, isForExcel: Bool) -> [UInt8] {
+        var bytes: [UInt8] = (isForExcel ? CSVText.byteOrderMark : []) + head
+        for (index, cells) in table.rows.enumerated() {
+            let place: [JSONValue] = [.text(source.text), JSONValue(page), JSONValue(number), JSONValue(index + 1)]
+            bytes += CSVText.row(place + cells.map(JSONValue.text), isForExcel: isForExcel)
+        }
+        return bytes
+    }
+}
+
+/// What is said when the format `tables` has nothing to write.
+package enum NoTables {
+    package static let text: String = "no tables were found; tables are recognised only with --quality better or best"
+
+    /// For the HTTP API, where an empty answer could not say why.
+    package static var error: OperationError {
+        .refused(
+            "no-tables", "no tables were found",
+            hint: "tables are recognised only with --quality better or best (in a request: quality=better)")
+    }
+}
+
+extension JobResult {
+    /// The tables on all pages.
+    package var tableCount: Int { pages.reduce(0) { $0 + PageTable.all(in: $1.text).count } }
+}

@@ -1,0 +1,93 @@
+// The true text of a scan, as a user has it: plain text or ALTO.
+
+internal import ClusterModel
+import SystemPackage
+internal import SystemSupport
+
+/// The text of each page of one file.
+package struct Transcription: Hashable, Sendable {
+    /// One or more.
+    package let pages: [String]
+    /// Whether the file is not Unicode, and was read as Windows-1252.
+    package let isGuessed: Bool
+
+    private static let fileByteLimit: Int = 64 << 20
+    /// Comparing two texts takes time in proportion to the product of their lengths.
+    private static let pageByteLimit: Int = 1 << 20
+
+    /// Reads a file. Blocks.
+    package init(path: [UInt8]) throws(SubmissionError) {
+        let name: String = SourceReference(bytes: path).text
+        if let status = FileStatus(path), !status.isFile { throw SubmissionError("\(name) is not a regular file") }
+        let bytes: [UInt8]
+        do throws(Errno) {
+            let file = try FileDescriptor.open(bytes: path)
+            defer { file.release() }
+            bytes = try file.read(upTo: Self.fileByteLimit + 1)
+        } catch {
+            throw SubmissionError("\(name) cannot be read: \(error.reason)")
+        }
+        guard bytes.count <= Self.fileByteLimit else {
+            throw SubmissionError("\(name) is larger than \(Self.fileByteLimit >> 20) MiB")
+        }
+        try self.init(bytes, name: name)
+    }
+
+    /// - Parameter name: for messages. Unless it ends in ".txt", the bytes must be ALTO.
+    package init(_ bytes: [UInt8], name: String) throws(SubmissionError) {
+        let source: ByteSource = try ByteSource(bytes: bytes).text()
+        var decoded: [UInt8] = []
+        while case let piece = try source.read(), !piece.isEmpty { decoded += piece }
+        // DOS programs end a text with Ctrl-Z.
+        if decoded.last == 0x1A { decoded.removeLast() }
+        let unicode: String? = String(validating: decoded, as: UTF8.self)
+        guard !decoded.contains(where: { $0 < 0x09 }), !decoded.starts(with: "{\\rtf".utf8),
+            let text = unicode ?? LegacyText.reading(decoded)
+        else { throw SubmissionError("\(name) is not plain text: save it as UTF-8") }
+        isGuessed = unicode == nil
+        let start: Substring = text.drop(while: \.isWhitespace)
+        if name.lowercased().hasSuffix(".txt"), !start.hasPrefix("<?xml"), !start.hasPrefix("<alto") {
+            var parts: [String] = text.split(separator: "\u{0C}", omittingEmptySubsequences: false).map(String.init)
+            // pdftotext ends every page with a form feed.
+            if parts.count > 1, parts.last?.allSatisfy(\.isWhitespace) == true { parts.removeLast() }
+            pages = parts
+        } else {
+            do throws(XMLReader.Malformed) { pages = try Self.pages(ofALTO: Array(text.utf8)) } catch {
+                throw SubmissionError("\(name) is not valid ALTO: \(error.text)")
+            }
+        }
+        guard pages.allSatisfy({ $0.utf8.count <= Self.pageByteLimit }) else {
+            throw SubmissionError(
+                "\(name) has a page of more than \(Self.pageByteLimit >> 20) MiB: separate pages with form feeds")
+        }
+    }
+
+    /// The words as they are printed, so a hyphenated one stays in two parts.
+    private static func pages(ofALTO document: [UInt8]) throws(XMLReader.Malformed) -> [String] {
+        var reader = XMLReader(document)
+        if case .start(let root) = try reader.next(), root != "alto" {
+            throw XMLReader.Malformed(text: "its root element is <\(root)>; convert it to ALTO or plain text")
+        }
+        var (pages, page): ([String], String) = ([], "")
+        while let event = try reader.next() {
+            switch event {
+            case .start("String"):
+                guard let word = try reader.attribute("CONTENT") else {
+                    throw XMLReader.Malformed(text: "a <String> has no CONTENT")
+                }
+                page += (page.isEmpty || page.last == "\n" ? "" : " ") + word
+            case .start("HYP"):
+                // Some programs write a soft hyphen, or its number.
+                let hyphen: String = try reader.attribute("CONTENT") ?? ""
+                page += hyphen.count == 1 && hyphen != "\u{AD}" ? hyphen : "-"
+            case .end("TextLine"): page += "\n"
+            case .end("Page"):
+                pages.append(page)
+                page = ""
+            default: break
+            }
+        }
+        guard !pages.isEmpty else { throw XMLReader.Malformed(text: "it has no <Page>") }
+        return pages
+    }
+}
