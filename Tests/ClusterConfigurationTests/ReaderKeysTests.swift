@@ -5,6 +5,8 @@ import Foundation
 import Testing
 
 @Suite struct ReaderKeysTests {
+    private static let endpoint = "[readers.a]\nurl = \"http://h/v1\"\nmodel = \"m\"\n"
+
     private static func parse(_ text: String) throws(ConfigurationError) -> NodeConfiguration {
         try NodeConfiguration.parse(bytes: Array(text.utf8), path: "x")
     }
@@ -68,6 +70,14 @@ import Testing
             ("[readers.a]\ncommand = [\"/r\"]\nparalel = 5", "x:3: [readers.a] paralel: unknown key"),
             ("[readers.a]\ncommand = [\"/r\"]\nparallel = 500", "x:3: [readers.a] parallel: is 500"),
             ("[readers.\"A b\"]\ncommand = [\"/r\"]", "x:1: [readers.A b]: is not a valid reader name"),
+            ("[readers.a]\ncommand = [\"/r\"]\npreset = \"gemini\"", "x:3: [readers.a] preset: is in a table"),
+            (endpoint + "preset = \"qwen\"", "x:4: [readers.a] preset: is \"qwen\""),
+            (endpoint + "image_side = 100", "x:4: [readers.a] image_side: is 100"),
+            (endpoint + "request = \"{}\"", "x:4: [readers.a] request: is a text"),
+            (endpoint + "request = { stream = true }", "x:4: [readers.a] request: has stream"),
+            (endpoint + "[readers.a.request]\ntop_p = nan", "x:5: [readers.a] request: has a date, time, inf or nan"),
+            (endpoint + "omit = [\"model\"]", "x:4: [readers.a] omit: has model"),
+            (endpoint + "omit = [\"seed\"]\nrequest.seed = 1", "x:4: [readers.a] omit: has seed, which request sets"),
             ("readers = 5", "x:1: readers: is not a table"),
         ])
     func complaints(text: String, start: String) throws {

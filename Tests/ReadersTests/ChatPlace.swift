@@ -27,10 +27,12 @@ final class ChatPlace: Sendable {
     deinit { try? FileManager.default.removeItem(at: directory) }
 
     func reader(
-        at url: String, keepsAnswers: Bool = false, _ change: (inout ReaderDefinition) -> Void = { _ in }
+        at url: String, dialect: ChatDialect = .standard, keepsAnswers: Bool = false,
+        _ change: (inout ReaderDefinition) -> Void = { _ in }
     ) -> SecondReader {
-        var definition = ReaderDefinition(
-            name: "chat", access: .endpoint(ReaderEndpoint(url: url + "/v1", model: "reader-7b")))
+        var endpoint = ReaderEndpoint(url: url + "/v1", model: "reader-7b")
+        endpoint.dialect = dialect
+        var definition = ReaderDefinition(name: "chat", access: .endpoint(endpoint))
         change(&definition)
         var conditions = EndpointConditions()
         conditions.retry.sleep = { [self] time in waits.withLock { $0.append(time) } }

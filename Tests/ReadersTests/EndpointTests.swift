@@ -83,7 +83,7 @@ import Testing
             (ChatServer.completion("", finish: "content_filter"), .refused),
             (ChatServer.completion("MANIFESTO OF THE", finish: "length"), .cut),
             (ChatServer.completion("", finish: "stop"), .badAnswer),
-            (ChatServer.completion(ReaderEndpoint.standardPrompt), .foreign),
+            (ChatServer.completion(ChatDialect.standardPrompt), .foreign),
             (ChatServer.completion(String(repeating: "and the state of the\n", count: 40), finish: "length"), .loop),
         ])
     func refusals(answer: FakeAnswer, kind: ReaderFailure.Kind) async throws {

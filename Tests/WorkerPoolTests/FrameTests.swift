@@ -21,7 +21,7 @@ import WorkerPool
         .job(
             WorkerRequest(
                 key: JobKey(Bits128(high: .max, low: 0)), language: "", profile: .standard, pages: .all,
-                limits: ImageLimits(pixels: 1, bytes: 2, pages: 3, side: 4), engine: .both)),
+                limits: ImageLimits(pixels: 1, bytes: 2, pages: 3, side: 4), engine: .both, pictureSidePixels: 1_288)),
         .ready(
             WorkerReady(
                 sandbox: SandboxReport(policy: .enforced, landlockABI: 7, seccomp: true),

@@ -11,6 +11,8 @@ package struct ConfigurationKey: Sendable {
     /// What a key takes, and the property that it sets. Ranges are inclusive.
     package enum Kind: Sendable {
         case integer(Property<Int>, ClosedRange<Int>)
+        /// 0 stands for a value that is chosen elsewhere.
+        case integerOrZero(Property<Int>, ClosedRange<Int>)
         case powerOfTwo(Property<Int>, ClosedRange<Int>)
         /// The default of a recognition option.
         case option(Profile.Option)
@@ -21,6 +23,10 @@ package struct ConfigurationKey: Sendable {
         case text(Property<String>, Text)
         /// An array of texts.
         case texts(Property<[String]>, Text, atMost: Int)
+        /// A table of any values, each kept as JSON.
+        case fields(Property<[String: String]>, atMost: Int)
+        case preset(Property<NodeConfiguration.Reader.Preset>)
+        case answerFormat(Property<NodeConfiguration.Reader.AnswerFormat>)
         case sandbox(Property<NodeConfiguration.Worker.Sandbox>)
         case reuse(Property<NodeConfiguration.Work.Reuse>)
         case engine(Property<NodeConfiguration.Recognition.Engine>)
@@ -73,7 +79,7 @@ package struct ConfigurationKey: Sendable {
     /// The value in a configuration, as it would be written in the file.
     package func text(of configuration: NodeConfiguration) -> String {
         switch kind {
-        case .integer(let path, _), .powerOfTwo(let path, _):
+        case .integer(let path, _), .integerOrZero(let path, _), .powerOfTwo(let path, _):
             Self.grouped(configuration[keyPath: path])
         case .option(let option): Self.text(of: option, in: configuration.ocr.profile)
         case .byteCount(let path, _): "\"\(Quantity.text(byteCount: configuration[keyPath: path]))\""
@@ -83,6 +89,10 @@ package struct ConfigurationKey: Sendable {
         case .text(let path, _): "\"\(configuration[keyPath: path])\""
         case .texts(let path, _, _):
             "[" + configuration[keyPath: path].map { "\"\($0)\"" }.joined(separator: ", ") + "]"
+        case .fields(let path, _):
+            "{" + configuration[keyPath: path].map { "\($0) = \($1)" }.sorted().joined(separator: ", ") + "}"
+        case .preset(let path): "\"\(configuration[keyPath: path].rawValue)\""
+        case .answerFormat(let path): "\"\(configuration[keyPath: path].rawValue)\""
         case .reuse(let path): "\"\(configuration[keyPath: path].rawValue)\""
         case .engine(let path): "\"\(configuration[keyPath: path].rawValue)\""
         case .sandbox(let path): "\"\(configuration[keyPath: path].rawValue)\""

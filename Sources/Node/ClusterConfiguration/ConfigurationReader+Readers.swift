@@ -53,8 +53,21 @@ extension ConfigurationReader {
         if !reader.url.isEmpty, reader.model.isEmpty {
             throw wrong("model", "is missing", "the model name at the endpoint")
         }
-        if reader.url.isEmpty, !reader.keyFile.isEmpty {
-            throw wrong("key_file", "is in a table without url", "this key only for an endpoint")
+        let endpointKeys: KeyValuePairs<String, Bool> = [
+            "key_file": !reader.keyFile.isEmpty, "preset": reader.preset != .none,
+            "image_side": reader.imageSidePixels > 0, "answer_format": reader.answerFormat != .preset,
+            "request": !reader.requestFields.isEmpty, "omit": !reader.omittedFields.isEmpty,
+        ]
+        if reader.url.isEmpty, let key = endpointKeys.first(where: \.value)?.key {
+            throw wrong(key, "is in a table without url", "this key only for an endpoint")
+        }
+        for field in ["model", "messages", "stream"] {
+            let expected = "fields other than model, messages and stream, which the node controls"
+            if reader.requestFields[field] != nil { throw wrong("request", "has \(field)", expected) }
+            if reader.omittedFields.contains(field) { throw wrong("omit", "has \(field)", expected) }
+        }
+        if let field = reader.omittedFields.first(where: { reader.requestFields[$0] != nil }) {
+            throw wrong("omit", "has \(field), which request sets", "a field in only one of them")
         }
         if reader.spendingLimit > 0, reader.pagePrice + reader.inputPrice + reader.outputPrice == 0 {
             throw wrong("spending_limit", "is in a table without a price", "price_per_page, or token prices")

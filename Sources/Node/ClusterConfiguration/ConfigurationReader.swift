@@ -55,6 +55,11 @@ struct ConfigurationReader {
             configuration[keyPath: property] = try integer(value, key, "\(range.lowerBound)...\(range.upperBound)") {
                 range.contains($0)
             }
+        case .integerOrZero(let property, let range):
+            configuration[keyPath: property] = try integer(value, key, "0 or \(range.lowerBound)...\(range.upperBound)")
+            {
+                $0 == 0 || range.contains($0)
+            }
         case .powerOfTwo(let property, let range):
             let expected = "a power of two, \(range.lowerBound)...\(range.upperBound)"
             configuration[keyPath: property] = try integer(value, key, expected) {
@@ -84,6 +89,9 @@ struct ConfigurationReader {
             configuration[keyPath: property] = try texts(value, key, text, atMost: limit)
         case .text(let property, let text):
             configuration[keyPath: property] = try converted(value, key, text.expected) { text.accepts($0) ? $0 : nil }
+        case .fields(let property, let limit): configuration[keyPath: property] = try fields(value, key, atMost: limit)
+        case .preset(let property): try choose(property, value, key)
+        case .answerFormat(let property): try choose(property, value, key)
         case .reuse(let property): try choose(property, value, key)
         case .engine(let property): try choose(property, value, key)
         case .sandbox(let property): try choose(property, value, key)
@@ -163,6 +171,24 @@ struct ConfigurationReader {
             texts.append(text)
         }
         return texts
+    }
+
+    private func fields(
+        _ value: TOMLValue, _ key: ConfigurationKey, atMost limit: Int
+    ) throws(ConfigurationError) -> [String: String] {
+        let expected = "a table of at most \(limit) fields with JSON values, such as { temperature = 0.2 }"
+        guard let table = value.table else { throw wrongType(value, key, expected) }
+        guard table.count <= limit else { throw refusal(key, "has \(table.count) fields", expected) }
+        var fields: [String: String] = [:]
+        for (name, value) in table {
+            guard let json = value.json else {
+                throw refusal(
+                    place(of: key) + [name], key.qualifiedName,
+                    "has a date, time, inf or nan in \(Suggestion.cut(name))", expected)
+            }
+            fields[name] = json
+        }
+        return fields
     }
 
     private func place(of key: ConfigurationKey) -> [String] { (key.table.map(Self.names(of:)) ?? []) + [key.name] }

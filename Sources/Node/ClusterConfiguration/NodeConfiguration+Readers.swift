@@ -5,6 +5,30 @@ import ClusterModel
 extension NodeConfiguration {
     /// One reader. Either `command` or `url` says what it is; Paddle, once installed, needs neither.
     package struct Reader: Hashable, Sendable {
+        /// The model or service whose settings apply where the table has none.
+        package enum Preset: String, CaseIterable, Sendable {
+            case none = ""
+            case olmOCR = "olmocr"
+            case paddleOCRVL = "paddleocr-vl"
+            case dotsOCR = "dots.ocr"
+            case deepSeekOCR = "deepseek-ocr"
+            case openAI = "openai"
+            case gemini
+
+            /// Ignores case, so that a model's name can be written as its authors do.
+            package init?(rawValue: String) {
+                guard let preset = Self.allCases.first(where: { $0.rawValue == rawValue.lowercased() }) else {
+                    return nil
+                }
+                self = preset
+            }
+        }
+
+        package enum AnswerFormat: String, CaseIterable, Sendable {
+            case preset = ""
+            case text, markdown, layout
+        }
+
         /// A program that speaks the readers' protocol, and its arguments.
         package var command: [String] = []
         /// An OpenAI-compatible endpoint up to and with "/v1".
@@ -12,9 +36,16 @@ extension NodeConfiguration {
         package var model = ""
         /// The file with the key for it; never the key.
         package var keyFile = ""
-        /// Empty takes the standard one.
+        package var preset = Preset.none
+        /// Empty or 0 in the next three takes the preset's value.
         package var prompt = ""
-        package var answerTokenCount = 8_192
+        package var answerTokenCount = 0
+        package var imageSidePixels = 0
+        package var answerFormat = AnswerFormat.preset
+        /// Added to each request; the values are JSON.
+        package var requestFields: [String: String] = [:]
+        /// Left out of each request.
+        package var omittedFields: [String] = []
         /// Tesseract's names; empty: all.
         package var languages: [String] = []
         /// Pages at the same time; 0 lets the node choose.
@@ -40,6 +71,7 @@ extension NodeConfiguration {
     /// The reader that `node readers install` makes: its table may do without a command.
     package static let installableReader = "paddle"
     static let readerCount = 16
+    static let requestFieldCount = 64
 }
 
 extension ConfigurationKey {
@@ -59,10 +91,25 @@ extension ConfigurationKey {
             ConfigurationKey(
                 table, "key_file", .text(\.draftReader.keyFile, .path(mayBeEmpty: true)),
                 "file containing the endpoint's API key"),
+            ConfigurationKey(
+                table, "preset", .preset(\.draftReader.preset), "the model or service whose settings are the defaults"),
             ConfigurationKey(table, "prompt", .text(\.draftReader.prompt, .words), "prompt sent to the model"),
             ConfigurationKey(
-                table, "answer_tokens", .integer(\.draftReader.answerTokenCount, 256...1_000_000),
+                table, "answer_tokens", .integerOrZero(\.draftReader.answerTokenCount, 256...1_000_000),
                 "maximum tokens per response"),
+            ConfigurationKey(
+                table, "image_side", .integerOrZero(\.draftReader.imageSidePixels, 256...32_767),
+                "longer side of the page image in pixels"),
+            ConfigurationKey(
+                table, "answer_format", .answerFormat(\.draftReader.answerFormat), "markup of the model's answers"),
+            ConfigurationKey(
+                table, "request", .fields(\.draftReader.requestFields, atMost: NodeConfiguration.requestFieldCount),
+                "fields added to each request"),
+            ConfigurationKey(
+                table, "omit",
+                .texts(
+                    \.draftReader.omittedFields, .label(mayBeEmpty: false), atMost: NodeConfiguration.requestFieldCount),
+                "fields left out of each request"),
             ConfigurationKey(
                 table, "languages", .texts(\.draftReader.languages, .language, atMost: 200),
                 "languages that the reader supports"),

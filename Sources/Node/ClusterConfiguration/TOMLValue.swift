@@ -1,6 +1,7 @@
 // A TOML document as toml++ has parsed it.
 
 import CToml
+import FoundationEssentials
 
 /// One value of a document.
 enum TOMLValue: Sendable {
@@ -33,6 +34,29 @@ enum TOMLValue: Sendable {
         }
         if let error = builder.error { throw error }
         return builder.open.first?.entries.first?.value ?? .members([])
+    }
+}
+
+extension TOMLValue: Encodable {
+    /// Nil if it holds something that JSON lacks.
+    var json: String? {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        return (try? encoder.encode(self)).map { String(decoding: $0, as: UTF8.self) }
+    }
+
+    func encode(to encoder: any Encoder) throws {
+        var container = encoder.singleValueContainer()
+        switch self {
+        case .text(let text): try container.encode(text)
+        case .integer(let number): try container.encode(number)
+        case .fraction(let number): try container.encode(number)
+        case .flag(let flag): try container.encode(flag)
+        case .members(let entries): try container.encode(Dictionary(entries.map { ($0.key, $0.value) }) { $1 })
+        case .elements(let elements): try container.encode(elements)
+        case .time:
+            throw EncodingError.invalidValue(self, .init(codingPath: encoder.codingPath, debugDescription: "a time"))
+        }
     }
 }
 

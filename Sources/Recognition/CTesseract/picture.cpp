@@ -29,7 +29,7 @@ Pix *grey_of_16_bits(Pix *image, int greatest) {
     return grey;
 }
 
-// With the samples that can be written, at most `side` pixels long; null if out of memory.
+// With the samples that can be written, on white, at most `side` pixels long; null if out of memory.
 Pix *shown(Pix *original, const ocr_picture &picture, int side) {
     Pix *plain = pixGetDepth(original) == 16 ? grey_of_16_bits(original, picture.greatest_sample)
                  : picture.is_negative       ? pixConvertTo8(original, 0)
@@ -39,6 +39,12 @@ Pix *shown(Pix *original, const ocr_picture &picture, int side) {
         Pix *even = pixConvertTo8Or32(plain, L_CLONE, 0);
         pixDestroy(&plain);
         plain = even;
+    }
+    if (plain != nullptr && pixGetDepth(plain) == 32 && pixGetSpp(plain) == 4) {
+        Pix *opaque = pixAlphaBlendUniform(plain, 0xFFFFFF00);
+        pixDestroy(&plain);
+        plain = opaque;
+        if (plain != nullptr) pixSetSpp(plain, 3);
     }
     if (plain == nullptr) return nullptr;
     const int longer = std::max(pixGetWidth(plain), pixGetHeight(plain));
@@ -54,13 +60,12 @@ Pix *shown(Pix *original, const ocr_picture &picture, int side) {
 
 extern "C" {
 
-uint8_t *ocr_picture_encoded(const ocr_image *image, ocr_picture picture, int side, size_t *byte_count) {
+uint8_t *ocr_picture_encoded(const ocr_image *image, ocr_picture picture, int side, int quality, size_t *byte_count) {
     *byte_count = 0;
     Pix *original = reinterpret_cast<Pix *>(const_cast<ocr_image *>(image));
     Pix *pix = original != nullptr ? shown(original, picture, side) : nullptr;
     if (pix == nullptr) return nullptr;
     l_uint8 *bytes = nullptr;
-    const int quality = 80;
     const l_ok failed = pixGetDepth(pix) == 1 ? pixWriteMemPng(&bytes, byte_count, pix, 0)
                                               : pixWriteMemJpeg(&bytes, byte_count, pix, quality, 0);
     pixDestroy(&pix);
@@ -72,12 +77,6 @@ uint8_t *ocr_picture_encoded(const ocr_image *image, ocr_picture picture, int si
 uint8_t *ocr_picture_for_document(const ocr_image *image, ocr_picture picture, int side, int quality, size_t *byte_count) {
     *byte_count = 0;
     Pix *pix = shown(reinterpret_cast<Pix *>(const_cast<ocr_image *>(image)), picture, side);
-    if (pix != nullptr && pixGetDepth(pix) == 32 && pixGetSpp(pix) == 4) {
-        Pix *opaque = pixAlphaBlendUniform(pix, 0xFFFFFF00);
-        pixDestroy(&pix);
-        pix = opaque;
-        if (pix != nullptr) pixSetSpp(pix, 3);
-    }
     if (pix == nullptr) return nullptr;
     l_uint8 *bytes = nullptr;
     const l_ok failed = pixGetDepth(pix) == 1 ? pixWriteMemTiff(&bytes, byte_count, pix, IFF_TIFF_G4)

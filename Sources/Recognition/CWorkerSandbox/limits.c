@@ -31,8 +31,7 @@ static int limit(int resource, rlim_t value) {
     return setrlimit((__rlimit_resource_t)resource, &limits) == 0 ? 0 : -errno;
 }
 
-// When memory runs out the kernel ends a worker, whose job is run again, and not the node.
-static void be_first_to_go(void) {
+void worker_raise_oom_score(void) {
     static const char score[] = "500";
     int file = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
     if (file < 0) return;
@@ -43,7 +42,7 @@ static void be_first_to_go(void) {
 // RLIMIT_NPROC is left alone: it counts all processes and threads of the user, so that any value but 0 depends on what
 // else the user runs, and 0 would forbid a recogniser its threads; the filter refuses new processes instead.
 int worker_limit_resources(uint64_t address_space_bytes, uint64_t descriptor_count) {
-    be_first_to_go();
+    worker_raise_oom_score();
     int first = 0;
     int error = limit(RLIMIT_CORE, 0);
     if (error != 0) first = error;

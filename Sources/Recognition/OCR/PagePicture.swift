@@ -6,6 +6,7 @@ import ClusterModel
 package enum PagePicture {
     /// Longer side of a picture that is made: small print can be read on it.
     private static let sidePixels: Int32 = 3_600
+    private static let jpegQuality: Int32 = 80
     /// Files that are larger are made smaller, though a browser would show them.
     private static let keptByteCount = 8 << 20
 
@@ -25,11 +26,28 @@ package enum PagePicture {
         var page = try decoder.decode(page: number)
         try page.turn(quarterTurns: (4 - page.rotationDegrees / 90) % 4)
         var byteCount = 0
-        guard let bytes = ocr_picture_encoded(page.image, page.picture, sidePixels, &byteCount) else {
+        guard let bytes = ocr_picture_encoded(page.image, page.picture, sidePixels, jpegQuality, &byteCount) else {
             throw Failure(.outOfMemory, "no memory for a picture of the page")
         }
         defer { ocr_picture_free(bytes) }
         return Array(UnsafeBufferPointer(start: bytes, count: byteCount))
+    }
+
+    /// The first of `pages` as a job with the standard options sends it to a second reader.
+    ///
+    /// - Parameter sidePixels: see `OriginalPage.encoded`.
+    package static func bytesForReader(
+        of image: UnsafeRawBufferPointer, pages: PageRange, sidePixels: Int, limits: RecognitionLimits,
+        pageBegins: (Int) -> Void
+    ) throws(Failure) -> [UInt8] {
+        let decoder = try ImageDecoder(image, pages: pages, limits: limits) { _ in .pages(first: 1, last: 1) }
+        let number: Int = decoder.pageNumbers.lowerBound
+        pageBegins(number)
+        let page: DecodedPage = try decoder.decode(page: number)
+        guard let bytes = OriginalPage(page)?.encoded(sidePixels: sidePixels) else {
+            throw Failure(.outOfMemory, "no memory for a picture of the page")
+        }
+        return bytes
     }
 }
 

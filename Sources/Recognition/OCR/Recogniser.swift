@@ -95,7 +95,8 @@ package final class Recogniser {
     ///   - narrow: told the file's number of pages where `pages` is all of them, before any is decoded; answers which
     ///     ones are wanted.
     ///   - pageBegins: told the number of each page, counted from 1, before it is decoded.
-    ///   - picture: takes the pages that were not read with certainty, as PNG, each after its `pageBegins`.
+    ///   - picture: takes the pages that were not read with certainty, as image files, each after its `pageBegins`.
+    ///   - pictureSidePixels: their size; see `OriginalPage.encoded`.
     ///   - tolerance: what may cost one page of several.
     /// - Throws: the first failure of a page where no page can be read, or where it is not the page's own: else the page's
     ///   result says why it was not read.
@@ -104,7 +105,7 @@ package final class Recogniser {
         pages: PageRange = .all,
         limits: RecognitionLimits = RecognitionLimits(), tolerance: PageTolerance = PageTolerance(),
         narrow: (_ pageCount: Int) -> PageRange = { _ in .all },
-        pageBegins: (Int) -> Void = { _ in }, picture: ((Int, [UInt8]) -> Void)? = nil
+        pageBegins: (Int) -> Void = { _ in }, pictureSidePixels: Int = 0, picture: ((Int, [UInt8]) -> Void)? = nil
     ) throws(Failure) -> Recognition {
         let directory = try directory(of: profile.models)
         try check(profile, language: language, in: directory)
@@ -136,7 +137,10 @@ package final class Recogniser {
                     engine = used
                     models += used.models.split(separator: ",").map(String.init).filter { !models.contains($0) }
                 }
-                if OriginalPage.isWanted(page.result), let bytes = page.original?.png { picture?(number, bytes) }
+                if OriginalPage.isWanted(page.result), let bytes = page.original?.encoded(sidePixels: pictureSidePixels)
+                {
+                    picture?(number, bytes)
+                }
             } catch {
                 // A handle that was interrupted is not trusted again; loading another costs less than a doubt.
                 if let engine { forget(engine) }

@@ -12,48 +12,58 @@ enum ChatAnswer {
     /// So much of the prompt in an answer is no chance.
     private static let promptCount = 40
 
+    /// Finish reasons of a model that ran out of tokens, and of one that its server stopped.
+    private static let lengthReasons: Set<String?> = ["length", "max_tokens", "model_length"]
+    private static let stoppedReasons: Set<String?> = ["", "abort", "error", "repetition"]
+
     /// The text of the page; empty for a blank one.
-    static func text(of completion: ChatCompletion, prompt: String) throws(ReaderFailure) -> String {
+    static func text(
+        of completion: ChatCompletion, prompt: String, format: ChatDialect.AnswerFormat
+    ) throws(ReaderFailure) -> String {
         guard let choice = completion.choices.first else {
             throw ReaderFailure(.badAnswer, "an answer without a choice")
         }
-        let text = plain(choice.message.content)
-        let refusal = choice.message.refusal.flatMap { $0.isEmpty ? nil : $0 }
-        if refusal != nil || choice.finishReason == "content_filter" || isRefusal(text) {
-            throw ReaderFailure(.refused, refusal ?? (text.isEmpty ? "content filter" : text))
-        }
-        if Repetition.isStuck(text) {
-            throw ReaderFailure(.loop, "the model repeats itself: \(text.suffix(60))")
-        }
-        if choice.finishReason == "length" {
-            throw ReaderFailure(
-                .cut,
-                "the response is truncated after \(text.count) characters: raise answer_tokens, or the server's context"
-            )
-        }
-        guard !text.isEmpty else { throw ReaderFailure(.badAnswer, "an empty answer") }
-        guard text.utf8.count <= ReaderLimits.textByteCount else {
+        guard choice.message.content.utf8.count <= ReaderLimits.textByteCount else {
             throw ReaderFailure(.badAnswer, "the text has more than \(ReaderLimits.textByteCount >> 20) MiB")
         }
-        if isOfPrompt(text, prompt) { throw ReaderFailure(.foreign, "the model repeats the prompt") }
-        guard text != blank else { return "" }
-        return text.split(whereSeparator: \.isNewline).map { $0.trimmed }
-            .filter { !$0.isEmpty }.joined(separator: "\n")
+        let answer = plain(choice.message.content)
+        if let refusal = choice.message.refusal, !refusal.isEmpty { throw ReaderFailure(.refused, refusal) }
+        if let reason = choice.finishReason, reason.hasPrefix("content_filter") {
+            throw ReaderFailure(.refused, "the service blocked the page (\(reason))")
+        }
+        if isRefusal(answer) { throw ReaderFailure(.refused, answer) }
+        let isTooLong = lengthReasons.contains(choice.finishReason)
+        let isCut = isTooLong || stoppedReasons.contains(choice.finishReason)
+        if Repetition.isStuck(answer.trimmed, isCut: isCut) {
+            throw ReaderFailure(.loop, "the model repeats itself: \(answer.suffix(60))")
+        }
+        if isCut {
+            let cause = isTooLong ? "raise answer_tokens, or the server's context" : "the server stopped the model"
+            throw ReaderFailure(.cut, "the response is truncated after \(answer.count) characters: \(cause)")
+        }
+        guard !answer.allSatisfy(\.isWhitespace) else { throw ReaderFailure(.badAnswer, "an empty answer") }
+        if isOfPrompt(answer, prompt) { throw ReaderFailure(.foreign, "the model repeats the prompt") }
+        let text = try AnswerText.page(from: answer, format: format)
+        return text == blank ? "" : text
     }
 
     /// Without what a model thought before, and without the fence of a block of code.
     private static func plain(_ content: String) -> String {
-        var text = content.trimmed
         // Some servers begin the thought themselves: only its end stands in the answer then.
-        if let end = text.ranges(of: "</think>").last {
-            text = text[end.upperBound...].trimmed
-        }
+        var text = trimmed(content[(content.ranges(of: "</think>").last?.upperBound ?? content.startIndex)...])
         let fence = "```"
         if text.hasPrefix(fence), text.hasSuffix(fence), let line = text.firstIndex(where: \.isNewline) {
             let end = text.index(text.endIndex, offsetBy: -fence.count)
-            if line < end { text = text[line..<end].trimmed }
+            if line < end { text = trimmed(text[line..<end]) }
         }
         return text
+    }
+
+    /// Keeps tabs at either end, which may stand for empty cells.
+    private static func trimmed(_ text: Substring) -> String {
+        func isKept(_ character: Character) -> Bool { character == "\t" || !character.isWhitespace }
+        guard let first = text.firstIndex(where: isKept), let last = text.lastIndex(where: isKept) else { return "" }
+        return String(text[first...last])
     }
 
     private static func isRefusal(_ text: String) -> Bool {

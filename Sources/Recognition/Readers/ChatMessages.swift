@@ -3,51 +3,50 @@
 import FoundationEssentials
 
 /// A request for the text of one page.
-struct ChatRequest: Encodable {
-    struct Message: Encodable {
-        let role = "user"
+struct ChatRequest {
+    private struct Message: Encodable {
+        let role: String
         let content: [Part]
-
-        private enum CodingKeys: String, CodingKey { case role, content }
     }
 
-    enum Part: Encodable {
-        /// "data:image/png;base64,…".
-        case image(String)
-        case text(String)
-
-        private enum Keys: String, CodingKey { case type, text, url, imageURL = "image_url" }
-
-        func encode(to encoder: any Encoder) throws {
-            var part = encoder.container(keyedBy: Keys.self)
-            switch self {
-            case .image(let url):
-                try part.encode("image_url", forKey: .type)
-                var image = part.nestedContainer(keyedBy: Keys.self, forKey: .imageURL)
-                try image.encode(url, forKey: .url)
-            case .text(let text):
-                try part.encode("text", forKey: .type)
-                try part.encode(text, forKey: .text)
-            }
+    private struct Part: Encodable {
+        struct Image: Encodable {
+            let url: String
+            let detail: String?
         }
+
+        let type: String
+        var text: String?
+        var image: Image?
+
+        private enum CodingKeys: String, CodingKey { case type, text, image = "image_url" }
     }
 
     let model: String
-    let messages: [Message]
-    let maxTokens: Int
-    let temperature: Double
-
-    private enum CodingKeys: String, CodingKey {
-        case model, messages, temperature
-        case maxTokens = "max_tokens"
-    }
+    let dialect: ChatDialect
+    let prompt: String
+    /// "data:image/png;base64,…".
+    let image: String
 
     var body: [UInt8] {
         get throws {
             let encoder = JSONEncoder()
             // A page has a million of them.
             encoder.outputFormatting = .withoutEscapingSlashes
-            return Array(try encoder.encode(self))
+            let picture = Part(type: "image_url", image: Part.Image(url: image, detail: dialect.imageDetail))
+            let text = Part(type: "text", text: prompt)
+            let message = Message(role: "user", content: dialect.isPromptFirst ? [text, picture] : [picture, text])
+            var members: [String: Data] = dialect.requestFields.mapValues { Data($0.utf8) }
+            members["model"] = try encoder.encode(model)
+            members["messages"] = try encoder.encode([message])
+            var body: [UInt8] = []
+            for (name, value) in members.sorted(by: { $0.key < $1.key }) {
+                body += (body.isEmpty ? "{" : ",").utf8
+                body += try encoder.encode(name)
+                body += ":".utf8
+                body += value
+            }
+            return body + "}".utf8
         }
     }
 }
@@ -56,6 +55,7 @@ struct ChatRequest: Encodable {
 struct ChatCompletion: Decodable {
     struct Choice: Decodable {
         fileprivate(set) var message: Message
+        /// In lowercase. Empty if it is null, as after Ollama has stopped a model; nil if the server reports none.
         let finishReason: String?
 
         private enum CodingKeys: String, CodingKey {
@@ -65,8 +65,13 @@ struct ChatCompletion: Decodable {
 
         init(from decoder: any Decoder) throws {
             let choice = try decoder.container(keyedBy: CodingKeys.self)
-            message = try choice.decode(Message.self, forKey: .message)
-            finishReason = try? choice.decode(String.self, forKey: .finishReason)
+            let isNull: Bool = (try? choice.decodeNil(forKey: .finishReason)) ?? false
+            finishReason = isNull ? "" : (try? choice.decode(String.self, forKey: .finishReason))?.lowercased()
+            // Gemini sends no message for a page that it blocks.
+            let given: Message? = try choice.decodeIfPresent(Message.self, forKey: .message)
+            message =
+                try given
+                ?? (finishReason?.isEmpty == false ? Message() : choice.decode(Message.self, forKey: .message))
         }
     }
 
@@ -81,6 +86,8 @@ struct ChatCompletion: Decodable {
         fileprivate(set) var refusal: String?
         /// Of all that the model wrote, its thoughts included.
         let byteCount: Int
+
+        init() { (content, byteCount) = ("", 0) }
 
         init(from decoder: any Decoder) throws {
             let message = try decoder.container(keyedBy: Keys.self)
@@ -104,20 +111,22 @@ struct ChatCompletion: Decodable {
     struct Usage: Decodable {
         /// 0 where it is not told, or no number that can be.
         let promptTokens: Int
-        let completionTokens: Int
+        /// Includes thinking, which Gemini bills as output but reports only in the total.
+        let outputTokens: Int
 
         private enum CodingKeys: String, CodingKey {
             case promptTokens = "prompt_tokens"
             case completionTokens = "completion_tokens"
+            case totalTokens = "total_tokens"
         }
 
         init(from decoder: any Decoder) throws {
             let usage = try decoder.container(keyedBy: CodingKeys.self)
             func count(_ key: CodingKeys) -> Int {
-                (try? usage.decode(Double.self, forKey: key)).flatMap { Int(exactly: $0.rounded()) } ?? 0
+                max((try? usage.decode(Double.self, forKey: key)).flatMap { Int(exactly: $0.rounded()) } ?? 0, 0)
             }
             promptTokens = count(.promptTokens)
-            completionTokens = count(.completionTokens)
+            outputTokens = max(count(.completionTokens), count(.totalTokens) - promptTokens)
         }
     }
 
@@ -141,7 +150,7 @@ struct ChatCompletion: Decodable {
     }
 }
 
-/// What a server says is wrong: {"error": {"message": …}}, {"error": "…"} or {"message": …}.
+/// What a server says is wrong: {"error": {"message": …}}, {"error": "…"} or {"message": …}. Gemini wraps it in an array.
 struct ChatProblem: Decodable {
     private struct Detail: Decodable { let message: String? }
     private enum Keys: String, CodingKey { case error, message }
@@ -159,6 +168,7 @@ struct ChatProblem: Decodable {
     /// The message in a body, or its beginning: more than anybody is shown, so that a key in what is shown is whole.
     static func text(_ body: [UInt8]) -> String {
         (try? JSONDecoder().decode(ChatProblem.self, from: Data(body)))?.message
+            ?? (try? JSONDecoder().decode([ChatProblem].self, from: Data(body)))?.first?.message
             ?? String(decoding: body.prefix(ReaderLimits.messageByteCount + ReaderLimits.keyByteCount), as: UTF8.self)
     }
 }

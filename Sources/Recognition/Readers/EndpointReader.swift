@@ -58,32 +58,33 @@ final class EndpointReader: Sendable {
         let end = retry.now() + pageTimeout
         let image = try await Self.dataURL(page.path)
         let language = page.language.isEmpty ? "not known" : page.language
-        let prompt = endpoint.prompt.replacing("{language}", with: language)
+        let prompt = endpoint.dialect.prompt.replacing("{language}", with: language)
         var cost = 0
-        func ask(_ image: String, temperature: Double) async throws(ReaderFailure) -> ChatCompletion {
-            let request = ChatRequest(
-                model: endpoint.model, messages: [.init(content: [.image(image), .text(prompt)])],
-                maxTokens: endpoint.answerTokenCount, temperature: temperature)
-            let completion = try await completion(request, until: end)
+        func text(of image: String, _ dialect: ChatDialect) async throws(ReaderFailure) -> Result<String, ReaderFailure>
+        {
+            let request = ChatRequest(model: endpoint.model, dialect: dialect, prompt: prompt, image: image)
+            let (completion, reply) = try await completion(request, until: end)
             let price = self.cost(of: completion, prompt: prompt)
             cost += price
             paid(price)
-            return completion
-        }
-        // A loop seldom comes back when the model may choose more freely.
-        for (temperature, isLast) in [(0.0, false), (0.4, true)] {
             do throws(ReaderFailure) {
-                let completion = try await ask(image, temperature: temperature)
-                return PageReading(text: try ChatAnswer.text(of: completion, prompt: prompt), costMicros: cost)
+                let text = try ChatAnswer.text(of: completion, prompt: prompt, format: dialect.answerFormat)
+                return .success(reply.hiddenInPage(text))
+            } catch {
+                return .failure(ReaderFailure(error.kind, reply.hidden(error.message)))
+            }
+        }
+        for (dialect, isLast) in [(endpoint.dialect, false), (Self.warmer(endpoint.dialect), true)] {
+            do throws(ReaderFailure) {
+                return PageReading(text: try await text(of: image, dialect).get(), costMicros: cost)
             } catch {
                 if error.kind == .rejected {
                     // A model without eyes, or a server that does not know the request, rejects all pages: then they wait.
                     do throws(ReaderFailure) {
-                        _ = try await ask(EmptyPage.dataURL, temperature: 0)
+                        _ = try await text(of: EmptyPage.dataURL, dialect)
                     } catch {
                         guard error.kind == .rejected else { throw error }
-                        throw ReaderFailure(
-                            .unusable, "it rejects every page, an empty one too: \(error.message)", isOfReader: true)
+                        throw rejection(ofAllPages: error.message)
                     }
                 }
                 guard error.kind == .loop, !isLast else {
@@ -94,6 +95,31 @@ final class EndpointReader: Sendable {
             }
         }
         throw ReaderFailure(.loop, "the model repeats itself")
+    }
+
+    /// A loop seldom comes back when the model may choose more freely. Without a temperature it does so anyway.
+    private static func warmer(_ dialect: ChatDialect) -> ChatDialect {
+        var dialect = dialect
+        if let temperature = dialect.fields["temperature"].flatMap(Double.init), temperature < retryTemperature {
+            dialect.fields["temperature"] = String(retryTemperature)
+        }
+        return dialect
+    }
+
+    private static let retryTemperature = 0.4
+
+    /// Names the setting to change if the server complains about a field of the request.
+    private func rejection(ofAllPages message: String) -> ReaderFailure {
+        let named: [String] = endpoint.dialect.requestFields.keys.filter { message.contains($0) }.sorted()
+        let advice = named.isEmpty ? "" : " (set preset, or omit = \(named))"
+        return ReaderFailure(
+            .unusable, "it rejects every page, an empty one too\(advice): \(message)", isOfReader: true)
+    }
+
+    /// Gemini lists "models/NAME" and Ollama "NAME:latest"; both accept "NAME".
+    private static func shortName(_ model: String) -> Substring {
+        let name: Substring = model.lowercased().trimmingPrefix("models/")
+        return name.hasSuffix(":latest") ? name.dropLast(":latest".count) : name
     }
 
     /// Whether the server answers and has the model; throws why not.
@@ -108,7 +134,7 @@ final class EndpointReader: Sendable {
             throw ReaderFailure(
                 .unusable, "\(url.origin) does not list its models as OpenAI's API does", isOfReader: true)
         }
-        guard models.data.contains(where: { $0.id == endpoint.model }) else {
+        guard models.data.contains(where: { Self.shortName($0.id) == Self.shortName(endpoint.model) }) else {
             let names = reply.hidden(models.data.prefix(10).map(\.id).joined(separator: ", "))
             throw ReaderFailure(
                 .unusable, "\(url.origin) has no model '\(endpoint.model)'; it has \(names)", isOfReader: true)
@@ -121,9 +147,10 @@ final class EndpointReader: Sendable {
         func known(_ count: Int?) -> Int? { count.flatMap { $0 > 0 ? $0 : nil } }
         // No token is shorter than a byte.
         let answered = completion.choices.reduce(0) { $0 + $1.message.byteCount }
+        let limit = endpoint.dialect.requestFields[endpoint.dialect.answerTokenField].flatMap { Int($0) } ?? .max
         return price.micros(
             inputTokens: known(completion.usage?.promptTokens) ?? Self.pictureTokenCount + prompt.utf8.count,
-            outputTokens: known(completion.usage?.completionTokens) ?? min(answered, endpoint.answerTokenCount))
+            outputTokens: known(completion.usage?.outputTokens) ?? min(answered, limit))
     }
 
     /// The most that models of the Qwen-VL family make of one picture; others make less of it.
@@ -134,7 +161,7 @@ final class EndpointReader: Sendable {
     /// Asks until there is an answer, or no use in asking on.
     private func completion(
         _ request: ChatRequest, until end: ContinuousClock.Instant
-    ) async throws(ReaderFailure) -> ChatCompletion {
+    ) async throws(ReaderFailure) -> (ChatCompletion, Reply) {
         let body: [UInt8]
         do {
             body = try request.body
@@ -152,8 +179,8 @@ final class EndpointReader: Sendable {
                 let reply = try await send("POST", "/chat/completions", body: body, limit: left)
                 if reply.status == 200 {
                     if var completion = try? JSONDecoder().decode(ChatCompletion.self, from: Data(reply.body)) {
-                        completion.change(reply.hidden)
-                        return completion
+                        completion.change(reply.hiddenInPage)
+                        return (completion, reply)
                     }
                     // Of a gateway, or of something that is no such server: no page can be read there.
                     failure = ReaderFailure(
@@ -216,6 +243,11 @@ final class EndpointReader: Sendable {
 
         /// A text of the server without the key.
         func hidden(_ text: String) -> String { key.isEmpty ? text : text.replacing(key, with: "…") }
+
+        /// Leaves a short key, which is a placeholder such as "none" or "EMPTY" and may well be a word of the page.
+        func hiddenInPage(_ text: String) -> String { key.count < Self.shortestSecretCount ? text : hidden(text) }
+
+        private static let shortestSecretCount = 12
     }
 
     private func send(

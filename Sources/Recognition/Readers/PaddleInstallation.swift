@@ -118,7 +118,9 @@ package struct PaddleInstallation: Sendable {
         do throws(Errno) {
             // Results of a command are its own.
             status = try SpawnedProcess(
-                arguments[0], arguments: arguments, output: .standardError, errors: .standardError, isDetached: false
+                arguments[0], arguments: arguments,
+                environment: ProcessInfo.processInfo.environment.merging(ReaderStart.noTelemetry) { $1 },
+                output: .standardError, errors: .standardError, isDetached: false
             ).wait()
         } catch {
             throw InstallationError("\(arguments[0]) cannot be run: \(error.reason)", hint: hint)

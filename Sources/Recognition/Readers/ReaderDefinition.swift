@@ -47,6 +47,8 @@ package struct ReaderCommand: Hashable, Sendable {
     package var readable: [String] = []
     /// Resident memory of one process, in bytes; beyond it the process is ended.
     package var memoryByteCount = 2 << 30
+    /// Added to the node's own, 0...19.
+    package var niceness = 10
 
     package init(arguments: [String]) { self.arguments = arguments }
 }
@@ -58,16 +60,7 @@ package struct ReaderEndpoint: Hashable, Sendable {
     package var model: String
     /// A file with the key that is sent as `Authorization: Bearer`; nil: none is sent.
     package var keyFile: String?
-    /// What the model is told; "{language}" in it becomes the job's language.
-    package var prompt = ReaderEndpoint.standardPrompt
-    /// Tokens of the longest answer.
-    package var answerTokenCount = 8_192
-
-    package static let standardPrompt = """
-        Transcribe all printed and typed text of this page exactly as it stands (language: {language}).
-        Keep spelling, line breaks and reading order, column by column. Answer with the text alone: no comments, no Markdown.
-        If the page has no text, answer [BLANK].
-        """
+    package var dialect = ChatDialect.standard
 
     package init(url: String, model: String) {
         self.url = url
@@ -102,6 +95,9 @@ package enum ReaderLimits {
     package static let answerByteCount = 16 << 20
     /// The text of one page.
     package static let textByteCount = 1 << 20
+    /// One table of an answer, merged cells included.
+    package static let tableColumnCount = 256
+    package static let tableCellCount = 100_000
     package static let keyByteCount = 4 << 10
     /// What a reader says of a failure; longer texts are cut.
     package static let messageByteCount = 300

@@ -20,7 +20,6 @@ struct ReaderLaunch: Codable, Hashable, Sendable {
 package enum ReaderLauncher {
     /// First argument of the node's binary that makes it a reader.
     package static let command = "reader"
-    static let niceness: Int32 = 10
     private static let descriptorCount: UInt64 = 256
 
     /// What every interpreter and its libraries read, and nothing else of /etc: the node may run as root.
@@ -38,8 +37,12 @@ package enum ReaderLauncher {
         else { fail("`node \(command)` is started by a node, not by hand", status: 64) }
         guard worker_die_with_parent(launch.parent) == 0 else { exit(71) }
         _ = worker_set_niceness(launch.niceness)
-        // Of memory a program like Python reserves much more than it uses: the node watches what it uses.
-        _ = worker_limit_resources(0, descriptorCount)
+        if launch.isConfined {
+            // Of memory a program like Python reserves much more than it uses: the node watches what it uses.
+            _ = worker_limit_resources(0, descriptorCount)
+        } else {
+            worker_raise_oom_score()
+        }
         guard dup2(WORKER_SOCKET_DESCRIPTOR, STDIN_FILENO) >= 0, dup2(WORKER_SOCKET_DESCRIPTOR, STDOUT_FILENO) >= 0
         else {
             fail("the reader has no connection to its node", status: 71)

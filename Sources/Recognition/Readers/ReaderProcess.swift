@@ -14,18 +14,35 @@ package struct ReaderStart: Sendable {
     fileprivate var arguments: [String]
     /// Of the process alone.
     fileprivate var memoryByteCount: Int
+    fileprivate var environment: [String: String] = ReaderStart.confinedEnvironment
     /// After so long without a page its process ends.
     package var idleTime = Duration.seconds(60)
+
+    /// ONNX Runtime collects telemetry unless it is told not to.
+    static let noTelemetry: [String: String] = ["ORT_DISABLE_TELEMETRY": "1"]
+    /// For every program. The protocol is UTF-8.
+    private static let fixedEnvironment: [String: String] = noTelemetry.merging(["LC_ALL": "C.UTF-8"]) { $1 }
+    private static let defaultEnvironment: [String: String] = [
+        "PATH": "/usr/local/bin:/usr/bin:/bin", "OMP_NUM_THREADS": "1",
+    ]
+    private static let confinedEnvironment: [String: String] = environment([
+        "HOME": "/nonexistent", "PYTHONDONTWRITEBYTECODE": "1", "PYTHONNOUSERSITE": "1",
+    ])
+
+    private static func environment(_ variables: [String: String]) -> [String: String] {
+        defaultEnvironment.merging(variables) { $1 }.merging(fixedEnvironment) { $1 }
+    }
 
     /// By way of the node's own binary, which confines itself first.
     init(_ command: ReaderCommand) {
         let launch = ReaderLaunch(
-            parent: getpid(), niceness: ReaderLauncher.niceness, arguments: command.arguments,
+            parent: getpid(), niceness: Int32(clamping: command.niceness), arguments: command.arguments,
             isConfined: command.isConfined, readable: command.readable)
         let text = (try? JSONEncoder().encode(launch)).map { String(decoding: $0, as: UTF8.self) } ?? ""
         self.init(
             executable: WorkerPoolConfiguration.ownExecutable, arguments: ["node", ReaderLauncher.command, text],
             memoryByteCount: command.memoryByteCount)
+        if !command.isConfined { environment = Self.environment(ProcessInfo.processInfo.environment) }
     }
 
     /// Any program that speaks the protocol at descriptor 3.
@@ -50,10 +67,6 @@ final class ReaderProcess {
 
     /// How often its memory is looked at.
     private static let look = Duration.milliseconds(500)
-    private static let environment = [
-        "PATH=/usr/local/bin:/usr/bin:/bin", "HOME=/nonexistent", "LC_ALL=C.UTF-8", "OMP_NUM_THREADS=1",
-        "PYTHONDONTWRITEBYTECODE=1", "PYTHONNOUSERSITE=1",
-    ]
 
     private let pid: pid_t
     private let socket: CInt
@@ -78,7 +91,7 @@ final class ReaderProcess {
         defer { close(pipe[1]) }
         var started: pid_t = 0
         var arguments = start.arguments.map { strdup($0) } + [nil]
-        var environment = Self.environment.map { strdup($0) } + [nil]
+        var environment = start.environment.map { strdup("\($0)=\($1)") } + [nil]
         defer { for text in arguments + environment { free(text) } }
         let status = worker_spawn(&started, start.executable, &arguments, &environment, sockets[1], pipe[1])
         guard status == 0 else {

@@ -5,21 +5,21 @@ enum Repetition {
     private static let times = 10
     /// A passage has more different letters and digits than that. Dot leaders and ruled lines, which pages do have, have fewer.
     private static let plainLetterCount = 2
-    /// Characters at the end of a text that are looked at: a loop does not end before the text does.
-    private static let lookedAtCount = 100_000
+    /// A column of a census sheet repeats a short entry, so a model that ended by itself may repeat one this often.
+    private static let entryLength = 32
+    private static let entryTimes = 200
 
-    /// Whether the same passage stands ten times in a row.
-    static func isStuck(_ text: String) -> Bool {
-        let scalars = Array(text.unicodeScalars.suffix(lookedAtCount))
+    /// Whether a text ends with the same passage many times in a row. A repetition that other text follows is on the page.
+    ///
+    /// - Parameter isCut: whether the model was stopped before it had finished.
+    static func isStuck(_ text: String, isCut: Bool) -> Bool {
+        let scalars = Array(
+            text.unicodeScalars.suffix(max(passageLengths.upperBound * times, entryLength * entryTimes)))
         for length in passageLengths where scalars.count >= length * times {
-            // How many characters in a row are those of one passage before.
-            var run = 0
-            for place in length..<scalars.count {
-                run = scalars[place] == scalars[place - length] ? run + 1 : 0
-                guard run >= length * (times - 1) else { continue }
-                if isText(scalars[(place - length + 1)...place]) { return true }
-                run = 0
-            }
+            let repeated = (length..<scalars.count).reversed().prefix { scalars[$0] == scalars[$0 - length] }
+            let count = repeated.count / length + 1
+            guard count >= times, isText(scalars.suffix(length)) else { continue }
+            return isCut || length > entryLength || count >= entryTimes
         }
         return false
     }

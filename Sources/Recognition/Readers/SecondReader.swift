@@ -206,7 +206,7 @@ package final class SecondReader: Sendable {
         switch definition.access {
         case .command(let command): command.arguments.joined(separator: "\n")
         case .endpoint(let endpoint):
-            "\(endpoint.url)\n\(endpoint.model)\n\(endpoint.answerTokenCount)\n\(endpoint.prompt)"
+            "\(endpoint.url)\n\(endpoint.model)\n\(endpoint.dialect.fingerprint)"
         }
     }
 

@@ -1,4 +1,4 @@
-// Makes pictures for browsers, in a worker process: no decoder runs in the node itself.
+// Makes pictures for browsers and `node readers test`, in a worker process: no decoder runs in the node itself.
 
 import ClusterModel
 import OCR
@@ -25,8 +25,15 @@ package struct PictureWorker: WorkerRecogniser {
     ) throws(Failure) -> StoredResult {
         if let lost = request.lostPages.first { throw lost.failure }
         let limits = RecognitionLimits(request.limits)
-        let bytes = try PagePicture.bytes(
-            of: image, pages: request.pages, limits: limits, pageBegins: { request.progress.pageStarted($0) })
+        let pageBegins: (Int) -> Void = request.progress.pageStarted
+        let bytes: [UInt8]
+        if request.profile.reader != nil {
+            bytes = try PagePicture.bytesForReader(
+                of: image, pages: request.pages, sidePixels: request.pictureSidePixels, limits: limits,
+                pageBegins: pageBegins)
+        } else {
+            bytes = try PagePicture.bytes(of: image, pages: request.pages, limits: limits, pageBegins: pageBegins)
+        }
         return StoredResult(digest: Bits128(high: 0, low: 0), body: bytes)
     }
 

@@ -92,6 +92,7 @@ package struct RecognitionWorker: WorkerRecogniser {
                 if !isSecond, PageSplit.isSplit(pageCount: pageCount) { request.progress.counted(pageCount) }
                 return PageSplit.firstPart(pageCount: pageCount)
             }, pageBegins: { request.progress.pageStarted($0 + (isSecond ? request.limits.pages : 0)) },
+            pictureSidePixels: request.pictureSidePixels,
             picture: doubts == nil || isSecond ? nil : { request.progress.picture(of: $0, $1) })
         doubts?.mark(&recognition)
         let result = JobResult(

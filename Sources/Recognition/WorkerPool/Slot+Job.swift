@@ -35,7 +35,8 @@ extension Slot {
         let request = WorkerRequest(
             key: assignment.key, language: assignment.specification.language, profile: assignment.profile,
             pages: assignment.specification.pages, limits: configuration.limits, engine: engineUse(for: assignment),
-            isRepeated: assignment.failures > 0, lostPages: lostPages(of: assignment))
+            isRepeated: assignment.failures > 0, lostPages: lostPages(of: assignment),
+            pictureSidePixels: assignment.profile.reader.flatMap { configuration.pictureSidePixels[$0] } ?? 0)
         worker.forgetErrors()
         let clock = PageClock(configuration, pid: worker.pid)
         // The worker gets its own copy of the descriptor, which `source` keeps open until then.

@@ -126,6 +126,7 @@ extension WorkerRequest {
         writer.integer(engine.rawValue)
         writer.flag(isRepeated)
         writer.integer(step?.rawValue ?? 0)
+        writer.integer(UInt16(clamping: pictureSidePixels))
         writer.integer(UInt8(clamping: lostPages.count))
         for page in lostPages.prefix(Int(UInt8.max)) {
             writer.integer(UInt32(clamping: page.number))
@@ -141,7 +142,7 @@ extension WorkerRequest {
             let limits = ImageLimits(from: &reader),
             let engine = reader.integer(UInt8.self).flatMap(EngineUse.init(rawValue:)),
             let isRepeated = reader.flag(), let step = reader.integer(UInt8.self),
-            let lostCount = reader.integer(UInt8.self)
+            let pictureSide = reader.integer(UInt16.self), let lostCount = reader.integer(UInt8.self)
         else { return nil }
         var lostPages: [LostPage] = []
         for _ in 0..<lostCount {
@@ -154,7 +155,7 @@ extension WorkerRequest {
         self.init(
             key: JobKey(Bits128(high: high, low: low)), language: language, profile: profile,
             pages: first == 0 ? .all : .pages(first: Int(first), last: Int(last)), limits: limits,
-            engine: engine, isRepeated: isRepeated, lostPages: lostPages)
+            engine: engine, isRepeated: isRepeated, lostPages: lostPages, pictureSidePixels: Int(pictureSide))
         self.step = AssemblyStep(rawValue: step)
     }
 }

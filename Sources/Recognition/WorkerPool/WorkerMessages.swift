@@ -109,6 +109,8 @@ package struct WorkerRequest: Hashable, Sendable {
     package var isRepeated: Bool
     /// Pages that are not to be tried again.
     package var lostPages: [LostPage]
+    /// Longer side of the pictures for the profile's reader; 0 keeps their size and loses nothing.
+    package var pictureSidePixels: Int
     /// To be told when recognition of a page begins. Set by the worker process; not part of the message.
     package var progress = PageProgress.none
     /// Tells a large file from all others; nil for a small one. Set by the worker process, too.
@@ -118,7 +120,7 @@ package struct WorkerRequest: Hashable, Sendable {
 
     package init(
         key: JobKey, language: String, profile: Profile, pages: PageRange, limits: ImageLimits,
-        engine: EngineUse = .fast, isRepeated: Bool = false, lostPages: [LostPage] = []
+        engine: EngineUse = .fast, isRepeated: Bool = false, lostPages: [LostPage] = [], pictureSidePixels: Int = 0
     ) {
         self.key = key
         self.language = language
@@ -128,6 +130,7 @@ package struct WorkerRequest: Hashable, Sendable {
         self.engine = engine
         self.isRepeated = isRepeated
         self.lostPages = lostPages
+        self.pictureSidePixels = pictureSidePixels
     }
 }
 

@@ -53,6 +53,8 @@ package struct WorkerPoolConfiguration: Sendable {
     /// One job in so many is also read by the library's own functions, to see that the results are the same; 0 is none.
     package var comparedJobInterval: UInt64 = 10_000
     package var limits = ImageLimits.standard
+    /// By reader, the longer side of the pictures that it gets. Other readers get them at full size.
+    package var pictureSidePixels: [String: Int] = [:]
 
     package init(
         executable: String = WorkerPoolConfiguration.ownExecutable, arguments: [String] = ["worker"], slots: Int,

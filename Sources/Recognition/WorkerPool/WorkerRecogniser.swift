@@ -39,7 +39,7 @@ package struct PageProgress: Hashable, Sendable {
         _ = Descriptor.writeAll(Frame.pageCount(UInt32(clamping: pageCount)).encoded, to: socket)
     }
 
-    /// Gives the node a page as PNG, for a second reader.
+    /// Gives the node a page as PNG or JPEG, for a second reader.
     package func picture(of page: Int, _ bytes: [UInt8]) {
         guard socket >= 0, page > 0, bytes.count <= Limits.pagePictureByteCount else { return }
         _ = Descriptor.writeAll(Frame.picture(UInt32(clamping: page), bytes).encoded, to: socket)

@@ -5,6 +5,7 @@ import ClusterConfiguration
 import ClusterModel
 import NodeSupport
 import OCR
+import Readers
 import WorkerPool
 
 /// Settings that `start`, `plan` and `doctor` derive alike.
@@ -38,6 +39,9 @@ package enum NodeSettings {
         workers.limits = ImageLimits(
             pixels: configuration.limits.maxPixels, bytes: configuration.limits.maxByteCount,
             pages: configuration.limits.maxPages)
+        workers.pictureSidePixels = configuration.readers.filter { !$0.value.url.isEmpty }.mapValues {
+            ReaderSettings.dialect($0).imageSidePixels
+        }
         return workers
     }
 

@@ -26,7 +26,9 @@ package enum ReaderSettings {
         }
         let programs = settings.values.count { $0.url.isEmpty }
         return settings.sorted { $0.key < $1.key }.compactMap { name, reader in
-            guard var definition = definition(name, reader, paddle) else { return nil }
+            guard var definition = definition(name, reader, paddle, niceness: configuration.worker.nice) else {
+                return nil
+            }
             definition.languages = Set(reader.languages)
             if reader.languages.isEmpty, reader.url.isEmpty, reader.command.isEmpty {
                 definition.languages = PaddleInstallation.languages
@@ -49,13 +51,12 @@ package enum ReaderSettings {
 
     /// Nil for the installable reader where it is not installed.
     private static func definition(
-        _ name: String, _ reader: NodeConfiguration.Reader, _ paddle: PaddleInstallation
+        _ name: String, _ reader: NodeConfiguration.Reader, _ paddle: PaddleInstallation, niceness: Int
     ) -> ReaderDefinition? {
         if !reader.url.isEmpty {
             var endpoint = ReaderEndpoint(url: reader.url, model: reader.model)
             endpoint.keyFile = reader.keyFile.isEmpty ? nil : DataDirectories.absolute(reader.keyFile)
-            if !reader.prompt.isEmpty { endpoint.prompt = reader.prompt }
-            endpoint.answerTokenCount = reader.answerTokenCount
+            endpoint.dialect = dialect(reader)
             return ReaderDefinition(name: name, access: .endpoint(endpoint))
         }
         guard var command = reader.command.isEmpty ? paddle.command : ReaderCommand(arguments: reader.command) else {
@@ -64,7 +65,34 @@ package enum ReaderSettings {
         command.readable += reader.readable.map { DataDirectories.absolute($0) }
         command.isConfined = reader.sandbox == .on
         command.memoryByteCount = reader.memoryByteCount
+        command.niceness = niceness
         return ReaderDefinition(name: name, access: .command(command))
+    }
+
+    /// An endpoint's preset, overridden by the keys that its table sets.
+    static func dialect(_ reader: NodeConfiguration.Reader) -> ChatDialect {
+        var dialect: ChatDialect =
+            switch reader.preset {
+            case .none: .standard
+            case .olmOCR: .olmOCR
+            case .paddleOCRVL: .paddleOCRVL
+            case .dotsOCR: .dotsOCR
+            case .deepSeekOCR: .deepSeekOCR
+            case .openAI: .openAI
+            case .gemini: .gemini
+            }
+        if !reader.prompt.isEmpty { dialect.prompt = reader.prompt }
+        if reader.answerTokenCount > 0 { dialect.answerTokenCount = reader.answerTokenCount }
+        if reader.imageSidePixels > 0 { dialect.imageSidePixels = reader.imageSidePixels }
+        switch reader.answerFormat {
+        case .preset: break
+        case .text: dialect.answerFormat = .text
+        case .markdown: dialect.answerFormat = .markdown
+        case .layout: dialect.answerFormat = .layout
+        }
+        dialect.fields.merge(reader.requestFields) { $1 }
+        dialect.omittedFields = Set(reader.omittedFields)
+        return dialect
     }
 
     /// Processes for which there is memory beside the workers; 0 where there is none for one.

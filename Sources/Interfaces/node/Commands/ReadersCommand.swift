@@ -112,37 +112,24 @@ struct ReadersTestCommand: AsyncParsableCommand {
         discussion: "Example: node readers test paddle page.png")
 
     @Argument(help: "Reader name.") var name: String
-    @Argument(help: "A PNG or JPEG file.") var page: String
+    @Argument(help: "An image or PDF file. Its first page is sent as in a job.") var page: String
     @Option(help: "Language of the page, as a Tesseract language code.") var language = ""
     @OptionGroup var client: ClientOptions
 
     func run() async throws {
         try await runCommand {
             let definitions = try client.readers()
-            guard var definition = definitions.first(where: { $0.name == name }) else {
+            guard let definition = definitions.first(where: { $0.name == name }) else {
                 let names = definitions.map(\.name).joined(separator: ", ")
                 throw OperationError(
                     "there is no reader '\(name)' on this machine",
                     hint: names.isEmpty ? "node readers install paddle" : "available: \(names)", kind: .refused)
             }
-            let path = DataDirectories.absolute(page)
-            if case .command(var command) = definition.access {
-                command.readable.append(path)
-                definition.access = .command(command)
-            }
-            let reader = SecondReader(
-                definition, directory: nil, conditions: ReaderSettings.conditions(ProcessInfo.processInfo.environment))
-            defer { reader.stop() }
-            do throws(ReaderFailure) {
-                let reading = try await reader.read(ReaderPage(path: path, language: language))
-                Output.resultLine(reading.text)
-                let confidence = reading.confidence.map { ", confidence \(Int($0.rounded()))" } ?? ""
-                let cost = reading.costMicros > 0 ? ", \(Double(reading.costMicros) / 1e6) dollars" : ""
-                Output.message("\(Double(reading.milliseconds) / 1_000) s\(confidence)\(cost)")
-            } catch {
-                throw OperationError(
-                    "\(name) did not read the page: \(error.text)", hint: "see docs/guides/fallback-engines.md")
-            }
+            let reading = try await client.context().read(page, with: definition, language: language)
+            Output.resultLine(reading.text)
+            let confidence = reading.confidence.map { ", confidence \(Int($0.rounded()))" } ?? ""
+            let cost = reading.costMicros > 0 ? ", \(Double(reading.costMicros) / 1e6) dollars" : ""
+            Output.message("\(Double(reading.milliseconds) / 1_000) s\(confidence)\(cost)")
             return 0
         }
     }

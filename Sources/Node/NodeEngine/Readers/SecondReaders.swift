@@ -85,7 +85,7 @@ package final class SecondReaders: Sendable {
 
     // MARK: A job
 
-    /// Takes a page of a job, as PNG.
+    /// Takes a page of a job: a PNG, or for an endpoint, which ignores the file's name, perhaps a JPEG.
     package func take(_ assignment: Assignment, page: Int, _ bytes: [UInt8]) {
         let file = picture(of: page, assignment)
         try? FileManager.default.createDirectory(

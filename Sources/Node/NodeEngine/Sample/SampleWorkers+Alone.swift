@@ -14,7 +14,8 @@ extension SampleWorkers {
     ///   - directory: where the reader keeps what it needs while it reads.
     package convenience init(
         alone configuration: WorkerPoolConfiguration, stores: RemoteStores, prefetchBytes: Int,
-        reader: ReaderDefinition?, conditions: EndpointConditions, directory: String
+        product: Product = .texts, reader: ReaderDefinition? = nil,
+        conditions: EndpointConditions = EndpointConditions(), directory: String = ""
     ) {
         let node = NodeID(Bits128(high: 0, low: 0))
         let resolver = SourceResolver(
@@ -22,7 +23,7 @@ extension SampleWorkers {
             remotes: StoreSources(stores: stores),
             neighbourhood: SourceResolver.Neighbourhood(replicas: { _ in [] }, name: { $0.description }))
         self.init(
-            configuration, node: node, resolver: resolver, prefetchBytes: prefetchBytes,
+            configuration, node: node, resolver: resolver, prefetchBytes: prefetchBytes, product: product,
             secondReaders: reader.map { SecondReaders([$0], conditions: conditions, dataDirectory: directory) })
     }
 }

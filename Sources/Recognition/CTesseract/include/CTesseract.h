@@ -302,7 +302,7 @@ typedef struct ocr_picture {
 
 // `image` for people: a PNG where it is black and white, else a JPEG, whose longer side has at most `side` pixels. For
 // `ocr_picture_free`; null if out of memory.
-uint8_t *ocr_picture_encoded(const ocr_image *image, ocr_picture picture, int side, size_t *byte_count);
+uint8_t *ocr_picture_encoded(const ocr_image *image, ocr_picture picture, int side, int quality, size_t *byte_count);
 // `image` as a file that a PDF can hold. With a `quality` of 0 it loses nothing: Group 4 TIFF or PNG. Otherwise it is a JPEG,
 // unless it is bitonal and keeps its size. For `ocr_picture_free`; null if out of memory.
 uint8_t *ocr_picture_for_document(const ocr_image *image, ocr_picture picture, int side, int quality, size_t *byte_count);

@@ -70,6 +70,9 @@ void worker_set_name(const char *name);
 /// Adds to the niceness. Failure is of no consequence to correctness.
 int worker_set_niceness(int niceness);
 
+/// When memory runs out, the kernel then kills this process, whose job runs again, and not the node.
+void worker_raise_oom_score(void);
+
 /// Limits that hold for the life of the worker; `address_space_bytes` 0 leaves memory unlimited.
 int worker_limit_resources(uint64_t address_space_bytes, uint64_t descriptor_count);
 

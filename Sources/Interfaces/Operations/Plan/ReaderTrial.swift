@@ -1,0 +1,90 @@
+// `node readers test`: gives a reader one page, as the image that a job would send.
+
+import ClusterConfiguration
+import ClusterModel
+import FoundationEssentials
+import NodeEngine
+import Readers
+import Synchronization
+import SystemSupport
+import WorkerPool
+
+extension OperationContext {
+    /// Has a reader read the first page of a file. Needs no node. Throws `OperationError`.
+    package func read(_ source: String, with reader: ReaderDefinition, language: String) async throws -> PageReading {
+        let image: [UInt8] = try await pageImage(source, for: reader.name)
+        let folder: URL = FileManager.default.temporaryDirectory.appending(path: "reader-\(UUID().uuidString)")
+        let file: URL = folder.appending(path: "page.png")
+        let files = BlockingQueue("reader-test")
+        defer { try? FileManager.default.removeItem(at: folder) }
+        try await files.run {
+            do {
+                try Files.makeFolder(folder.path, permissions: 0o700)
+                try Data(image).write(to: file)
+            } catch {
+                throw OperationError(
+                    "cannot write the page image to \(folder.path)", hint: "check the free disk space, or set TMPDIR")
+            }
+        }
+        var definition: ReaderDefinition = reader
+        if case .command(var command) = definition.access {
+            command.readable.append(file.path)
+            definition.access = .command(command)
+        }
+        let running = SecondReader(definition, directory: nil, conditions: ReaderSettings.conditions(environment))
+        defer { running.stop() }
+        do throws(ReaderFailure) {
+            return try await running.read(ReaderPage(path: file.path, language: language))
+        } catch {
+            throw OperationError(
+                "\(reader.name) did not read the page: \(error.text)", hint: "see docs/guides/fallback-engines.md")
+        }
+    }
+
+    /// Decodes and scales the page in a sandboxed worker.
+    private func pageImage(_ source: String, for reader: String) async throws -> [UInt8] {
+        let settings: NodeConfiguration = try configuration()
+        var profile = Profile.standard
+        profile.reader = reader
+        let specification = JobSpecification(
+            batch: BatchID(name: "test", generation: 1),
+            source: SourceReference(path: DataDirectories.absolute(source)), pages: .pages(first: 1, last: 1),
+            language: "")
+        let assignment = Assignment(
+            key: JobKey(Bits128(high: 0, low: 0)), epoch: 0, attempt: 1, specification: specification, profile: profile)
+        let pool: WorkerPoolConfiguration = NodeSettings.workers(settings, slotCount: 1, tessdata: "")
+        let workers = SampleWorkers(
+            alone: pool, stores: try StoreAccess.stores(settings, environment: environment),
+            prefetchBytes: settings.worker.prefetchByteCount, product: .pictures)
+        // A pool keeps a job waiting for as long as its workers cannot start.
+        let patience: Duration = pool.startDeadline + pool.hardDeadline
+        switch await BlockingQueue("reader-test").run({ workers.run(assignment, within: patience) }) {
+        case .recognised(let image), .recognisedInPart(let image, _): return image.body
+        case .failed(let failure):
+            throw OperationError("cannot read \(source): \(failure.detail)", hint: "name one image or PDF file")
+        case .returned:
+            throw OperationError("no worker decoded \(source) in time", hint: "`node doctor` tests the workers")
+        }
+    }
+}
+
+extension SampleWorkers {
+    /// Starts the workers, runs one job and stops them; `returned` if the time has run out. Blocks.
+    fileprivate func run(_ assignment: Assignment, within patience: Duration) -> WorkOutcome {
+        let outcome = Mutex<WorkOutcome?>(nil)
+        let ended = MonotonicCondition()
+        start()
+        defer { stop() }
+        recognise(assignment) { _, reported in
+            outcome.withLock { $0 = reported }
+            ended.lock()
+            ended.signal()
+            ended.unlock()
+        }
+        let deadline: ContinuousClock.Instant = .now + patience
+        ended.lock()
+        while outcome.withLock({ $0 == nil }), ended.wait(until: deadline) {}
+        ended.unlock()
+        return outcome.withLock { $0 } ?? .returned
+    }
+}
