@@ -13,12 +13,15 @@ std::vector<BorrowedSymbol *> &declared() {
 
 }  // namespace
 
-BorrowedSymbol::BorrowedSymbol(const char *symbol) : symbol_(symbol) { declared().push_back(this); }
+BorrowedSymbol::BorrowedSymbol(const char *symbol, Presence presence) : symbol_(symbol), presence_(presence) {
+    declared().push_back(this);
+}
 
 std::string BorrowedSymbol::find_all() {
     for (BorrowedSymbol *symbol : declared()) {
         symbol->address_ = dlsym(RTLD_DEFAULT, symbol->symbol_);
-        if (symbol->address_ == nullptr) return std::string("the library has no ") + symbol->symbol_;
+        if (symbol->address_ == nullptr && symbol->presence_ == Presence::always)
+            return std::string("the library has no ") + symbol->symbol_;
     }
     return "";
 }

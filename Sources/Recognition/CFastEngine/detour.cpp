@@ -140,7 +140,7 @@ std::string Detour::install() {
     std::vector<Function> functions;
     for (Detour *detour : all()) {
         const Function function = find_function(detour->symbol_);
-        if (function.code == nullptr && detour->presence_ == Presence::depends_on_compiler) continue;
+        if (function.code == nullptr && detour->presence_ == Presence::depends_on_build) continue;
         if (function.code == nullptr) return std::string("the library has no ") + detour->symbol_;
         const auto is_in_file = [&](const Function &other) { return other.file == function.file; };
         if (std::none_of(functions.begin(), functions.end(), is_in_file) && !may_change(function.file))

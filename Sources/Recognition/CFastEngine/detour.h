@@ -13,8 +13,8 @@
 namespace fast {
 
 /// Whether every build of a library exports a function. Compilers put those of templates and of headers into their
-/// callers where they see fit.
-enum class Presence { always, depends_on_compiler };
+/// callers where they see fit, some names change between versions, and the legacy classifier can be left out.
+enum class Presence { always, depends_on_build };
 
 /// One replaced function. Declared as `Replaced`, at namespace scope, beside its replacement.
 class Detour {
@@ -55,7 +55,7 @@ class Replaced;
 
 /// Puts a function in the place of the one that a library exports as `symbol`, and is that function of the library when
 /// it is called. A member function takes its object as the first argument. Where a function is missing whose presence
-/// depends on the compiler, nobody calls the replacement, and nothing but the replacement may call the library's.
+/// depends on the build, nobody calls the replacement, and nothing but the replacement may call the library's.
 template <typename Result, typename... Arguments>
 class Replaced<Result(Arguments...)> : public Detour {
 public:

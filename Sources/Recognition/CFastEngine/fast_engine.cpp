@@ -11,6 +11,7 @@
 #include <memory>
 
 #include "borrowed.h"
+#include "class_sizes.h"
 #include "detour.h"
 #include "loading.h"
 
@@ -19,7 +20,7 @@ namespace fast {
 namespace {
 
 // Those whose sources were compared with `library_types.h` and with the functions that are replaced.
-constexpr const char *known_versions[] = {"5.3.0", "5.3.4", "5.5.0"};
+constexpr const char *known_versions[] = {"5.3.0", "5.3.4", "5.5.0", "5.5.1", "5.5.2", "5.5.3"};
 
 std::string why_unknown() {
     const char *version = tesseract::TessBaseAPI::Version();
@@ -76,12 +77,15 @@ std::string prepare() {
     std::string reason = why_unknown();
     if (reason.empty()) reason = BorrowedSymbol::find_all();
     if (reason.empty()) reason = Detour::install();
-    if (reason.empty()) load_less();
-    return reason;
+    if (!reason.empty()) return reason;
+    load_less();
+    watch_prototypes();
+    return "";
 }
 
 void use(bool is_fast) {
     for (Detour *detour : Detour::all()) detour->use(is_fast);
+    watch_prototypes();
 }
 
 std::string start(tesseract::TessBaseAPI &api) {

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <unordered_set>
 
 #include "detour.h"
@@ -61,43 +62,6 @@ struct Search {
 };
 
 static_assert(offsetof(Search<Blob>, place) == 72 && offsetof(Search<Blob>, all_found) == 120);
-
-Blob *next_blob(Search<Blob> *search);
-Blob *next_blob_within(Search<Blob> *search);
-Blob *next_blob_beside(Search<Blob> *search, bool is_leftwards);
-Partition *next_partition_beside(Search<Partition> *search, bool is_leftwards);
-Blob *next_blob_above(Search<Blob> *search, bool is_downwards);
-Partition *next_partition_above(Search<Partition> *search, bool is_downwards);
-Partition *next_partition(Search<Partition> *search);
-Partition *next_partition_within(Search<Partition> *search);
-
-// All of them are made from a template.
-const Replaced<Blob *(Search<Blob> *)> library_next_blob(
-    "_ZN9tesseract10GridSearchINS_8BLOBNBOXENS_14BLOBNBOX_CLISTENS_13BLOBNBOX_C_ITEE14NextFullSearchEv", next_blob,
-    Presence::depends_on_compiler);
-const Replaced<Blob *(Search<Blob> *)> library_next_blob_within(
-    "_ZN9tesseract10GridSearchINS_8BLOBNBOXENS_14BLOBNBOX_CLISTENS_13BLOBNBOX_C_ITEE14NextRectSearchEv",
-    next_blob_within, Presence::depends_on_compiler);
-const Replaced<Partition *(Search<Partition> *)> library_next_partition(
-    "_ZN9tesseract10GridSearchINS_12ColPartitionENS_18ColPartition_CLISTENS_17ColPartition_C_ITEE14NextFullSearchEv",
-    next_partition, Presence::depends_on_compiler);
-const Replaced<Partition *(Search<Partition> *)> library_next_partition_within(
-    "_ZN9tesseract10GridSearchINS_12ColPartitionENS_18ColPartition_CLISTENS_17ColPartition_C_ITEE14NextRectSearchEv",
-    next_partition_within, Presence::depends_on_compiler);
-
-const Replaced<Blob *(Search<Blob> *, bool)> library_next_blob_beside(
-    "_ZN9tesseract10GridSearchINS_8BLOBNBOXENS_14BLOBNBOX_CLISTENS_13BLOBNBOX_C_ITEE14NextSideSearchEb",
-    next_blob_beside, Presence::depends_on_compiler);
-const Replaced<Partition *(Search<Partition> *, bool)> library_next_partition_beside(
-    "_ZN9tesseract10GridSearchINS_12ColPartitionENS_18ColPartition_CLISTENS_17ColPartition_C_ITEE14NextSideSearchEb",
-    next_partition_beside, Presence::depends_on_compiler);
-const Replaced<Blob *(Search<Blob> *, bool)> library_next_blob_above(
-    "_ZN9tesseract10GridSearchINS_8BLOBNBOXENS_14BLOBNBOX_CLISTENS_13BLOBNBOX_C_ITEE18NextVerticalSearchEb",
-    next_blob_above, Presence::depends_on_compiler);
-const Replaced<Partition *(Search<Partition> *, bool)> library_next_partition_above(
-    "_ZN9tesseract10GridSearchINS_12ColPartitionENS_18ColPartition_CLISTENS_17ColPartition_C_ITEE18NextVerticalSearchE"
-    "b",
-    next_partition_above, Presence::depends_on_compiler);
 
 template <typename Item>
 const List *cell(const Search<Item> &search) {
@@ -203,22 +167,41 @@ Item *find_next_along(Search<Item> &search, bool is_sideways, int step) {
     return search.found;
 }
 
-Blob *next_blob(Search<Blob> *search) { return find_next(*search); }
-Blob *next_blob_within(Search<Blob> *search) { return find_next_within(*search); }
-Partition *next_partition(Search<Partition> *search) { return find_next(*search); }
-Partition *next_partition_within(Search<Partition> *search) { return find_next_within(*search); }
-Blob *next_blob_beside(Search<Blob> *search, bool is_leftwards) {
-    return find_next_along(*search, true, is_leftwards ? -1 : 1);
+template <typename Item>
+Item *find_next_beside(Search<Item> &search, bool is_leftwards) {
+    return find_next_along(search, true, is_leftwards ? -1 : 1);
 }
-Partition *next_partition_beside(Search<Partition> *search, bool is_leftwards) {
-    return find_next_along(*search, true, is_leftwards ? -1 : 1);
+
+template <typename Item>
+Item *find_next_above(Search<Item> &search, bool is_downwards) {
+    return find_next_along(search, false, is_downwards ? -1 : 1);
 }
-Blob *next_blob_above(Search<Blob> *search, bool is_downwards) {
-    return find_next_along(*search, false, is_downwards ? -1 : 1);
-}
-Partition *next_partition_above(Search<Partition> *search, bool is_downwards) {
-    return find_next_along(*search, false, is_downwards ? -1 : 1);
-}
+
+// The searches that one instance of the library's template has, if its compiler kept them.
+template <typename Item>
+class Searches {
+public:
+    explicit Searches(const std::string &instance)
+        : symbols_{instance + "14NextFullSearchEv", instance + "14NextRectSearchEv", instance + "14NextSideSearchEb",
+              instance + "18NextVerticalSearchEb"} {}
+
+private:
+    static constexpr Presence presence = Presence::depends_on_build;
+    const std::string symbols_[4];
+    const Replaced<Item *(Search<Item> &)> all_{symbols_[0].c_str(), find_next<Item>, presence};
+    const Replaced<Item *(Search<Item> &)> within_{symbols_[1].c_str(), find_next_within<Item>, presence};
+    const Replaced<Item *(Search<Item> &, bool)> beside_{symbols_[2].c_str(), find_next_beside<Item>, presence};
+    const Replaced<Item *(Search<Item> &, bool)> above_{symbols_[3].c_str(), find_next_above<Item>, presence};
+};
+
+// Up to 5.5.0, and from 5.5.1 on.
+const Searches<Blob> blob_searches[] = {
+    Searches<Blob>("_ZN9tesseract10GridSearchINS_8BLOBNBOXENS_14BLOBNBOX_CLISTENS_13BLOBNBOX_C_ITEE"),
+    Searches<Blob>("_ZN9tesseract10GridSearchINS_8BLOBNBOXENS_14BLOBNBOX_CLISTENS_8ConsListIS1_E8IteratorEE")};
+const Searches<Partition> partition_searches[] = {
+    Searches<Partition>("_ZN9tesseract10GridSearchINS_12ColPartitionENS_18ColPartition_CLISTENS_17ColPartition_C_ITEE"),
+    Searches<Partition>(
+        "_ZN9tesseract10GridSearchINS_12ColPartitionENS_18ColPartition_CLISTENS_8ConsListIS1_E8IteratorEE")};
 
 }  // namespace
 

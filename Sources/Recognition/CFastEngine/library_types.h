@@ -1,7 +1,7 @@
 // What this engine assumes of libtesseract's private memory.
 //
 // The library exports its functions but not the members of its classes. The types below repeat only the *order and
-// types* of members up to the last one that is read; nothing here is ever constructed. They hold for 5.3.0 to 5.5.0
+// types* of members up to the last one that is read; nothing here is ever constructed. They hold for 5.3.0 to 5.5.3
 // built with single-precision networks (the default, and what Debian and Ubuntu ship). `fast_engine.cpp` refuses any
 // other version, and compares results bit by bit before the engine is used.
 
@@ -61,7 +61,7 @@ struct Layer {
     int weight_count;
     std::string name;
     void *windows[2];
-    uint64_t *random;  // the state of a std::minstd_rand
+    uint64_t *random;  // the state of its generator of noise
 };
 
 struct Group : Layer {

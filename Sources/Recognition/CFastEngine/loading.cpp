@@ -20,14 +20,20 @@ using Texts = std::vector<std::string>;
 
 bool load_language(void *engine, const Text &program, const Text &language, int mode, char **configurations, int count,
     const Texts *names, const Texts *values, bool is_checked, void *data);
+bool load_language_alone(void *engine, const Text &language, int mode, char **configurations, int count,
+    const Texts *names, const Texts *values, bool is_checked, void *data);
 bool load_network(void *network, const void *parameters, const Text &language, void *data);
 void load_look_alikes(void *table, const void *known, void *file, int debug_level, bool is_learning, void *characters);
 
-Replaced<bool(void *, const Text &, const Text &, int, char **, int, const Texts *, const Texts *, bool, void *)>
-    library_load_language(
-        "_ZN9tesseract9Tesseract24init_tesseract_lang_dataERKNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEES8_"
-        "NS_13OcrEngineModeEPPciPKSt6vectorIS6_SaIS6_EESG_bPNS_15TessdataManagerE",
-        load_language);
+// Up to 5.5.2, and from 5.5.3 on.
+Replaced<decltype(load_language)> library_load_language(
+    "_ZN9tesseract9Tesseract24init_tesseract_lang_dataERKNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEES8_"
+    "NS_13OcrEngineModeEPPciPKSt6vectorIS6_SaIS6_EESG_bPNS_15TessdataManagerE",
+    load_language, Presence::depends_on_build);
+Replaced<decltype(load_language_alone)> library_load_language_alone(
+    "_ZN9tesseract9Tesseract24init_tesseract_lang_dataERKNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEE"
+    "NS_13OcrEngineModeEPPciPKSt6vectorIS6_SaIS6_EESG_bPNS_15TessdataManagerE",
+    load_language_alone, Presence::depends_on_build);
 Replaced<bool(void *, const void *, const Text &, void *)> library_load_network(
     "_ZN9tesseract14LSTMRecognizer4LoadEPKNS_13ParamsVectorsERKNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEEPNS_"
     "15TessdataManagerE",
@@ -40,14 +46,28 @@ constexpr int network_only = 1;
 // Of the language that this thread loads. One without a network is read by the classifier after all.
 thread_local bool is_for_network = false, has_network = false;
 
-bool load_language(void *engine, const Text &program, const Text &language, int mode, char **configurations, int count,
-    const Texts *names, const Texts *values, bool is_checked, void *data) {
+template <typename Load>
+bool loading(int mode, Load load) {
     is_for_network = mode == network_only;
     has_network = false;
-    const bool is_loaded = library_load_language(
-        engine, program, language, mode, configurations, count, names, values, is_checked, data);
+    const bool is_loaded = load();
     is_for_network = false;
     return is_loaded;
+}
+
+bool load_language(void *engine, const Text &program, const Text &language, int mode, char **configurations, int count,
+    const Texts *names, const Texts *values, bool is_checked, void *data) {
+    return loading(mode, [&] {
+        return library_load_language(
+            engine, program, language, mode, configurations, count, names, values, is_checked, data);
+    });
+}
+
+bool load_language_alone(void *engine, const Text &language, int mode, char **configurations, int count,
+    const Texts *names, const Texts *values, bool is_checked, void *data) {
+    return loading(mode, [&] {
+        return library_load_language_alone(engine, language, mode, configurations, count, names, values, is_checked, data);
+    });
 }
 
 bool load_network(void *network, const void *parameters, const Text &language, void *data) {
@@ -64,6 +84,7 @@ void load_look_alikes(void *table, const void *known, void *file, int debug_leve
 
 void load_less() {
     library_load_language.use(true);
+    library_load_language_alone.use(true);
     library_load_network.use(true);
     library_load_look_alikes.use(true);
 }

@@ -1,5 +1,7 @@
 #include "network.h"
 
+#include <tesseract/baseapi.h>
+
 #include <algorithm>
 #include <cmath>
 #include <cstring>
@@ -41,8 +43,11 @@ constexpr int steps_at_once = 16;
 
 // What lies beyond the edges of an image.
 int8_t noise(uint64_t &random) {
-    random = random * 48271 % INT32_MAX;
-    const double value = 127 * 2.0 * static_cast<double>(random) / INT32_MAX - 127;
+    // Up to 5.5.0 it is std::minstd_rand.
+    static const bool is_standard = std::strcmp(tesseract::TessBaseAPI::Version(), "5.5.1") < 0;
+    random = is_standard ? random * 48271 % INT32_MAX : random * 6364136223846793005 + 1442695040888963407;
+    const auto drawn = static_cast<int32_t>(is_standard ? random : random >> 33);
+    const double value = 127 * 2.0 * drawn / INT32_MAX - 127;
     return static_cast<int8_t>(value >= 0 ? static_cast<int>(value + 0.5) : -static_cast<int>(-value + 0.5));
 }
 

@@ -16,8 +16,9 @@ using Comparator = int(const void *, const void *);
 
 bool add_sorted(List *, Comparator *, bool is_unique, void *data);
 
+// From 5.5.1 on, lists are templates, and this is part of its callers.
 const Replaced<bool(List *, Comparator *, bool, void *)> library_add_sorted(
-    "_ZN9tesseract5CLIST10add_sortedEPFiPKvS2_EbPv", add_sorted);
+    "_ZN9tesseract5CLIST10add_sortedEPFiPKvS2_EbPv", add_sorted, Presence::depends_on_build);
 
 bool add_sorted(List *list, Comparator *compare, bool is_unique, void *data) {
     Link *const last = list->last;
