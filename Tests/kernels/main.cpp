@@ -60,7 +60,7 @@ inline Ints add_pixels(Ints sums, const int8_t *weights, const int8_t *pixels) {
     return add_products(sums, weights, reinterpret_cast<const uint8_t *>(pixels));
 }
 
-inline void look_up(const Curve &curve, Ints index, Floats &value, Floats &next) {
+inline void look_up(const Curve &curve, const int32_t *index, Floats &value, Floats &next) {
     for (int lane = 0; lane < lanes; lane++) {
         value[lane] = curve.values[index[lane]];
         next[lane] = curve.values[index[lane] + 1];
@@ -178,40 +178,41 @@ Curves curves() {
 // All layers in turn, on pixels of noise: what is put out, and the states that are left.
 std::vector<float> run(const Kernel &kernel, unsigned seed) {
     static const Curves functions = curves();
-    constexpr int steps = 7, features = 16, states = 48, more_states = 32;
+    // Four sequences, a pair and one more; states that fill wide registers, that do not, and that need several rounds.
+    constexpr int steps = 8, count = 7, features = 16;
+    const int states = seed % 2 == 0 ? 48 : 40, more_states = seed % 5 == 0 ? 208 : 32;
     Source source(seed);
 
     // Squares overlap, as columns of an image do.
-    std::vector<int8_t> pixels(9 * steps * 2 + 16);
-    for (int8_t &pixel : pixels) pixel = source.byte();
+    std::vector<int8_t> pixels(9 * steps * count + 16);
+    for (int8_t &pixel : pixels) pixel = static_cast<int8_t>(source.byte() + kernel.offset);
     Weights convolution = source.weights(1, 3);
     for (size_t i = 3; i < convolution.values.size(); i += group) convolution.values[i] = 0;
     convolution.take_back(convolution, kernel.offset);
     const size_t feature_size = kernel.row_size(features), state_size = kernel.row_size(states);
-    std::vector<uint8_t> input(2 * steps * feature_size);
-    for (int n = 0; n < 2 * steps; n++) {
-        const int8_t *taps[9][3];
-        for (int place = 0; place < 9; place++)
-            for (int column = 0; column < 3; column++) taps[place][column] = &pixels[n * 9 + place + column];
-        kernel.convolve(convolution.matrix(), functions, taps, &input[n * feature_size]);
-    }
+    std::vector<uint8_t> input(count * steps * feature_size);
+    Squares squares = {pixels.data(), count * steps, 9, {}};
+    for (int place = 0; place < 9; place++)
+        for (int column = 0; column < 3; column++) squares.taps[place][column] = place + column;
+    kernel.convolve(convolution.matrix(), functions, squares, input.data(), feature_size);
 
-    const std::vector<uint8_t> zeros(kernel.row_size(states), kernel.offset);
-    std::vector<float> cells(4 * states);
-    std::vector<int32_t> sums(steps * 4 * states);
-    std::vector<uint8_t> outputs(2 * steps * state_size);
+    const std::vector<uint8_t> zeros(kernel.row_size(states + more_states), kernel.offset);
+    std::vector<float> cells(count * states);
+    std::vector<int32_t> sums(steps * 4 * (states + more_states));
+    std::vector<uint8_t> outputs(count * steps * state_size);
     const auto sequence = [&](int n, const std::vector<uint8_t> &from, size_t from_size, std::vector<uint8_t> &to,
                               size_t to_size) {
         return Sequence{&from[n * steps * from_size], static_cast<ptrdiff_t>(from_size), &to[n * steps * to_size],
-            static_cast<ptrdiff_t>(to_size), zeros.data(), &cells[n * 2 * states]};
+            static_cast<ptrdiff_t>(to_size), zeros.data(), &cells[n * states]};
     };
     Weights from_input = source.weights(states / lanes, features / group);
     const Weights from_state = source.weights(states / lanes, states / group);
     from_input.take_back(from_input, kernel.offset);
     from_input.take_back(from_state, kernel.offset);
-    const Sequence both[] = {sequence(0, input, feature_size, outputs, state_size),
-        sequence(1, input, feature_size, outputs, state_size)};
-    kernel.remember({states, from_input.matrix(), from_state.matrix()}, functions, both, 2, steps, sums.data());
+    std::vector<Sequence> sequences;
+    for (int n = 0; n < count; n++) sequences.push_back(sequence(n, input, feature_size, outputs, state_size));
+    kernel.remember(
+        {states, from_input.matrix(), from_state.matrix()}, functions, sequences.data(), count, steps, sums.data());
     std::vector<float> all = cells;
 
     const size_t last_size = kernel.row_size(more_states);
@@ -233,6 +234,22 @@ std::vector<float> run(const Kernel &kernel, unsigned seed) {
     return all;
 }
 
+// Whether a kernel's softmax has the bits of the library's, which asks the C library for every power.
+bool normalises_exactly(const Kernel &kernel, unsigned seed) {
+    std::mt19937 generator(seed);
+    const int count = 1 + generator() % 16, classes = 1 + generator() % 200, step = 224;
+    std::vector<float> scores(count * step), expected, found(count * classes);
+    for (float &score : scores) score = static_cast<float>(generator() % 1'000'000) / (seed % 2 == 0 ? 9e3f : 9e4f);
+    for (int n = 0; n < count; n++) {
+        const float *row = &scores[n * step], greatest = *std::max_element(row, row + classes);
+        float total = 0;
+        for (int c = 0; c < classes; c++) total += std::exp(std::max(row[c] - greatest, -86.0f));
+        for (int c = 0; c < classes; c++) expected.push_back(std::exp(std::max(row[c] - greatest, -86.0f)) / total);
+    }
+    kernel.normalise(scores.data(), step, count, classes, found.data());
+    return found == expected;
+}
+
 }  // namespace
 
 int main() {
@@ -242,13 +259,14 @@ int main() {
 #if defined(__x86_64__)
     if (__builtin_cpu_supports("avx2")) others.push_back(emulated_vnni::kernel("VNNI, its instruction written out"));
 #endif
-    constexpr unsigned networks = 600;
+    constexpr unsigned networks = 200;
     bool is_equal = true;
     for (const Kernel &kernel : others) {
         unsigned different = 0;
         for (unsigned seed = 0; seed < networks; seed++) {
             const std::vector<float> expected = run(reference, seed), found = run(kernel, seed);
-            different += std::memcmp(expected.data(), found.data(), expected.size() * sizeof(float)) != 0;
+            different += std::memcmp(expected.data(), found.data(), expected.size() * sizeof(float)) != 0 ||
+                         !normalises_exactly(kernel, seed);
         }
         std::printf("%s: %u networks, %u differ\n", kernel.name, networks, different);
         is_equal = is_equal && different == 0;

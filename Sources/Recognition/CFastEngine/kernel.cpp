@@ -5,10 +5,18 @@
 
 #include "kernel.h"
 
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
 #include "kernel_lanes.h"
 
 #if defined(__x86_64__)
 #include <cpuid.h>
+// GCC 12 takes the undefined registers of its own AVX-512 header for mistakes.
+#if !defined(__clang__)
+#pragma GCC diagnostic ignored "-Wmaybe-uninitialized"
+#endif
 #include <immintrin.h>
 #elif defined(__aarch64__)
 #include <arm_neon.h>
@@ -55,6 +63,7 @@ inline __m256i multiply_bytes(__m256i sums, __m256i unsigned_bytes, __m256i sign
 #include "kernel_x86.h"
 #include "kernel_vnni.h"
 #include "kernel_loops.h"
+#include "kernel_avx512.h"
 }  // namespace avx512_vnni
 
 #if defined(__clang__)
@@ -93,7 +102,7 @@ bool has_avx_vnni() {
 }  // namespace
 
 std::vector<const Kernel *> kernels() {
-    static constexpr Kernel with_avx512_vnni = avx512_vnni::kernel("AVX-512 VNNI");
+    static constexpr Kernel with_avx512_vnni = avx512_vnni::wide::kernel("AVX-512 VNNI");
     static constexpr Kernel with_avx_vnni = avx_vnni::kernel("AVX-VNNI");
     static constexpr Kernel with_avx2 = avx2::kernel("AVX2");
     std::vector<const Kernel *> found;

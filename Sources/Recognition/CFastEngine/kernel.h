@@ -39,7 +39,7 @@ struct Memory {
 };
 
 // One of the sequences an LSTM runs over. Steps are distances in bytes from one row of values to the next. `cells`
-// are its states, with room for as many numbers behind them.
+// are its states.
 struct Sequence {
     const uint8_t *input;
     ptrdiff_t input_step;
@@ -47,6 +47,15 @@ struct Sequence {
     ptrdiff_t output_step;
     const uint8_t *previous;
     float *cells;
+};
+
+// Squares of 3 × 3 pixels, `step` bytes apart. For each of the nine places of one, `taps` are the distances to three columns of
+// three pixels and one that is ignored. Pixels are raised by the kernel's offset.
+struct Squares {
+    const int8_t *pixels;
+    int count;
+    ptrdiff_t step;
+    ptrdiff_t taps[9][3];
 };
 
 // Values between layers, from -127 to 127, lie in rows of a form that only the kernel knows, the one its instructions
@@ -59,14 +68,15 @@ struct Kernel {
     // What each value has been raised by when it meets the weights. Biases must have taken it back. A row of zeros
     // has it in every byte.
     int offset;
-    // The greatest of a 3 × 3 convolution in each 3 × 3 square, through tanh: a row of 16 features. `taps[dx]` are
-    // columns of three pixels and one that is ignored, for each of the nine places.
-    void (*convolve)(const Matrix &, const Curves &, const int8_t *const taps[9][3], uint8_t *output);
-    // Runs `count` (1 or 2) sequences for the same number of steps, side by side. `sums` has room for
-    // steps × blocks × 32.
+    // The greatest of a 3 × 3 convolution in each square, through tanh: a row of 16 features for each.
+    void (*convolve)(const Matrix &, const Curves &, const Squares &, uint8_t *output, ptrdiff_t output_step);
+    // Runs `count` sequences for the same number of steps, side by side. `sums` has room for
+    // max(steps, count) × blocks × 32.
     void (*remember)(const Memory &, const Curves &, const Sequence *, int count, int steps, int32_t *sums);
     // Scaled sums of `count` rows, `output_step` floats apart.
     void (*multiply)(const Matrix &, const uint8_t *input, int count, float *output, int output_step);
+    // The softmax of `count` rows of `classes` scores, `step` floats apart and padded to whole blocks, which it overwrites.
+    void (*normalise)(float *scores, int step, int count, int classes, float *output);
 
     size_t row_size(int values) const { return header + static_cast<size_t>(values) * value_size; }
 };

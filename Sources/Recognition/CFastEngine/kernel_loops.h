@@ -10,33 +10,11 @@
 //     FourInputs spread(const uint8_t *)                          four values of a row, for eight rows of weights each
 //     Ints add_products(Ints, const int8_t *weights, FourInputs)  eight rows of four weights
 //     Ints add_pixels(Ints, const int8_t *weights, const int8_t *pixels)
-//     void look_up(const Curve &, Ints index, Floats &value, Floats &next)
+//     void look_up(const Curve &, const int32_t *indices, Floats &value, Floats &next)
 //     Floats multiply_add(Floats a, Floats b, Floats c)           a × b + c, rounded as often as the library does
 //
 // Integer sums are exact in any order. Every operation on floats is one of the library's, in the library's order, so
 // that results have the same bits.
-
-// Between the values around a magnitude.
-[[gnu::always_inline]] inline Floats follow(const Curve &curve, Floats magnitude) {
-    const Floats place = magnitude * 256.0f;
-    Ints index = __builtin_convertvector(place, Ints);
-    const Ints is_beyond = index >= Curve::last;
-    index = (index & ~is_beyond) | (is_beyond & (Curve::last + 1));
-    Floats value, next;
-    look_up(curve, index, value, next);
-    return multiply_add(next - value, place - __builtin_convertvector(index, Floats), value);
-}
-
-[[gnu::always_inline]] inline Floats tanh_of(const Curves &curves, Floats x) {
-    const Ints sign = (Ints)x & INT32_MIN;
-    return (Floats)((Ints)follow(curves.tanh, (Floats)((Ints)x ^ sign)) | sign);
-}
-
-[[gnu::always_inline]] inline Floats logistic_of(const Curves &curves, Floats x) {
-    const Ints is_negative = (Ints)x >> 31;
-    const Floats value = follow(curves.logistic, (Floats)((Ints)x & INT32_MAX));
-    return (Floats)((is_negative & (Ints)(1.0f - value)) | (~is_negative & (Ints)value));
-}
 
 // Appends values from [-1, 1] as numbers up to 127, halves rounded away from zero.
 [[gnu::always_inline]] inline void put(RowWriter &writer, Floats x) {
@@ -62,26 +40,71 @@ inline void store(Lanes lanes, Value *values) {
     __builtin_memcpy(values, &lanes, sizeof lanes);
 }
 
-void convolve(const Matrix &matrix, const Curves &curves, const int8_t *const taps[9][3], uint8_t *output) {
-    Ints greatest[2];
-    for (int place = 0; place < 9; place++) {
-        Ints sums[2] = {};
-        for (int column = 0; column < 3; column++) {
+// Arguments of curves on their way to results. Each step is taken for all of them before the next one: a single lookup is a
+// long chain of instructions, of which a processor would have only two or three in flight.
+class Arguments {
+public:
+    static constexpr int capacity = 64;
+
+    [[gnu::always_inline]] void set(int n, Floats x) {
+        const Floats place = (Floats)((Ints)x & INT32_MAX) * 256.0f;
+        Ints index = __builtin_convertvector(place, Ints);
+        // The sign of the argument travels with the fraction.
+        fractions_[n] = (Ints)(place - __builtin_convertvector(index, Floats)) | ((Ints)x & INT32_MIN);
+        index = index >= Curve::last ? Ints{} + (Curve::last + 1) : index;
+        store(index, indices_[n]);
+    }
+
+    [[gnu::always_inline]] Floats tanh(const Curves &curves, int n) const {
+        return (Floats)((Ints)follow(curves.tanh, n) | (fractions_[n] & INT32_MIN));
+    }
+
+    [[gnu::always_inline]] Floats logistic(const Curves &curves, int n) const {
+        const Floats value = follow(curves.logistic, n);
+        return fractions_[n] < 0 ? 1.0f - value : value;
+    }
+
+private:
+    // Between the values around a magnitude.
+    [[gnu::always_inline]] Floats follow(const Curve &curve, int n) const {
+        Floats value, next;
+        look_up(curve, indices_[n], value, next);
+        return multiply_add(next - value, (Floats)(fractions_[n] & INT32_MAX), value);
+    }
+
+    alignas(32) int32_t indices_[capacity][lanes];
+    Ints fractions_[capacity];
+};
+
+void convolve(const Matrix &matrix, const Curves &curves, const Squares &squares, uint8_t *output, ptrdiff_t output_step) {
+    Arguments arguments;
+    for (int first = 0; first < squares.count; first += Arguments::capacity / 2) {
+        const int count = std::min(Arguments::capacity / 2, squares.count - first);
+        for (int n = 0; n < count; n++) {
+            const int8_t *pixels = squares.pixels + (first + n) * squares.step;
+            Ints greatest[2] = {Ints{} + INT32_MIN, Ints{} + INT32_MIN};
+#pragma GCC unroll 9
+            for (int place = 0; place < 9; place++) {
+                for (int r = 0; r < 2; r++) {
+                    Ints sums = {};
+                    for (int column = 0; column < 3; column++) {
+                        const int8_t *weights = matrix.weights + (column * registers + r) * lanes * group;
+                        sums = add_pixels(sums, weights, pixels + squares.taps[place][column]);
+                    }
+                    greatest[r] = sums > greatest[r] ? sums : greatest[r];
+                }
+            }
             for (int r = 0; r < 2; r++) {
-                const int8_t *weights = matrix.weights + (column * registers + r) * lanes * group;
-                sums[r] = add_pixels(sums[r], weights, taps[place][column]);
+                const Ints sum = greatest[r] + load(matrix.bias + r * lanes);
+                arguments.set(2 * n + r, __builtin_convertvector(sum, Floats) * load(matrix.scale + r * lanes));
             }
         }
-        for (int r = 0; r < 2; r++)
-            greatest[r] = place == 0 ? sums[r] : sums[r] > greatest[r] ? sums[r] : greatest[r];
+        for (int n = 0; n < count; n++) {
+            RowWriter writer(output + (first + n) * output_step);
+            for (int r = 0; r < 2; r++) put(writer, arguments.tanh(curves, 2 * n + r));
+            writer.finish();
+        }
     }
-    RowWriter writer(output);
-    for (int r = 0; r < 2; r++) {
-        const Ints sum = greatest[r] + load(matrix.bias + r * lanes);
-        const Floats x = __builtin_convertvector(sum, Floats) * load(matrix.scale + r * lanes);
-        put(writer, tanh_of(curves, x));
-    }
-    writer.finish();
 }
 
 // One block of a matrix with the values of `count` rows.
@@ -136,91 +159,95 @@ inline void project_all(const Matrix &matrix, const uint8_t *input, ptrdiff_t st
     }
 }
 
-// New values of eight states from the sums of their gates; gives what the output gate lets through.
-[[gnu::always_inline]] inline Floats renew(
-    const Curves &curves, Ints candidate, Ints input, Ints forget, Ints output, const float *scale, float *cells) {
-    const auto scaled = [&](Ints sums, int gate) {
-        return __builtin_convertvector(sums, Floats) * load(scale + gate * lanes);
-    };
-    const Floats admitted = tanh_of(curves, scaled(candidate, 0));
-    const Floats kept = load(cells) * logistic_of(curves, scaled(forget, 2));
-    Floats cell = multiply_add(admitted, logistic_of(curves, scaled(input, 1)), kept);
-    cell = cell > 100.0f ? Floats{} + 100.0f : cell;
-    cell = cell < -100.0f ? Floats{} - 100.0f : cell;
-    store(cell, cells);
-    return logistic_of(curves, scaled(output, 3));
-}
-
-// All states' outputs. They come after all of `renew`: one takes long to follow from the other, and so many are on
-// their way at a time.
-inline void put_out(const Curves &curves, int states, const float *cells, const float *shown, uint8_t *output) {
+// One step of a sequence, from the sums of all its gates: new states, and the output.
+inline void renew(const Memory &memory, const Curves &curves, const int32_t *sums, float *cells, uint8_t *output) {
+    constexpr int most = Arguments::capacity / registers;
+    Arguments arguments;
+    Floats gates[Arguments::capacity];
     RowWriter writer(output);
-    for (int state = 0; state < states; state += lanes)
-        put(writer, tanh_of(curves, load(cells + state)) * load(shown + state));
+    for (int first = 0; first < memory.state.blocks; first += most) {
+        const int count = std::min(most, memory.state.blocks - first);
+        const float *scale = memory.input.scale + first * block_rows;
+        for (int n = 0; n < count * registers; n++, sums += lanes)
+            arguments.set(n, __builtin_convertvector(load(sums), Floats) * load(scale + n * lanes));
+        for (int n = 0; n < count * registers; n += registers) {
+            gates[n] = arguments.tanh(curves, n);
+            for (int gate = 1; gate < registers; gate++) gates[n + gate] = arguments.logistic(curves, n + gate);
+        }
+        for (int block = 0; block < count; block++, cells += lanes) {
+            const Floats *gate = gates + block * registers;
+            Floats cell = multiply_add(gate[0], gate[1], load(cells) * gate[2]);
+            cell = cell > 100.0f ? Floats{} + 100.0f : cell;
+            cell = cell < -100.0f ? Floats{} - 100.0f : cell;
+            store(cell, cells);
+            arguments.set(block, cell);
+        }
+        for (int block = 0; block < count; block++) gates[block * registers] = arguments.tanh(curves, block);
+        for (int block = 0; block < count; block++) put(writer, gates[block * registers] * gates[block * registers + 3]);
+    }
     writer.finish();
 }
 
 // One sequence: sums of many inputs are made at once, then those of the states are added step by step.
 void remember_one(
     const Memory &memory, const Curves &curves, const Sequence &sequence, int steps, int32_t *input_sums) {
-    const int row = memory.input.blocks * block_rows;
+    const int blocks = memory.state.blocks, row = blocks * block_rows;
     project_all(memory.input, sequence.input, sequence.input_step, steps,
         [&](int n, int place, Ints sums) { store(sums, input_sums + n * row + place); });
-    float *const shown = sequence.cells + memory.states;
     const uint8_t *previous[1] = {sequence.previous};
     for (int step = 0; step < steps; step++, input_sums += row) {
         const Ints start = opening(previous[0]);
-        for (int block = 0; block < memory.state.blocks; block++) {
+        for (int n = 0; n < blocks; n++) {
+            // Back and forth: the weights that were used last are still in the first cache.
+            const int block = step % 2 == 0 ? n : blocks - 1 - n;
+            int32_t *const place = input_sums + block * block_rows;
             Ints sums[1][registers];
-            for (int r = 0; r < registers; r++)
-                sums[0][r] = load(input_sums + block * block_rows + r * lanes) + start;
+            for (int r = 0; r < registers; r++) sums[0][r] = load(place + r * lanes) + start;
             accumulate<1>(sums, memory.state, block, previous);
-            const Floats gate = renew(curves, sums[0][0], sums[0][1], sums[0][2], sums[0][3],
-                memory.input.scale + block * block_rows, sequence.cells + block * lanes);
-            store(gate, shown + block * lanes);
+            for (int r = 0; r < registers; r++) store(sums[0][r], place + r * lanes);
         }
         uint8_t *const output = sequence.output + step * sequence.output_step;
-        put_out(curves, memory.states, sequence.cells, shown, output);
+        renew(memory, curves, input_sums, sequence.cells, output);
         previous[0] = output;
     }
 }
 
-// Two short ones, with few inputs: weights are read once for both.
-void remember_two(const Memory &memory, const Curves &curves, const Sequence *sequences, int steps) {
-    const uint8_t *previous[2] = {sequences[0].previous, sequences[1].previous};
+// Pairs of short ones, with few inputs: weights are read once for both.
+void remember_pairs(
+    const Memory &memory, const Curves &curves, const Sequence *sequences, int count, int steps, int32_t *all_sums) {
+    const int row = memory.state.blocks * block_rows;
     for (int step = 0; step < steps; step++) {
-        const uint8_t *inputs[2];
-        Ints start[2];
-        for (int n = 0; n < 2; n++) {
-            inputs[n] = sequences[n].input + step * sequences[n].input_step;
-            start[n] = opening(inputs[n]) + opening(previous[n]);
-        }
-        for (int block = 0; block < memory.state.blocks; block++) {
-            Ints sums[2][registers];
-            for (int n = 0; n < 2; n++)
-                for (int r = 0; r < registers; r++)
-                    sums[n][r] = load(memory.input.bias + block * block_rows + r * lanes) + start[n];
-            accumulate<2>(sums, memory.input, block, inputs);
-            accumulate<2>(sums, memory.state, block, previous);
+        for (int first = 0; first < count; first += 2) {
+            const uint8_t *inputs[2], *previous[2];
+            Ints start[2];
             for (int n = 0; n < 2; n++) {
-                float *const cells = sequences[n].cells + block * lanes;
-                const Floats gate = renew(curves, sums[n][0], sums[n][1], sums[n][2], sums[n][3],
-                    memory.input.scale + block * block_rows, cells);
-                store(gate, cells + memory.states);
+                const Sequence &sequence = sequences[first + n];
+                inputs[n] = sequence.input + step * sequence.input_step;
+                previous[n] = step == 0 ? sequence.previous : sequence.output + (step - 1) * sequence.output_step;
+                start[n] = opening(inputs[n]) + opening(previous[n]);
+            }
+            for (int block = 0; block < memory.state.blocks; block++) {
+                Ints sums[2][registers];
+                for (int n = 0; n < 2; n++)
+                    for (int r = 0; r < registers; r++)
+                        sums[n][r] = load(memory.input.bias + block * block_rows + r * lanes) + start[n];
+                accumulate<2>(sums, memory.input, block, inputs);
+                accumulate<2>(sums, memory.state, block, previous);
+                for (int n = 0; n < 2; n++)
+                    for (int r = 0; r < registers; r++)
+                        store(sums[n][r], all_sums + (first + n) * row + block * block_rows + r * lanes);
             }
         }
-        for (int n = 0; n < 2; n++) {
-            uint8_t *const output = sequences[n].output + step * sequences[n].output_step;
-            put_out(curves, memory.states, sequences[n].cells, sequences[n].cells + memory.states, output);
-            previous[n] = output;
-        }
+        for (int n = 0; n < count; n++)
+            renew(memory, curves, all_sums + n * row, sequences[n].cells,
+                sequences[n].output + step * sequences[n].output_step);
     }
 }
 
 void remember(
     const Memory &memory, const Curves &curves, const Sequence *sequences, int count, int steps, int32_t *sums) {
-    if (count == 1) return remember_one(memory, curves, sequences[0], steps, sums);
-    remember_two(memory, curves, sequences, steps);
+    if (count % 2 != 0) remember_one(memory, curves, sequences[--count], steps, sums);
+    if (count > 0) remember_pairs(memory, curves, sequences, count, steps, sums);
 }
 
 void multiply(const Matrix &matrix, const uint8_t *input, int count, float *output, int output_step) {
@@ -230,6 +257,57 @@ void multiply(const Matrix &matrix, const uint8_t *input, int count, float *outp
     });
 }
 
+// `expf` of numbers from -86 to 0. The C library's is within 0.502 of a unit in the last place, so it is the nearest float
+// unless the power is almost midway between two; then this is 0, and the C library is to be asked.
+inline float exponential(float x) {
+    constexpr double shift = 0x1.8p52, log2_e = 0x1.71547652b82fep0, ln_2 = 0x1.62e42fefa39efp-1;
+    const double shifted = x * log2_e + shift, r = x - (shifted - shift) * ln_2, square = r * r;
+    const double low = (1 + r) + square * (1.0 / 2 + r * (1.0 / 6));
+    const double middle = (1.0 / 24 + r * (1.0 / 120)) + square * (1.0 / 720 + r * (1.0 / 5040));
+    const double high = 1.0 / 40320 + r * (1.0 / 362880);
+    const double power = low + square * square * (middle + square * square * high);
+    const uint64_t bits = __builtin_bit_cast(uint64_t, power) + (__builtin_bit_cast(uint64_t, shifted) << 52);
+    // Of the 29 bits that a float lacks: 1/256 of a unit either way.
+    const bool is_doubtful = ((bits - (1 << 28) + (1 << 21)) & ((1 << 29) - (1 << 22))) == 0;
+    return static_cast<float>(__builtin_bit_cast(double, is_doubtful ? 0 : bits));
+}
+
+void normalise(float *scores, int step, int count, int classes, float *output) {
+    const int padded = (classes + block_rows - 1) / block_rows * block_rows;
+    for (int n = 0; n < count; n++) {
+        float *const row = scores + n * step;
+        std::fill(row + classes, row + padded, row[0]);
+        Floats greatest = load(row);
+        for (int c = lanes; c < padded; c += lanes) greatest = load(row + c) > greatest ? load(row + c) : greatest;
+        float top = greatest[0];
+        for (int lane = 1; lane < lanes; lane++) top = std::max(top, greatest[lane]);
+        for (int first = 0; first < padded; first += block_rows) {
+            float powers[block_rows];
+            int doubt_count = 0;
+            for (int c = 0; c < block_rows; c++) {
+                powers[c] = exponential(std::max(row[first + c] - top, -86.0f));
+                doubt_count += powers[c] == 0;
+            }
+            for (int c = 0; doubt_count > 0; c++) {
+                if (powers[c] != 0) continue;
+                powers[c] = std::exp(std::max(row[first + c] - top, -86.0f));
+                doubt_count--;
+            }
+            std::copy_n(powers, block_rows, row + first);
+        }
+    }
+    // Sums keep the library's order; those of four rows advance together.
+    for (int first = 0; first < count; first += 4) {
+        const float *rows[4];
+        float totals[4] = {};
+        for (int n = 0; n < 4; n++) rows[n] = scores + std::min(first + n, count - 1) * step;
+        for (int c = 0; c < classes; c++)
+            for (int n = 0; n < 4; n++) totals[n] += rows[n][c];
+        for (int n = 0; n < std::min(4, count - first); n++, output += classes)
+            for (int c = 0; c < classes; c++) output[c] = rows[n][c] / totals[n];
+    }
+}
+
 constexpr Kernel kernel(const char *name) {
-    return {name, header, value_size, offset, convolve, remember, multiply};
+    return {name, header, value_size, offset, convolve, remember, multiply, normalise};
 }

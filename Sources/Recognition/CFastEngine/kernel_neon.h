@@ -46,7 +46,7 @@ inline Ints add_pixels(Ints sums, const int8_t *weights, const int8_t *pixels) {
     return add_products(sums, weights, spread(pixels));
 }
 
-inline void look_up(const Curve &curve, Ints index, Floats &value, Floats &next) {
+inline void look_up(const Curve &curve, const int32_t *index, Floats &value, Floats &next) {
     float32x4_t values[2], nexts[2];
     for (int half = 0; half < 2; half++) {
         const auto pairs = [&](int lane) {

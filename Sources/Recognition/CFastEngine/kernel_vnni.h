@@ -2,8 +2,7 @@
 // encodings, as `__m256i multiply_bytes(__m256i sums, __m256i unsigned_bytes, __m256i signed_bytes)`. It takes four or
 // five cycles, and two can begin in each: `chains` says how many sums of a row the registers have room for.
 //
-// One side is unsigned: values are raised by 128. 256 bits are enough, as weights come from the second cache no
-// faster, and wider registers lower the clock of some processors.
+// One side is unsigned: values are raised by 128.
 
 constexpr int header = 0, value_size = 1, offset = 128;
 
@@ -37,5 +36,5 @@ inline Ints add_products(Ints sums, const int8_t *weights, FourInputs inputs) {
 }
 
 inline Ints add_pixels(Ints sums, const int8_t *weights, const int8_t *pixels) {
-    return add_products(sums, weights, _mm256_xor_si256(broadcast(pixels), _mm256_set1_epi8(INT8_MIN)));
+    return add_products(sums, weights, broadcast(pixels));
 }

@@ -16,18 +16,20 @@ inline __m256i load_weights(const int8_t *weights) {
 
 // Loads pairs one by one: the processors' own way to gather them takes twice as long, and far longer where it was
 // mended against spying.
-inline void look_up(const Curve &curve, Ints index, Floats &value, Floats &next) {
-    const __m128i low = _mm256_castsi256_si128(as_register(index));
-    const __m128i high = _mm256_extracti128_si256(as_register(index), 1);
-    const auto pairs = [&](uint64_t two) {
-        const auto *first = reinterpret_cast<const double *>(curve.values + static_cast<uint32_t>(two));
-        const auto *second = reinterpret_cast<const double *>(curve.values + (two >> 32));
-        return _mm_castpd_ps(_mm_loadh_pd(_mm_load_sd(first), second));
+inline void look_up(const Curve &curve, const int32_t *indices, Floats &value, Floats &next) {
+    const auto pair = [&](int lane) {
+        double both;
+        __builtin_memcpy(&both, curve.values + static_cast<uint32_t>(indices[lane]), sizeof both);
+        __m256d everywhere = _mm256_set1_pd(both);
+        // Or compilers turn the blends into shuffles, which fewer units can execute.
+        __asm__("" : "+x"(everywhere));
+        return everywhere;
     };
-    const __m128 pairs0 = pairs(_mm_cvtsi128_si64(low)), pairs2 = pairs(_mm_extract_epi64(low, 1));
-    const __m128 pairs4 = pairs(_mm_cvtsi128_si64(high)), pairs6 = pairs(_mm_extract_epi64(high, 1));
-    const __m256 outer = _mm256_insertf128_ps(_mm256_castps128_ps256(pairs0), pairs4, 1);
-    const __m256 inner = _mm256_insertf128_ps(_mm256_castps128_ps256(pairs2), pairs6, 1);
+    const auto pairs = [&](int lane) {
+        const __m256d low = _mm256_blend_pd(pair(lane), pair(lane + 1), 2);
+        return _mm256_castpd_ps(_mm256_blend_pd(low, _mm256_blend_pd(pair(lane + 4), pair(lane + 5), 8), 12));
+    };
+    const __m256 outer = pairs(0), inner = pairs(2);
     value = (Floats)_mm256_shuffle_ps(outer, inner, 0x88);
     next = (Floats)_mm256_shuffle_ps(outer, inner, 0xDD);
 }

@@ -3,7 +3,6 @@
 #include <tesseract/baseapi.h>
 
 #include <algorithm>
-#include <cmath>
 #include <cstring>
 #include <numeric>
 
@@ -41,15 +40,29 @@ void collect(const library::Layer &layer, std::vector<const library::Weights *> 
 // them.
 constexpr int steps_at_once = 16;
 
+// Columns whose sequences run side by side.
+constexpr int columns_at_once = 4;
+
 // What lies beyond the edges of an image.
-int8_t noise(uint64_t &random) {
-    // Up to 5.5.0 it is std::minstd_rand.
-    static const bool is_standard = std::strcmp(tesseract::TessBaseAPI::Version(), "5.5.1") < 0;
-    random = is_standard ? random * 48271 % INT32_MAX : random * 6364136223846793005 + 1442695040888963407;
-    const auto drawn = static_cast<int32_t>(is_standard ? random : random >> 33);
-    const double value = 127 * 2.0 * drawn / INT32_MAX - 127;
-    return static_cast<int8_t>(value >= 0 ? static_cast<int>(value + 0.5) : -static_cast<int>(-value + 0.5));
-}
+class Noise {
+public:
+    explicit Noise(uint64_t state) : state_(state) {}
+
+    uint64_t state() const { return state_; }
+
+    int8_t next() {
+        state_ = is_standard_ ? state_ * 48271 % INT32_MAX : state_ * 6364136223846793005 + 1442695040888963407;
+        const uint64_t drawn = is_standard_ ? state_ : state_ >> 33;
+        // The library rounds 254 × drawn / INT32_MAX − 127 in doubles. With an odd divisor that is never within their
+        // precision of a half.
+        return static_cast<int8_t>(static_cast<int>((254 * drawn + INT32_MAX / 2) / INT32_MAX) - 127);
+    }
+
+private:
+    // Up to 5.5.0 the generator is std::minstd_rand.
+    const bool is_standard_ = std::strcmp(tesseract::TessBaseAPI::Version(), "5.5.1") < 0;
+    uint64_t state_;
+};
 
 }  // namespace
 
@@ -180,47 +193,53 @@ Network::Weights Network::pack(
 }
 
 void Network::convolve(const int8_t *pixels, int width, uint64_t &random, uint8_t *output) const {
-    // Columns one after another, so that three pixels of a column lie side by side.
+    // Columns one after another, so that three pixels of a column lie side by side. Pixels at an edge see noise, and have
+    // surroundings of their own: those of the top and the bottom behind their column, those of the sides behind all columns.
+    constexpr int surroundings_size = 3 * group;
     const int height = height_;
-    std::vector<int8_t> columns(static_cast<size_t>(width) * height + group);
-    for (int y = 0; y < height; y++)
-        for (int x = 0; x < width; x++) columns[x * height + y] = pixels[y * width + x];
+    const ptrdiff_t stride = height + 2 * surroundings_size;
+    std::vector<int8_t> columns(width * stride + 2 * height * surroundings_size);
+    int8_t *const all = columns.data();
+    const auto raised = [offset = kernel_.offset](int8_t pixel) { return static_cast<int8_t>(pixel + offset); };
+    for (int x = 0; x < width; x++)
+        for (int y = 0; y < height; y++) all[x * stride + y] = raised(pixels[y * width + x]);
+    const auto surroundings = [&](int x, int y) {
+        if (y == 0 || y == height - 1) return x * stride + height + (y == 0 ? 0 : surroundings_size);
+        return width * stride + (x == 0 ? y : height + y) * surroundings_size;
+    };
 
-    // Pixels at an edge see noise, drawn in the order of rows.
-    struct Surroundings {
-        int8_t columns[3][4];
-    };
-    std::vector<Surroundings> top(width), bottom(width), left(height), right(height);
-    const auto surroundings = [&](int x, int y) -> Surroundings & {
-        return y == 0 ? top[x] : y == height - 1 ? bottom[x] : x == 0 ? left[y] : right[y];
-    };
+    // Noise is drawn in the order of rows.
+    Noise noise(random);
     for (int y = 0; y < height; y++) {
         const bool is_edge = y == 0 || y == height - 1;
         for (int x = 0; x < width; x += is_edge ? 1 : width - 1) {
-            Surroundings &seen = surroundings(x, y);
-            for (int dx = -1; dx <= 1; dx++) {
-                for (int dy = -1; dy <= 1; dy++) {
-                    const bool is_inside = x + dx >= 0 && x + dx < width && y + dy >= 0 && y + dy < height;
-                    seen.columns[dx + 1][dy + 1] =
-                        is_inside ? columns[(x + dx) * height + y + dy] : noise(random);
-                }
+            int8_t *const seen = all + surroundings(x, y);
+#pragma GCC unroll 9
+            for (int tap = 0; tap < 9; tap++) {
+                const int px = x + tap / 3 - 1, py = y + tap % 3 - 1;
+                const bool is_inside = px >= 0 && px < width && py >= 0 && py < height;
+                seen[tap / 3 * group + tap % 3] = raised(is_inside ? pixels[py * width + px] : noise.next());
             }
         }
     }
+    random = noise.state();
 
     const Matrix matrix = convolution_.matrix();
-    const size_t row_size = kernel_.row_size(16);
-    for (int x = 0; x + 3 <= width; x += 3) {
-        for (int y = 0; y < height; y += 3, output += row_size) {
-            const int8_t *taps[9][3];
+    const int steps = Network::steps(width), rows = height / 3;
+    const auto row_size = static_cast<ptrdiff_t>(kernel_.row_size(16));
+    // Squares of one row are alike, except for the first and the last.
+    for (int step = 0, count; step < steps; step += count) {
+        count = step == 0 || step == steps - 1 ? 1 : std::min(64, steps - 1 - step);
+        for (int row = 0; row < rows; row++) {
+            Squares squares = {all, count, 3 * stride, {}};
             for (int place = 0; place < 9; place++) {
-                const int px = x + place / 3, py = y + place % 3;
-                const bool is_edge = px == 0 || px == width - 1 || py == 0 || py == height - 1;
+                const int x = 3 * step + place / 3, y = 3 * row + place % 3;
+                const bool is_edge = x == 0 || x == width - 1 || y == 0 || y == height - 1;
                 for (int column = 0; column < 3; column++)
-                    taps[place][column] = is_edge ? surroundings(px, py).columns[column]
-                                                  : &columns[(px + column - 1) * height + py - 1];
+                    squares.taps[place][column] =
+                        is_edge ? surroundings(x, y) + column * group : (x + column - 1) * stride + y - 1;
             }
-            kernel_.convolve(matrix, curves_, taps, output);
+            kernel_.convolve(matrix, curves_, squares, output + (step * rows + row) * row_size, rows * row_size);
         }
     }
 }
@@ -234,22 +253,22 @@ void Network::run(const int8_t *pixels, int width, uint64_t &random, float *outp
     int widest = upright_.states;
     for (const Recurrence &recurrence : along_) widest = std::max(widest, recurrence.states);
     const std::vector<uint8_t> nothing(kernel_.row_size(widest), kernel_.offset);
-    std::vector<int32_t> sums(static_cast<size_t>(std::max(rows, steps_at_once)) * 4 * widest);
-    std::vector<float> cells(2 * 2 * widest);
+    Aligned<int32_t> sums(static_cast<size_t>(std::max(rows, steps_at_once)) * 4 * widest);
+    Aligned<float> cells(columns_at_once * widest);
 
     // Each column is a sequence of its own; only what remains at its end counts.
     size_t input_size = kernel_.row_size(upright_.states);
     std::vector<uint8_t> input(steps * input_size), next;
-    std::vector<uint8_t> column_outputs(2 * rows * input_size);
+    std::vector<uint8_t> column_outputs(columns_at_once * rows * input_size);
     const Memory upright = upright_.memory();
-    for (int x = 0; x < steps; x += 2) {
-        const int count = std::min(2, steps - x);
-        Sequence sequences[2];
-        std::fill(cells.begin(), cells.end(), 0.0f);
+    for (int x = 0; x < steps; x += columns_at_once) {
+        const int count = std::min(columns_at_once, steps - x);
+        Sequence sequences[columns_at_once];
+        std::fill_n(cells.begin(), count * upright_.states, 0.0f);
         for (int n = 0; n < count; n++)
             sequences[n] = {&features[(x + n) * rows * feature_size], static_cast<ptrdiff_t>(feature_size),
                 &column_outputs[n * rows * input_size], static_cast<ptrdiff_t>(input_size), nothing.data(),
-                &cells[n * 2 * upright_.states]};
+                &cells[n * upright_.states]};
         kernel_.remember(upright, curves_, sequences, count, rows, sums.data());
         for (int n = 0; n < count; n++)
             std::memcpy(&input[(x + n) * input_size], &column_outputs[(n * rows + rows - 1) * input_size], input_size);
@@ -280,20 +299,11 @@ void Network::run(const int8_t *pixels, int width, uint64_t &random, float *outp
 
     const Matrix matrix = softmax_.matrix();
     const int padded = matrix.blocks * block_rows;
-    std::vector<float> scores(static_cast<size_t>(steps_at_once) * padded);
+    Aligned<float> scores(static_cast<size_t>(steps_at_once) * padded);
     for (int step = 0; step < steps; step += steps_at_once) {
         const int count = std::min(steps_at_once, steps - step);
         kernel_.multiply(matrix, &input[step * input_size], count, scores.data(), padded);
-        for (int n = 0; n < count; n++, output += classes_) {
-            const float *row = &scores[n * padded];
-            const float greatest = *std::max_element(row, row + classes_);
-            float total = 0;
-            for (int c = 0; c < classes_; c++) {
-                output[c] = std::exp(std::max(row[c] - greatest, -86.0f));
-                total += output[c];
-            }
-            for (int c = 0; c < classes_; c++) output[c] /= total;
-        }
+        kernel_.normalise(scores.data(), padded, count, classes_, output + static_cast<ptrdiff_t>(step) * classes_);
     }
 }
 

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <new>
 #include <vector>
 
 #include "kernel.h"
@@ -35,10 +36,23 @@ public:
     void run(const int8_t *pixels, int width, uint64_t &random, float *output) const;
 
 private:
+    // A load that crosses two cache lines costs as much as two.
+    template <typename Value>
+    struct CacheAligned {
+        using value_type = Value;
+        static constexpr std::align_val_t line{64};
+        Value *allocate(size_t count) { return static_cast<Value *>(::operator new(count * sizeof(Value), line)); }
+        void deallocate(Value *values, size_t) { ::operator delete(values, line); }
+        bool operator==(const CacheAligned &) const { return true; }
+        bool operator!=(const CacheAligned &) const { return false; }
+    };
+    template <typename Value>
+    using Aligned = std::vector<Value, CacheAligned<Value>>;
+
     struct Weights {
-        std::vector<int8_t> packed;
-        std::vector<int32_t> bias;
-        std::vector<float> scale;
+        Aligned<int8_t> packed;
+        Aligned<int32_t> bias;
+        Aligned<float> scale;
         int blocks = 0, groups = 0;
         Matrix matrix() const { return {blocks, groups, packed.data(), bias.data(), scale.data()}; }
     };

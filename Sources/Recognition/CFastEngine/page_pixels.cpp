@@ -9,6 +9,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <optional>
+#include <tuple>
 #include <vector>
 
 #include "borrowed.h"
@@ -27,6 +29,7 @@ struct Direction {
 };
 
 int count_black(Bounds box, const Bounds &page, const Direction &rotation, Image image);
+bool smooth(void *grid, int flow, Image mask, const Bounds &page, const Direction &rotation);
 l_ok find_edge(Pix *page, Box *box, int from, int *place);
 void count_values(Image image, int channel, int left, int top, int width, int height, int *histogram);
 void threshold(
@@ -35,6 +38,8 @@ void threshold(
 
 const Replaced<int(Bounds, const Bounds &, const Direction &, Image)> library_count_black(
     "_ZN9tesseract9ImageFind23CountPixelsInRotatedBoxENS_4TBOXERKS1_RKNS_6FCOORDENS_5ImageE", count_black);
+const Replaced<decltype(smooth)> library_smooth(
+    "_ZN9tesseract16ColPartitionGrid20GridSmoothNeighboursENS_16BlobTextFlowTypeENS_5ImageERKNS_4TBOXERKNS_6FCOORDE", smooth);
 const Replaced<l_ok(Pix *, Box *, int, int *)> library_find_edge("pixScanForForeground", find_edge);
 const Replaced<void(Image, int, int, int, int, int, int *)> library_count_values(
     "_ZN9tesseract13HistogramRectENS_5ImageEiiiiiPi", count_values);
@@ -98,6 +103,59 @@ private:
     const uint32_t first_mask_, last_mask_;
 };
 
+// Where a page has any black, in tiles: how many such tiles lie above and left of each corner.
+class BlackTiles {
+public:
+    explicit BlackTiles(Pix *page) : stride_(pixGetWpl(page) + 1) {
+        const int height = pixGetHeight(page), rows = (height + tile_height - 1) / tile_height;
+        sums_.resize(static_cast<size_t>(rows + 1) * stride_);
+        std::vector<uint32_t> any(stride_ - 1);
+        for (int row = 0; row < rows; row++) {
+            std::fill(any.begin(), any.end(), 0);
+            for (int y = row * tile_height; y < std::min((row + 1) * tile_height, height); y++) {
+                const l_uint32 *words = pixGetData(page) + static_cast<size_t>(y) * any.size();
+                for (size_t word = 0; word < any.size(); word++) any[word] |= words[word];
+            }
+            int *const sums = &sums_[static_cast<size_t>(row + 1) * stride_];
+            for (int word = 0, count = 0; word < stride_ - 1; word++) {
+                count += any[word] != 0;
+                sums[word + 1] = sums[word + 1 - stride_] + count;
+            }
+        }
+    }
+
+    bool touch(const Part &part) const {
+        const auto across = [&](size_t row) {
+            return sums_[row * stride_ + part.last_word + 1] - sums_[row * stride_ + part.first_word];
+        };
+        return across((part.bottom - 1) / tile_height + 1) != across(part.top / tile_height);
+    }
+
+private:
+    static constexpr int tile_height = 16;
+    const int stride_;
+    std::vector<int> sums_;
+};
+
+// While partitions are smoothed, the mask of pictures does not change, and is asked about the gaps between all neighbours.
+struct Smoothing {
+    const Pix *mask;
+    // Rows counted so far; tiles pay once that is as much work as making them.
+    int64_t row_count = 0;
+    std::optional<BlackTiles> tiles;
+};
+
+thread_local Smoothing *smoothing = nullptr;
+
+bool smooth(void *grid, int flow, Image mask, const Bounds &page, const Direction &rotation) {
+    Smoothing own = {mask.pixels, 0, {}};
+    smoothing = &own;
+    const struct End {
+        ~End() { smoothing = nullptr; }
+    } end;
+    return library_smooth(grid, flow, mask, page, rotation);
+}
+
 #if defined(__x86_64__)
 __attribute__((target("popcnt"))) int count_by_instruction(const Part &part) { return part.count(); }
 #endif
@@ -125,8 +183,14 @@ int count_black(Bounds box, const Bounds &page, const Direction &rotation, Image
     const int end_x = std::min(wanted.right - all.left, pixGetWidth(image.pixels));
     const int first_y = std::max(all.top - wanted.top, 0);
     const int end_y = std::min(all.top - wanted.bottom, pixGetHeight(image.pixels));
-    if (first_x >= end_x) return 0;
+    if (first_x >= end_x || first_y >= end_y) return 0;
     const Part part(image.pixels, first_x, first_y, end_x, end_y);
+    if (smoothing != nullptr && smoothing->mask == image.pixels) {
+        smoothing->row_count += end_y - first_y;
+        if (!smoothing->tiles && 16 * smoothing->row_count > int64_t{pixGetHeight(image.pixels)} * pixGetWpl(image.pixels))
+            smoothing->tiles.emplace(image.pixels);
+        if (smoothing->tiles && !smoothing->tiles->touch(part)) return 0;
+    }
 #if defined(__x86_64__)
     if (__builtin_cpu_supports("popcnt")) return count_by_instruction(part);
 #endif
@@ -182,23 +246,106 @@ l_ok find_edge(Pix *page, Box *box, int from, int *place) {
     }
 }
 
+// All four channels of a coloured image at once: Otsu's method asks for one after another, and the page fits into no cache.
+struct ColourCounts {
+    std::tuple<const Pix *, int, int, int, int> part;
+    int next_channel = 0;
+    int counts[4][256];
+};
+
+void count_colours(Pix *image, int channel, int left, int top, int width, int height, int *histogram) {
+    thread_local ColourCounts last;
+    const auto part = std::tuple<const Pix *, int, int, int, int>(image, left, top, width, height);
+    if (channel == 0 || channel != last.next_channel || part != last.part) {
+        // Neighbours are often alike: two tables keep them from waiting for each other.
+        int counts[2][4][256] = {};
+        for (int y = top; y < top + height; y++) {
+            const l_uint32 *row = pixGetData(image) + static_cast<std::ptrdiff_t>(y) * pixGetWpl(image) + left;
+            uint32_t differences = 0;
+            for (int x = 0; x < width; x++) differences |= row[x] ^ row[0];
+            const auto add = [&](int table, uint32_t pixel) {
+                for (int i = 0; i < 3; i++) counts[table][i][pixel >> (24 - 8 * i) & 0xFF]++;
+            };
+            for (int x = 0; x + 1 < width; x += 2) {
+                add(0, row[x]);
+                add(1, row[x + 1]);
+            }
+            if (width % 2 != 0) add(0, row[width - 1]);
+            // The fourth channel is nearly always padding.
+            if ((differences & 0xFF) == 0) {
+                counts[0][3][row[0] & 0xFF] += width;
+            } else {
+                for (int x = 0; x < width; x++) counts[x % 2][3][row[x] & 0xFF]++;
+            }
+        }
+        for (int i = 0; i < 4; i++)
+            for (int value = 0; value < 256; value++) last.counts[i][value] = counts[0][i][value] + counts[1][i][value];
+        last.part = part;
+    }
+    last.next_channel = channel + 1;
+    std::copy_n(last.counts[channel], 256, histogram);
+}
+
 void count_values(Image image, int channel, int left, int top, int width, int height, int *histogram) {
-    const int channels = pixGetDepth(image.pixels) / 8;
-    if (channels != 1 && channels != 4)
-        return library_count_values(image, channel, left, top, width, height, histogram);
-    // Neighbours are often alike: four tables keep them from waiting for each other.
+    const int depth = pixGetDepth(image.pixels);
+    if (depth == 32 && width > 0)
+        return count_colours(image.pixels, std::clamp(channel, 0, 3), left, top, width, height, histogram);
+    if (depth != 8) return library_count_values(image, channel, left, top, width, height, histogram);
     int counts[4][256] = {};
-    const int chosen = std::clamp(channel, 0, channels - 1);
     for (int y = top; y < top + height; y++) {
         const l_uint32 *row = pixGetData(image.pixels) + static_cast<std::ptrdiff_t>(y) * pixGetWpl(image.pixels);
-        int place = left * channels + chosen;
-        const int end = place + width * channels;
-        for (; place + 3 * channels < end; place += 4 * channels)
-            for (int i = 0; i < 4; i++) counts[i][GET_DATA_BYTE(row, place + i * channels)]++;
-        for (; place < end; place += channels) counts[0][GET_DATA_BYTE(row, place)]++;
+        int x = left;
+        const int end = left + width;
+        for (; x < end && x % 4 != 0; x++) counts[0][GET_DATA_BYTE(row, x)]++;
+        for (; x + 4 <= end; x += 4) {
+            const uint32_t word = row[x / 4];
+            for (int i = 0; i < 4; i++) counts[i][word >> 8 * i & 0xFF]++;
+        }
+        for (; x < end; x++) counts[0][GET_DATA_BYTE(row, x)]++;
     }
     for (int value = 0; value < 256; value++)
         histogram[value] = counts[0][value] + counts[1][value] + counts[2][value] + counts[3][value];
+}
+
+typedef uint8_t Bytes __attribute__((vector_size(16)));
+
+// Which values are black, from `low` to `low` + `range`, for the bytes of four pixels as they lie in memory: the first channel
+// last.
+struct Limits {
+    Limits(int channels, const std::vector<int> &thresholds, const std::vector<int> &above) {
+        for (int byte = 0; byte < 16; byte++) {
+            const int channel = 3 - byte % 4;
+            if (channel >= channels || above[channel] < 0) continue;
+            const int first = above[channel] == 0 ? std::max(thresholds[channel] + 1, 0) : 0;
+            const int last = above[channel] == 0 ? 255 : std::min(thresholds[channel], 255);
+            low[byte] = static_cast<uint8_t>(first);
+            range[byte] = static_cast<uint8_t>(last - first);
+            is_used[byte] = first <= last ? 255 : 0;
+        }
+    }
+
+    Bytes low = {}, range = {}, is_used = {};
+};
+
+// A pixel is black if any of its channels is.
+void mark_colours(const l_uint32 *pixels, int count, const Limits limits, uint8_t *marks) {
+    constexpr int at_once = 64;
+    for (int first = 0; first < count; first += at_once) {
+        uint32_t found[at_once];
+        const l_uint32 *from = pixels + first;
+        const int part = std::min(at_once, count - first);
+        if (part < at_once) {
+            std::fill(std::copy_n(from, part, found), found + at_once, 0);
+            from = found;
+        }
+        for (int x = 0; x < at_once; x += 4) {
+            Bytes four;
+            std::memcpy(&four, from + x, sizeof four);
+            four = (Bytes)(four - limits.low <= limits.range) & limits.is_used;
+            std::memcpy(found + x, &four, sizeof four);
+        }
+        for (int x = 0; x < part; x++) marks[first + x] = found[x] != 0;
+    }
 }
 
 void threshold(
@@ -215,21 +362,19 @@ void threshold(
 
     // One byte for each pixel that is black, then one bit.
     std::vector<uint8_t> is_black((width + 31) / 32 * 32);
+    std::vector<uint32_t> greys(channels == 1 ? pixGetWpl(image.pixels) : 0);
+    const Limits limits(channels, thresholds, above);
     for (int y = 0; y < height; y++) {
         const l_uint32 *row = pixGetData(image.pixels) + static_cast<std::ptrdiff_t>(y + top) * pixGetWpl(image.pixels);
-        std::fill(is_black.begin(), is_black.end(), 0);
-        for (int channel = 0; channel < channels; channel++) {
-            if (above[channel] < 0) continue;
-            const int threshold = thresholds[channel];
-            const uint8_t is_dark_above = above[channel] == 0;
-            if (channels == 1) {
-                for (int x = 0; x < width; x++)
-                    is_black[x] |= (GET_DATA_BYTE(row, x + left) > threshold) == is_dark_above;
-            } else {
-                const int shift = 24 - 8 * channel;
-                for (int x = 0; x < width; x++)
-                    is_black[x] |= (static_cast<int>(row[x + left] >> shift & 255) > threshold) == is_dark_above;
-            }
+        if (channels == 4) {
+            mark_colours(row + left, width, limits, is_black.data());
+        } else {
+            // Words hold their first pixel highest.
+            for (int word = left / 4; word <= (left + width - 1) / 4; word++) greys[word] = __builtin_bswap32(row[word]);
+            const auto *const grey = reinterpret_cast<const uint8_t *>(greys.data()) + left;
+            uint8_t *const marks = is_black.data();
+            const uint8_t low = limits.low[3], range = limits.range[3], is_used = limits.is_used[3] & 1;
+            for (int x = 0, end = width; x < end; x++) marks[x] = (static_cast<uint8_t>(grey[x] - low) <= range) & is_used;
         }
         l_uint32 *bits = pixGetData(page) + static_cast<std::ptrdiff_t>(y) * pixGetWpl(page);
         for (int x = 0; x < width; x += 32) {

@@ -81,7 +81,7 @@ public:
     // Adds the ridges of all levels, a level being its pixels' distance from white. A ridge is a pixel, or two of the
     // same level, between lower ones, in a row or a column; its neighbours to both sides of that line are as high as
     // itself. False if there are more levels than the library has numbers for.
-    bool measure(Widths &horizontal, Widths &vertical) {
+    [[gnu::always_inline]] bool measure(Widths &horizontal, Widths &vertical) {
         for (int level = 1; !places_.empty(); level++) {
             if (level >= UINT8_MAX) return false;
             for (int i : places_) {
@@ -148,13 +148,26 @@ private:
     std::vector<int> places_;  // of the words that have any
 };
 
+#if defined(__x86_64__)
+[[gnu::target("popcnt")]] bool measure_by_instruction(Levels &levels, Widths &horizontal, Widths &vertical) {
+    return levels.measure(horizontal, vertical);
+}
+#endif
+
+bool measure(Levels &&levels, Widths &horizontal, Widths &vertical) {
+#if defined(__x86_64__)
+    if (__builtin_cpu_supports("popcnt")) return measure_by_instruction(levels, horizontal, vertical);
+#endif
+    return levels.measure(horizontal, vertical);
+}
+
 void set_stroke_widths(Image page, Blob *blob) {
     const int left = blob->bounds.left, top = pixGetHeight(page.pixels) - blob->bounds.top;
     const int width = blob->bounds.right - left, height = blob->bounds.top - blob->bounds.bottom;
     const bool is_within = left >= 0 && top >= 0 && width > 0 && height > 0 &&
                            left + width <= pixGetWidth(page.pixels) && top + height <= pixGetHeight(page.pixels);
     Widths horizontal(std::max(width, 0)), vertical(std::max(height, 0));
-    if (!is_within || !Levels(page.pixels, left, top, width, height).measure(horizontal, vertical))
+    if (!is_within || !measure(Levels(page.pixels, left, top, width, height), horizontal, vertical))
         return library_set_stroke_widths(page, blob);
 
     const int enough = (width + height) / 4;

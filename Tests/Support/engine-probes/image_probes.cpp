@@ -1,4 +1,5 @@
 #include <leptonica/allheaders.h>
+#include <tesseract/baseapi.h>
 
 #include <algorithm>
 #include <cstddef>
@@ -94,6 +95,27 @@ int compare_grey(unsigned seed, int rounds) {
         const float green = is_usual ? 0 : (1 - red) * fraction(random, 0, 1);
         const float blue = is_usual ? 0 : 1 - red - green;
         differences += !agree([&] { return pixConvertRGBToGray(image.get(), red, green, blue); });
+    }
+    return differences;
+}
+
+int compare_thresholds(unsigned seed, int rounds) {
+    std::mt19937 random(seed);
+    tesseract::TessBaseAPI api;
+    api.InitForAnalysePage();
+    int differences = 0;
+    for (int round = 0; round < rounds; round++) {
+        const Image image = draw(random, number(random, 0, 1) == 0 ? 8 : 32);
+        const int width = pixGetWidth(image.get()), height = pixGetHeight(image.get());
+        if (pixGetDepth(image.get()) == 32 && number(random, 0, 3) == 0)
+            for (int x = 0; x < width * height; x += number(random, 1, 3)) pixGetData(image.get())[x] |= 0xFF;
+        const int left = number(random, 0, width - 1), top = number(random, 0, height - 1);
+        const int part_width = number(random, 1, width - left), part_height = number(random, 1, height - top);
+        differences += !agree([&] {
+            api.SetImage(image.get());
+            api.SetRectangle(left, top, part_width, part_height);
+            return api.GetThresholdedImage();
+        });
     }
     return differences;
 }

@@ -28,7 +28,7 @@ int main(int argc, char **argv) {
         {"edges", compare_edges}, {"enclosures", compare_enclosures}, {"grey", compare_grey},
         {"moved starts", compare_moved_starts}, {"pitches", compare_pitches}, {"scaling", compare_scaling},
         {"searches", compare_searches}, {"seeds", compare_seeds}, {"sharpening", compare_sharpening},
-        {"stroke widths", compare_stroke_widths}};
+        {"stroke widths", compare_stroke_widths}, {"thresholds", compare_thresholds}};
     bool is_equal = true;
     const auto tell = [&](const char *name, int differences) {
         std::printf("%s %d\n", name, differences);

@@ -8,7 +8,7 @@
 /// Openings and closings of pages with bricks of all sizes.
 int compare_bricks(unsigned seed, int rounds);
 int compare_components(unsigned seed, int rounds);
-/// Black pixels in boxes, and histograms of their values.
+/// Black pixels in boxes.
 int compare_counts(unsigned seed, int rounds);
 int compare_edges(unsigned seed, int rounds);
 /// Whether an outline encloses another one.
@@ -18,6 +18,8 @@ int compare_pitches(unsigned seed, int rounds);
 /// Pages filled from seeds within a mask.
 int compare_seeds(unsigned seed, int rounds);
 int compare_stroke_widths(unsigned seed, int rounds);
+/// Parts of grey and coloured images in black and white, by their histograms.
+int compare_thresholds(unsigned seed, int rounds);
 
 /// Images of all sizes, grey and coloured, made smaller and larger.
 int compare_scaling(unsigned seed, int rounds);

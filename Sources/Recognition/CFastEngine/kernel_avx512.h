@@ -1,0 +1,328 @@
+// The loops of `kernel_loops.h` in registers of 512 bits, with the same results. Half as many instructions wait for each other,
+// which pays even where a processor takes two cycles for each. To be included after that file.
+
+namespace wide {
+
+typedef float Floats __attribute__((vector_size(64)));
+typedef int32_t Ints __attribute__((vector_size(64)));
+
+constexpr int lanes = 16;
+// Of a block, and of two, which hold 16 states.
+constexpr int block_registers = block_rows / lanes, pair_registers = 2 * block_registers;
+
+inline Floats load(const float *values) { return (Floats)_mm512_loadu_ps(values); }
+inline __m512i load(const void *values) { return _mm512_loadu_si512(values); }
+
+inline void put(Ints values, uint8_t *output) {
+    _mm_storeu_si128(reinterpret_cast<__m128i *>(output), _mm512_cvtepi32_epi8((__m512i)(values + offset)));
+}
+
+// Values from [-1, 1] as numbers up to 127, halves rounded away from zero.
+inline void put(Floats x, uint8_t *output) {
+    const Floats scaled = x * 127.0f;
+    const auto half = (Floats)((Ints)(Floats{} + 0.5f) | ((Ints)scaled & INT32_MIN));
+    put(__builtin_convertvector(scaled + half, Ints), output);
+}
+
+inline __m512i spread(const void *bytes) {
+    int32_t four;
+    __builtin_memcpy(&four, bytes, sizeof four);
+    return _mm512_set1_epi32(four);
+}
+
+class Arguments {
+public:
+    static constexpr int capacity = 48;
+
+    [[gnu::always_inline]] void set(int n, Floats x) {
+        const Floats place = (Floats)((Ints)x & INT32_MAX) * 256.0f;
+        Ints index = __builtin_convertvector(place, Ints);
+        fractions_[n] = (Ints)(place - __builtin_convertvector(index, Floats)) | ((Ints)x & INT32_MIN);
+        index = index >= Curve::last ? Ints{} + (Curve::last + 1) : index;
+        _mm512_store_si512(indices_[n], (__m512i)index);
+    }
+
+    [[gnu::always_inline]] Floats tanh(const Curves &curves, int n) const {
+        return (Floats)((Ints)follow(curves.tanh, n) | (fractions_[n] & INT32_MIN));
+    }
+
+    [[gnu::always_inline]] Floats logistic(const Curves &curves, int n) const {
+        const Floats value = follow(curves.logistic, n);
+        return fractions_[n] < 0 ? 1.0f - value : value;
+    }
+
+private:
+    [[gnu::always_inline]] Floats follow(const Curve &curve, int n) const {
+        const auto pair = [&](uint32_t index) { return reinterpret_cast<const double *>(curve.values + index); };
+        const auto four_pairs = [&](int lane) {
+            uint64_t two[2];
+            __builtin_memcpy(two, &indices_[n][lane], sizeof two);
+            __m256d pairs;
+            // Loads that blend, which compilers would take apart.
+            __asm__("vbroadcastsd %1, %0\n\tvbroadcastsd %2, %0%{%5%}\n\tvbroadcastsd %3, %0%{%6%}\n\tvbroadcastsd %4, %0%{%7%}"
+                    : "=&v"(pairs)
+                    : "m"(*pair(two[0])), "m"(*pair(two[0] >> 32)), "m"(*pair(two[1])), "m"(*pair(two[1] >> 32)),
+                    "Yk"(__mmask8{2}), "Yk"(__mmask8{4}), "Yk"(__mmask8{8}));
+            return pairs;
+        };
+        const auto eight_pairs = [&](int lane) {
+            return _mm512_castpd_ps(_mm512_insertf64x4(_mm512_castpd256_pd512(four_pairs(lane)), four_pairs(lane + 4), 1));
+        };
+        const __m512 low = eight_pairs(0), high = eight_pairs(8);
+        constexpr Ints even = {0, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 22, 24, 26, 28, 30};
+        const auto value = (Floats)_mm512_permutex2var_ps(low, (__m512i)even, high);
+        const auto next = (Floats)_mm512_permutex2var_ps(low, (__m512i)(even + 1), high);
+        return (next - value) * (Floats)(fractions_[n] & INT32_MAX) + value;
+    }
+
+    alignas(64) int32_t indices_[capacity][lanes];
+    Ints fractions_[capacity];
+};
+
+// tanh without a lookup, within 0.000008 of the library's curve: a cubic for each quarter from 0 to 8.
+class RoughTanh {
+public:
+    RoughTanh() {
+        for (int piece = 0; piece < 32; piece++) {
+            // Newton's interpolation through Chebyshev's nodes, multiplied out.
+            double nodes[4], terms[4];
+            for (int i = 0; i < 4; i++) {
+                nodes[i] = (1 - std::cos((2 * i + 1) * M_PI / 8)) / 2;
+                terms[i] = std::tanh((piece + nodes[i]) / 4);
+            }
+            for (int order = 1; order < 4; order++)
+                for (int i = 3; i >= order; i--) terms[i] = (terms[i] - terms[i - 1]) / (nodes[i] - nodes[i - order]);
+            for (int node = 2; node >= 0; node--)
+                for (int i = node; i < 3; i++) terms[i] -= nodes[node] * terms[i + 1];
+            for (int i = 0; i < 4; i++) terms_[i][piece / lanes][piece % lanes] = static_cast<float>(terms[i]);
+        }
+    }
+
+    // Of a quarter of `fourfold`.
+    [[gnu::always_inline]] Floats operator()(Floats fourfold) const {
+        const auto place = (Floats)_mm512_min_ps((Floats)((Ints)fourfold & INT32_MAX), Floats{} + 31.99f);
+        const Ints piece = __builtin_convertvector(place, Ints);
+        const Floats fraction = place - __builtin_convertvector(piece, Floats);
+        const auto term = [&](int i) { return _mm512_permutex2var_ps(terms_[i][0], (__m512i)piece, terms_[i][1]); };
+        __m512 value = term(3);
+        for (int i = 2; i >= 0; i--) value = _mm512_fmadd_ps(value, fraction, term(i));
+        return (Floats)((Ints)value | ((Ints)fourfold & INT32_MIN));
+    }
+
+private:
+    Floats terms_[4][2];
+};
+
+// Sixteen states of one sequence, in one step.
+struct States {
+    const int32_t *sums;
+    const float *scale;
+    float *cells;
+    uint8_t *output;
+};
+
+// Collects states, of one sequence or of several, and renews them together.
+class Renewal {
+public:
+    Renewal(const Memory &memory, const Curves &curves) : memory_(memory), curves_(curves) {}
+
+    void add(const int32_t *sums, float *cells, uint8_t *output) {
+        for (int state = 0; state < memory_.states; state += lanes) {
+            if (count_ == capacity) finish();
+            all_[count_++] = {sums + 4 * state, memory_.input.scale + 4 * state, cells + state, output + state};
+        }
+    }
+
+    void finish() {
+        const int count = std::exchange(count_, 0);
+        Arguments arguments;
+        Floats gates[capacity][4];
+        for (int n = 0; n < count; n++) {
+            __m512 x[pair_registers];
+            for (int r = 0; r < pair_registers; r++)
+                x[r] = __builtin_convertvector((Ints)load(all_[n].sums + r * lanes), Floats) * load(all_[n].scale + r * lanes);
+            // A register has two gates of eight states.
+            arguments.set(3 * n, _mm512_shuffle_f32x4(x[0], x[2], 0x44));
+            arguments.set(3 * n + 1, _mm512_shuffle_f32x4(x[0], x[2], 0xEE));
+            arguments.set(3 * n + 2, _mm512_shuffle_f32x4(x[1], x[3], 0x44));
+            gates[n][3] = _mm512_shuffle_f32x4(x[1], x[3], 0xEE);
+        }
+        for (int n = 0; n < count; n++) {
+            gates[n][0] = arguments.tanh(curves_, 3 * n);
+            for (int gate = 1; gate < 3; gate++) gates[n][gate] = arguments.logistic(curves_, 3 * n + gate);
+        }
+        for (int n = 0; n < count; n++) {
+            Floats cell = gates[n][0] * gates[n][1] + load(all_[n].cells) * gates[n][2];
+            cell = cell > 100.0f ? Floats{} + 100.0f : cell;
+            cell = cell < -100.0f ? Floats{} - 100.0f : cell;
+            _mm512_storeu_ps(all_[n].cells, cell);
+        }
+        // Only an integer is left of an output. Rough curves put it within 127 × (1 + 1/2) × 0.000008 of the library's value,
+        // so they tell which one, unless that is close to a half.
+        constexpr float certain = 0.5f - 0.002f;
+        static const RoughTanh rough_tanh;
+        unsigned doubtful = 0;
+        for (int n = 0; n < count; n++) {
+            const __m512 shown = _mm512_fmadd_ps(rough_tanh(gates[n][3] * 2.0f), Floats{} + 63.5f, Floats{} + 63.5f);
+            const Floats scaled = rough_tanh(load(all_[n].cells) * 4.0f) * shown;
+            const auto nearest = (Ints)_mm512_cvtps_epi32(scaled);
+            put(nearest, all_[n].output);
+            const auto distance = (Floats)((Ints)(scaled - __builtin_convertvector(nearest, Floats)) & INT32_MAX);
+            doubtful |= unsigned{_mm512_cmp_ps_mask(distance, Floats{} + certain, _CMP_GT_OQ) != 0} << n;
+        }
+        for (; doubtful != 0; doubtful &= doubtful - 1) {
+            const int n = __builtin_ctz(doubtful);
+            arguments.set(0, load(all_[n].cells));
+            arguments.set(1, gates[n][3]);
+            put(arguments.tanh(curves_, 0) * arguments.logistic(curves_, 1), all_[n].output);
+        }
+    }
+
+private:
+    static constexpr int capacity = Arguments::capacity / 3;
+    const Memory &memory_;
+    const Curves &curves_;
+    States all_[capacity];
+    int count_ = 0;
+};
+
+// Two blocks of a matrix with the values of `count` rows. A single row has two chains of sums.
+template <int count>
+[[gnu::always_inline]] inline void accumulate(
+    __m512i (&sums)[count][pair_registers], const Matrix &matrix, int block, const uint8_t *const (&rows)[count]) {
+    const ptrdiff_t block_size = static_cast<ptrdiff_t>(matrix.groups) * group * block_rows;
+    const int8_t *weights = matrix.weights + block * block_size;
+    const auto add_group = [&](int g, __m512i(&totals)[count][pair_registers]) {
+        __m512i loaded[pair_registers];
+        for (int r = 0; r < pair_registers; r++)
+            loaded[r] = load(weights + r / block_registers * block_size + r % block_registers * lanes * group);
+        for (int n = 0; n < count; n++) {
+            const __m512i four = spread(rows[n] + g * group);
+            for (int r = 0; r < pair_registers; r++) totals[n][r] = _mm512_dpbusd_epi32(totals[n][r], four, loaded[r]);
+        }
+        weights += group * block_rows;
+    };
+    int g = 0;
+    if (count == 1) {
+        __m512i more[count][pair_registers] = {};
+        for (; g + 2 <= matrix.groups; g += 2) {
+            add_group(g, sums);
+            add_group(g + 1, more);
+        }
+        for (int r = 0; r < pair_registers; r++) sums[0][r] = _mm512_add_epi32(sums[0][r], more[0][r]);
+    }
+    for (; g < matrix.groups; g++) add_group(g, sums);
+}
+
+// Sums of two blocks for `count` inputs, and for as many earlier outputs unless those are null. They lie `blocks` × 32 apart.
+template <int count>
+inline void project(const Memory &memory, int block, const uint8_t *const (&inputs)[count],
+    const uint8_t *const (*previous)[count], int32_t *output) {
+    __m512i sums[count][pair_registers];
+    for (int n = 0; n < count; n++)
+        for (int r = 0; r < pair_registers; r++) sums[n][r] = load(memory.input.bias + block * block_rows + r * lanes);
+    accumulate<count>(sums, memory.input, block, inputs);
+    if (previous != nullptr) accumulate<count>(sums, memory.state, block, *previous);
+    for (int n = 0; n < count; n++)
+        for (int r = 0; r < pair_registers; r++)
+            _mm512_storeu_si512(output + (n * memory.state.blocks + block) * block_rows + r * lanes, sums[n][r]);
+}
+
+inline void remember_one(const Memory &memory, const Curves &curves, const Sequence &sequence, int steps, int32_t *all_sums) {
+    const int blocks = memory.state.blocks, row = blocks * block_rows;
+    for (int block = 0; block < blocks; block += 2) {
+        const auto input = [&](int step) { return sequence.input + step * sequence.input_step; };
+        int step = 0;
+        for (; step + 4 <= steps; step += 4)
+            project<4>(memory, block, {input(step), input(step + 1), input(step + 2), input(step + 3)}, nullptr,
+                all_sums + step * row);
+        for (; step < steps; step++) project<1>(memory, block, {input(step)}, nullptr, all_sums + step * row);
+    }
+    Renewal renewal(memory, curves);
+    const uint8_t *previous[1] = {sequence.previous};
+    for (int step = 0; step < steps; step++, all_sums += row) {
+        for (int n = 0; n < blocks; n += 2) {
+            const int block = step % 2 == 0 ? n : blocks - 2 - n;
+            int32_t *const place = all_sums + block * block_rows;
+            __m512i sums[1][pair_registers];
+            for (int r = 0; r < pair_registers; r++) sums[0][r] = load(place + r * lanes);
+            accumulate<1>(sums, memory.state, block, previous);
+            for (int r = 0; r < pair_registers; r++) _mm512_storeu_si512(place + r * lanes, sums[0][r]);
+        }
+        uint8_t *const output = sequence.output + step * sequence.output_step;
+        renewal.add(all_sums, sequence.cells, output);
+        renewal.finish();
+        previous[0] = output;
+    }
+}
+
+inline void remember_four(const Memory &memory, const Curves &curves, const Sequence *sequences, int steps, int32_t *sums) {
+    Renewal renewal(memory, curves);
+    const uint8_t *inputs[4], *previous[4];
+    for (int n = 0; n < 4; n++) previous[n] = sequences[n].previous;
+    for (int step = 0; step < steps; step++) {
+        for (int n = 0; n < 4; n++) inputs[n] = sequences[n].input + step * sequences[n].input_step;
+        for (int block = 0; block < memory.state.blocks; block += 2) project<4>(memory, block, inputs, &previous, sums);
+        for (int n = 0; n < 4; n++) {
+            uint8_t *const output = sequences[n].output + step * sequences[n].output_step;
+            renewal.add(sums + n * memory.state.blocks * block_rows, sequences[n].cells, output);
+            previous[n] = output;
+        }
+        renewal.finish();
+    }
+}
+
+void remember(const Memory &memory, const Curves &curves, const Sequence *sequences, int count, int steps, int32_t *sums) {
+    if (memory.states % lanes != 0) return avx512_vnni::remember(memory, curves, sequences, count, steps, sums);
+    for (; count >= 4; count -= 4, sequences += 4) remember_four(memory, curves, sequences, steps, sums);
+    for (int n = 0; n < count; n++) wide::remember_one(memory, curves, sequences[n], steps, sums);
+}
+
+void convolve(const Matrix &matrix, const Curves &curves, const Squares &squares, uint8_t *output, ptrdiff_t output_step) {
+    __m512i weights[3];
+    for (int column = 0; column < 3; column++) weights[column] = load(matrix.weights + column * block_rows * group);
+    Arguments arguments;
+    for (int first = 0; first < squares.count; first += Arguments::capacity) {
+        const int count = std::min(Arguments::capacity, squares.count - first);
+        for (int n = 0; n < count; n++) {
+            const int8_t *pixels = squares.pixels + (first + n) * squares.step;
+            Ints greatest = Ints{} + INT32_MIN;
+#pragma GCC unroll 9
+            for (int place = 0; place < 9; place++) {
+                __m512i sums = {};
+                for (int column = 0; column < 3; column++)
+                    sums = _mm512_dpbusd_epi32(sums, spread(pixels + squares.taps[place][column]), weights[column]);
+                greatest = (Ints)sums > greatest ? (Ints)sums : greatest;
+            }
+            arguments.set(n, __builtin_convertvector(greatest + (Ints)load(matrix.bias), Floats) * load(matrix.scale));
+        }
+        for (int n = 0; n < count; n++) put(arguments.tanh(curves, n), output + (first + n) * output_step);
+    }
+}
+
+void multiply(const Matrix &matrix, const uint8_t *input, int count, float *output, int output_step) {
+    if (matrix.blocks % 2 != 0 || count % 4 != 0) return avx512_vnni::multiply(matrix, input, count, output, output_step);
+    const int step = matrix.groups * group;
+    for (int block = 0; block < matrix.blocks; block += 2) {
+        for (int first = 0; first < count; first += 4) {
+            const uint8_t *const row = input + first * step;
+            __m512i sums[4][pair_registers];
+            for (int n = 0; n < 4; n++)
+                for (int r = 0; r < pair_registers; r++) sums[n][r] = load(matrix.bias + block * block_rows + r * lanes);
+            accumulate<4>(sums, matrix, block, {row, row + step, row + 2 * step, row + 3 * step});
+            for (int n = 0; n < 4; n++) {
+                for (int r = 0; r < pair_registers; r++) {
+                    const int place = block * block_rows + r * lanes;
+                    _mm512_storeu_ps(output + (first + n) * output_step + place,
+                        __builtin_convertvector((Ints)sums[n][r], Floats) * load(matrix.scale + place));
+                }
+            }
+        }
+    }
+}
+
+constexpr Kernel kernel(const char *name) {
+    return {name, header, value_size, offset, convolve, remember, multiply, normalise};
+}
+
+}  // namespace wide
