@@ -1,8 +1,9 @@
-// What happens when memory runs out.
+// How a worker keeps its memory, and what happens when it runs out.
 
 #include <cstdlib>
 #include <new>
 
+#include <malloc.h>
 #include <unistd.h>
 
 #include "CTesseract.h"
@@ -18,3 +19,29 @@ extern "C" bool ocr_can_allocate(size_t byte_count) {
     std::free(block);
     return possible;
 }
+
+#ifdef __GLIBC__
+
+namespace {
+
+// About what a colour page of 300 dpi needs for its copies.
+constexpr int kept_byte_limit = 192 << 20;
+
+}  // namespace
+
+extern "C" void ocr_keep_freed_memory(void) {
+    // Every copy of a page would otherwise be mapped, cleared by the kernel and unmapped again.
+    mallopt(M_MMAP_MAX, 0);
+    mallopt(M_TRIM_THRESHOLD, kept_byte_limit);
+}
+
+extern "C" void ocr_release_spare_memory(void) {
+    if (mallinfo2().fordblks > kept_byte_limit) malloc_trim(0);
+}
+
+#else
+
+extern "C" void ocr_keep_freed_memory(void) {}
+extern "C" void ocr_release_spare_memory(void) {}
+
+#endif

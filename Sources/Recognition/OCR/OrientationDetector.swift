@@ -11,8 +11,8 @@ final class OrientationDetector {
         var quarterTurns: Int
         /// How much better that fits than any other way to hold the page.
         var confidence: Float
-        /// "Latin", "Fraktur", …
-        var script: String
+        /// "Latin", "Fraktur", …; nil where there are too few letters to tell.
+        var script: String?
         var scriptConfidence: Float
     }
 
@@ -38,9 +38,9 @@ final class OrientationDetector {
     /// Nil where the page has too little text to tell. The detector is not to be used again after a failure.
     ///
     /// - Throws: `engineError`.
-    func look(at page: borrowing DecodedPage) throws(Failure) -> Look? {
+    func look(at image: OpaquePointer?) throws(Failure) -> Look? {
         var orientation = ocr_orientation()
-        guard let image = page.image, ocr_detector_look(handle, image, &orientation) else {
+        guard let image, ocr_detector_look(handle, image, &orientation) else {
             throw Failure(.engineError, "Tesseract could not look for the page's orientation")
         }
         guard orientation.is_known else { return nil }
@@ -53,7 +53,7 @@ final class OrientationDetector {
     }
 
     /// In hundredths: more says nothing.
-    private static func figure(_ value: Float) -> Float {
+    static func figure(_ value: Float) -> Float {
         value.isFinite && value > 0 ? (value * 100).rounded() / 100 : 0
     }
 }

@@ -1,4 +1,4 @@
-// A small copy of a page in black and white: quick to tell from it how far the page is askew and where lines of text are.
+// A small copy of a page in black and white: quick to tell from it how far the page is askew.
 
 import CTesseract
 import ClusterModel
@@ -39,33 +39,4 @@ final class PageSketch {
     private static let leastSkewDegrees: Float = 0.5
     /// Below that, leptonica's authors do not trust the angle either.
     private static let certainSkew: Float = 3
-
-    /// The longest lines that are easy to find when the page is turned clockwise by quarter turns, cut out of it.
-    func lines(of page: borrowing DecodedPage, count: Int, quarterTurns: Int = 0) -> [LineImage] {
-        guard let image = page.image else { return [] }
-        var lines = [OpaquePointer?](repeating: nil, count: count)
-        let found = ocr_sketch_lines(handle, image, Int32(quarterTurns), &lines, Int32(count))
-        return lines.prefix(Int(found)).compactMap { $0.map(LineImage.init) }
-    }
-}
-
-/// The image of one line of text.
-final class LineImage {
-    let image: OpaquePointer
-
-    /// Takes `image` over.
-    init(_ image: OpaquePointer) { self.image = image }
-
-    deinit { ocr_image_free(image) }
-}
-
-/// What an engine makes of some lines, to be compared with other engines and other ways to hold the page.
-struct LineReading {
-    /// Words parted by spaces, lines by line feeds.
-    var text = ""
-    /// Letters of words that were read with some confidence, each counted with that of its word. Upside down or in a foreign
-    /// script next to none are left.
-    var letters = 0.0
-    /// The same of words that the model's dictionary has.
-    var knownLetters = 0.0
 }

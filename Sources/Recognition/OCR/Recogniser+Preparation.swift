@@ -17,17 +17,13 @@ extension Recogniser {
     }
 
     private enum Bounds {
-        /// From this confidence on no page of the corpus was held wrongly; below it lines are read to make sure.
-        static let certainOrientation: Float = 8
-        /// As for orientation, of scripts other than Latin.
+        /// From this confidence on, a script other than Latin is not doubted.
         static let certainScript: Float = 10
-        /// Lines that are read to tell the way up, and the language.
-        static let orientationLineCount = 4
-        static let languageLineCount = 8
-        /// `LineReading.letters` of a page that is surely upright; held in any other way pages reach a third of that.
-        static let uprightLetters = 80.0
-        /// Least letters that turn a page: noise has fewer.
-        static let turningLetters = 8.0
+        /// Lines that are read to choose between scripts, and between languages: the few, and all if those leave a doubt.
+        static let scriptLineCount = 4
+        static let languageLineCounts = [6, 14]
+        /// Function words of the first few lines that say this much, and twice as much as for any other language, suffice.
+        static let earlyScore = 2.0
         /// The least that function words must say, and how close the next language may come.
         static let clearScore = 1.0
         static let closeScore = 0.7
@@ -52,24 +48,26 @@ extension Recogniser {
             throw Failure(.languageUnavailable, "no language is installed in \(directory)")
         }
         var look: OrientationDetector.Look?
+        var body: PageBody?
         if isAutomatic || profile.rotatesPages {
-            look = try self.look(at: page)
-            var turns = look?.quarterTurns ?? 0
-            if (look?.confidence ?? 0) < Bounds.certainOrientation {
-                let reader = isAutomatic ? Self.choices(candidates, look)[0][0] : language
-                turns = try turnsByReading(page, reader: reader, in: directory, deadline: deadline)
-            }
-            try page.turn(quarterTurns: turns)
-            // Letters that were held wrongly tell little of their script.
-            if turns != look?.quarterTurns ?? 0 { look = try self.look(at: page) }
+            let reader = isAutomatic ? Self.choices(candidates, nil)[0][0] : language
+            let sample = PageSample(body: try PageBody(page), reader: reader, directory: directory, deadline: deadline)
+            look = try turnUpright(&page, sample, choosingAmong: candidates)
+            if look?.quarterTurns == 0 { body = sample.body }
             findings.script = look?.script
             findings.scriptConfidence = look?.scriptConfidence ?? 0
             findings.orientationConfidence = look?.confidence ?? 0
         }
         if profile.deskews { findings.skewDegrees = try deskew(&page) }
         guard isAutomatic else { return PreparedPage(language: language, findings: findings) }
-        let found = try self.language(
-            of: page, among: Self.choices(candidates, look), in: directory, deadline: deadline)
+        let choices = Self.choices(candidates, look)
+        var found = choices[0][0]
+        if choices.count > 1 || choices[0].count > 1 {
+            let level: PageBody = if let body, findings.skewDegrees == 0 { body } else { try PageBody(page) }
+            found = try self.language(
+                of: page, among: choices,
+                PageSample(body: level, reader: found, directory: directory, deadline: deadline))
+        }
         findings.language = found
         return PreparedPage(language: found, findings: findings)
     }
@@ -96,100 +94,51 @@ extension Recogniser {
         return degrees
     }
 
-    // MARK: The way up
-
-    private func look(at page: borrowing DecodedPage) throws(Failure) -> OrientationDetector.Look? {
-        let detector = try orientationDetector()
-        do {
-            return try detector.look(at: page)
-        } catch {
-            forgetDetector()
-            throw error
-        }
-    }
-
-    /// Turns a page upright of which next to nothing could be read; tells by how many quarter turns, 0...3.
-    ///
-    /// - Throws: as `prepare`.
-    func turnUpright(
-        _ page: inout DecodedPage, reader: String, in directory: String, deadline: ProcessorClock.Instant
-    ) throws(Failure) -> Int {
-        let look = try self.look(at: page)
-        var turns = look?.quarterTurns ?? 0
-        if (look?.confidence ?? 0) < Bounds.certainOrientation {
-            turns = try turnsByReading(page, reader: reader, in: directory, deadline: deadline)
-        }
-        try page.turn(quarterTurns: turns)
-        return turns
-    }
-
-    /// Reads a few lines in each of the four ways to hold the page: in three of them next to nothing can be read.
-    private func turnsByReading(
-        _ page: borrowing DecodedPage, reader: String, in directory: String, deadline: ProcessorClock.Instant
-    ) throws(Failure) -> Int {
-        let sketch = try PageSketch(page)
-        var letters: [Double] = []
-        for turns in 0..<4 {
-            let lines = sketch.lines(of: page, count: Bounds.orientationLineCount, quarterTurns: turns)
-            letters.append(try read(lines, language: reader, in: directory, deadline: deadline).letters)
-            if turns == 0, letters[0] >= Bounds.uprightLetters { return 0 }
-        }
-        let best = letters.indices.max { letters[$0] < letters[$1] } ?? 0
-        return letters[best] >= max(Bounds.turningLetters, 2 * letters[0]) ? best : 0
-    }
-
     // MARK: Language
 
     /// The candidates of each script that the page may be in, the likeliest first. None is empty.
     static func choices(_ candidates: [String], _ look: OrientationDetector.Look?) -> [[String]] {
+        let script = look?.script ?? "Latin"
         func written(in script: String) -> [String] {
             candidates.filter { LanguageCandidates.script(of: $0) == script }
         }
-        var choices = [written(in: look?.script ?? "Latin")]
+        var choices = [written(in: script)]
         // Where the detector errs, it takes Latin for something else.
         let isSure = (look?.scriptConfidence ?? 0) >= Bounds.certainScript
-        if let look, look.script != "Latin", !isSure || choices[0].isEmpty { choices.append(written(in: "Latin")) }
+        if script != "Latin", !isSure || choices[0].isEmpty { choices.append(written(in: "Latin")) }
         choices.removeAll(where: \.isEmpty)
         return choices.isEmpty ? [candidates] : choices
     }
 
     /// Reads a few lines with one language of each script, and decides by what can be read and by its function words.
-    private func language(
-        of page: borrowing DecodedPage, among choices: [[String]], in directory: String,
-        deadline: ProcessorClock.Instant
-    ) throws(Failure) -> String {
-        guard choices.count > 1 || choices[0].count > 1 else { return choices[0][0] }
-        let lines = try PageSketch(page).lines(of: page, count: Bounds.languageLineCount)
-        var best = (languages: choices[0], reading: LineReading())
-        for languages in choices {
-            let reading = try read(lines, language: languages[0], in: directory, deadline: deadline)
-            if reading.letters > best.reading.letters { best = (languages, reading) }
+    private func language(of page: borrowing DecodedPage, among choices: [[String]], _ sample: PageSample)
+        throws(Failure) -> String
+    {
+        var (languages, mostLetters) = (choices[0], 0.0)
+        for choice in choices where choices.count > 1 {
+            let letters = try read(Bounds.scriptLineCount, of: page, sample, language: choice[0]).letters
+            if letters > mostLetters { (languages, mostLetters) = (choice, letters) }
         }
-        let scores = FunctionWords.scores(of: best.reading.text, among: best.languages)
-        let order = scores.indices.sorted { (-scores[$0], $0) < (-scores[$1], $1) }
-        guard let first = order.first, scores[first] > 0 else { return best.languages[0] }
+        guard languages.count > 1 else { return languages[0] }
+        var reading = LineReading()
+        var (scores, order, lineCount): ([Double], [Int], Int) = ([], [], 0)
+        for count in Bounds.languageLineCounts {
+            lineCount = count
+            reading = try read(count, of: page, sample, language: languages[0])
+            scores = FunctionWords.scores(of: reading.text, among: languages)
+            order = scores.indices.sorted { (-scores[$0], $0) < (-scores[$1], $1) }
+            if scores[order[0]] >= max(Bounds.earlyScore, 2 * scores[order[1]]) { return languages[order[0]] }
+        }
+        let first = order[0]
+        guard scores[first] > 0 else { return languages[0] }
         let close = order.prefix(3).filter { scores[$0] >= Bounds.closeScore * scores[first] }
-        if close.count == 1, scores[first] >= Bounds.clearScore { return best.languages[first] }
+        if close.count == 1, scores[first] >= Bounds.clearScore { return languages[first] }
         // Too close: whose dictionary has more of the words. The reader stays in the race, for a page of names.
-        var winner = (language: best.languages[0], letters: best.reading.knownLetters)
+        var winner = (language: languages[0], letters: reading.knownLetters)
         for place in close where place != 0 {
-            let reading = try read(lines, language: best.languages[place], in: directory, deadline: deadline)
-            if reading.knownLetters > winner.letters { winner = (best.languages[place], reading.knownLetters) }
+            let letters = try read(lineCount, of: page, sample, language: languages[place]).knownLetters
+            if letters > winner.letters { winner = (languages[place], letters) }
         }
         return winner.language
-    }
-
-    /// Reads lines with the engine of a language.
-    private func read(
-        _ lines: [LineImage], language: String, in directory: String, deadline: ProcessorClock.Instant
-    ) throws(Failure) -> LineReading {
-        guard !lines.isEmpty else { return LineReading() }
-        let engine = try engine(for: language, in: directory)
-        do {
-            return try engine.read(lines, deadline: deadline)
-        } catch {
-            forget(engine)
-            throw error
-        }
     }
 }

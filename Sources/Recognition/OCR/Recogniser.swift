@@ -54,6 +54,9 @@ package final class Recogniser {
     /// afterwards. For worker processes, once, at their start.
     package static func exitWhenOutOfMemory() { ocr_exit_when_out_of_memory() }
 
+    /// Keeps memory that is freed for the next page, up to a limit. For worker processes, once, at their start.
+    package static func keepFreedMemory() { ocr_keep_freed_memory() }
+
     /// Lets Tesseract open its debug output now. Call it before a sandbox forbids to open files for writing: Tesseract
     /// opens even `/dev/null` only at its first message, and keeps it.
     package static func openDebugOutput() { ocr_open_debug_output() }
@@ -107,6 +110,7 @@ package final class Recogniser {
         narrow: (_ pageCount: Int) -> PageRange = { _ in .all },
         pageBegins: (Int) -> Void = { _ in }, pictureSidePixels: Int = 0, picture: ((Int, [UInt8]) -> Void)? = nil
     ) throws(Failure) -> Recognition {
+        defer { ocr_release_spare_memory() }
         let directory = try directory(of: profile.models)
         try check(profile, language: language, in: directory)
         lists = WordLists(words: profile.userWords, patterns: profile.userPatterns)

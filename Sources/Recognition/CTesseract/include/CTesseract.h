@@ -22,6 +22,11 @@ enum { OCR_EXIT_OUT_OF_MEMORY = 77 };
 // Tesseract does not survive a bad_alloc in a usable state.
 void ocr_exit_when_out_of_memory(void);
 
+// From now on memory that is freed is kept for the next page. Meant for worker processes.
+void ocr_keep_freed_memory(void);
+// Gives kept memory back to the system if it is more than an ordinary page needs.
+void ocr_release_spare_memory(void);
+
 // Whether `byte_count` bytes can be allocated now. Allocates and frees them; touches none.
 bool ocr_can_allocate(size_t byte_count);
 
@@ -161,7 +166,20 @@ ocr_image *ocr_coded_decode(ocr_coded *file, int index, char *error, size_t capa
 
 // MARK: How a page lies
 
-// A small copy of a page in black and white, from which the page's lines are found.
+// The lines of text of a page, along both axes.
+typedef struct ocr_body ocr_body;
+
+// Null if out of memory.
+ocr_body *ocr_body_create(const ocr_image *image);
+void ocr_body_free(ocr_body *body);
+// The length, in line heights, of all lines that are level when the page is turned clockwise by `quarter_turns` (0...3).
+int ocr_body_text_length(const ocr_body *body, int quarter_turns);
+// One of those lines, cut out of the page and turned, to be freed; null after the last. The first few are spread over the page.
+ocr_image *ocr_body_line(const ocr_body *body, const ocr_image *image, int quarter_turns, int index);
+// The first `line_count` of them below each other, in black and white, to be freed; null if there is none.
+ocr_image *ocr_body_excerpt(const ocr_body *body, const ocr_image *image, int quarter_turns, int line_count);
+
+// A small copy of a page in black and white, from which its skew is found.
 typedef struct ocr_sketch ocr_sketch;
 
 // Null if out of memory.
@@ -170,10 +188,6 @@ void ocr_sketch_free(ocr_sketch *sketch);
 // By how many degrees the page is to be turned clockwise for its lines to be level, at most 7 either way, and how much
 // clearer they are then than at other angles. False where nothing can be told.
 bool ocr_sketch_skew(const ocr_sketch *sketch, float *degrees, float *confidence);
-// The longest lines of text that are easy to find when the page is turned clockwise by `quarter_turns` (0...3), cut out of
-// the page that the sketch is of and turned likewise: at most `capacity`, each to be freed. Gives their number.
-int ocr_sketch_lines(
-    const ocr_sketch *sketch, const ocr_image *image, int quarter_turns, ocr_image **lines, int capacity);
 
 // The column of the page that lies between two facing pages, or between two columns of text; 0 if there is none.
 int ocr_sketch_gutter(const ocr_sketch *sketch);

@@ -1,0 +1,205 @@
+// Which way up a page is, and its script.
+//
+// The body decides: most letters give the axis, and a few lines from all over the page are read along it. Tesseract's detector
+// costs several times as much, and sees the whole page only where those lines leave a doubt.
+
+import ClusterModel
+
+/// Where sample lines come from, and what reads them.
+struct PageSample {
+    let body: PageBody
+    /// The language specification that reads them first.
+    let reader: String
+    let directory: String
+    let deadline: ProcessorClock.Instant
+}
+
+extension Recogniser {
+    private enum OrientationBounds {
+        /// From this confidence on, the detector held no page of the corpus wrongly.
+        static let certainDetection: Float = 8
+        /// Lines that are read each way: the few, and all if those leave a doubt.
+        static let lineCounts = [3, 6]
+        /// Upside down, up to this share of the characters counts as `LineReading.letters`.
+        static let upsideDownShare = 0.4
+        /// A model of another script reaches this share either way up.
+        static let foreignShare = 0.33
+        /// A lead of so many letters over the opposite rotation is certain, and is reported as a confidence of 10.
+        static let certainLead = 20.0
+        /// Least letters that turn a page: noise has fewer.
+        static let turningLetters = 8.0
+        /// Shares of the characters that a Latin model reads with confidence on a Latin page, and that are in its dictionary
+        /// on no page in Fraktur.
+        static let latinShare = 0.65
+        static let knownShare = 0.45
+        /// Lines in which the detector looks for the script: to report it, and to choose a language by it.
+        static let reportedLineCount = 4
+        static let decisiveLineCount = 8
+    }
+
+    /// These may be written in columns, so the axis of their lines does not tell the orientation.
+    private static let columnScripts: Set<String> = ["Han", "Japanese", "Korean", "Katakana", "Hiragana", "Hangul"]
+
+    /// A rotation in which sample lines read clearly best.
+    private struct Legible {
+        var quarterTurns: Int
+        var reading: LineReading
+        /// In letters, over the opposite rotation.
+        var lead: Double
+    }
+
+    /// Turns a page so that its body is upright; tells by how many quarter turns, 0...3.
+    ///
+    /// - Throws: as `prepare`.
+    func turnUpright(
+        _ page: inout DecodedPage, reader: String, in directory: String, deadline: ProcessorClock.Instant
+    ) throws(Failure) -> Int {
+        let sample = PageSample(body: try PageBody(page), reader: reader, directory: directory, deadline: deadline)
+        let turns: Int =
+            if let legible = try legibleRotation(of: page, sample) { legible.quarterTurns } else {
+                try doubtfulRotation(of: page, sample, try detect(in: page.image))
+            }
+        try page.turn(quarterTurns: turns)
+        return turns
+    }
+
+    /// Turns a page so that its body is upright; tells by how much, how certain that is, and the script.
+    ///
+    /// - Parameter candidates: the languages among which the script will choose; empty where it is only reported.
+    /// - Throws: as `prepare`.
+    func turnUpright(_ page: inout DecodedPage, _ sample: PageSample, choosingAmong candidates: [String])
+        throws(Failure) -> OrientationDetector.Look
+    {
+        if let legible = try legibleRotation(of: page, sample) {
+            let look = try look(of: legible, on: page, sample, isDecisive: !candidates.isEmpty)
+            try page.turn(quarterTurns: legible.quarterTurns)
+            return look
+        }
+        var look = try detect(in: page.image)
+        let reader = candidates.isEmpty ? sample.reader : Self.choices(candidates, look)[0][0]
+        let turns = try doubtfulRotation(
+            of: page,
+            PageSample(body: sample.body, reader: reader, directory: sample.directory, deadline: sample.deadline), look)
+        try page.turn(quarterTurns: turns)
+        if turns != look?.quarterTurns ?? 0 {
+            // Letters that were held wrongly tell little of their script.
+            look = try detect(in: page.image)
+            if look?.quarterTurns != 0 { look?.confidence = 0 }
+        }
+        return OrientationDetector.Look(
+            quarterTurns: turns, confidence: look?.confidence ?? 0, script: look?.script,
+            scriptConfidence: look?.scriptConfidence ?? 0)
+    }
+
+    /// Reads the first `count` sample lines that are horizontal after `quarterTurns`, unless they have been read.
+    ///
+    /// - Parameter language: nil for the sample's reader.
+    /// - Throws: as `prepare`.
+    func read(
+        _ count: Int, of page: borrowing DecodedPage, _ sample: PageSample, language: String? = nil,
+        quarterTurns: Int = 0
+    ) throws(Failure) -> LineReading {
+        var sum = LineReading()
+        for index in 0..<count {
+            let key = PageBody.Key(language: language ?? sample.reader, quarterTurns: quarterTurns, index: index)
+            if sample.body.readings[key] == nil {
+                guard let line = sample.body.line(index, of: page, quarterTurns: quarterTurns) else { break }
+                let engine = try engine(for: key.language, in: sample.directory)
+                do {
+                    sample.body.readings[key] = try engine.read([line], deadline: sample.deadline)
+                } catch {
+                    forget(engine)
+                    throw error
+                }
+            }
+            sum.append(sample.body.readings[key] ?? LineReading())
+        }
+        return sum
+    }
+
+    /// Nil where the sample lines leave a doubt.
+    private func legibleRotation(of page: borrowing DecodedPage, _ sample: PageSample) throws(Failure) -> Legible? {
+        guard Self.scripts(of: sample.reader).isDisjoint(with: Self.columnScripts) else { return nil }
+        for count in OrientationBounds.lineCounts {
+            var ways: [Legible] = []
+            for turns in sample.body.levelTurns {
+                let reading = try read(count, of: page, sample, quarterTurns: turns)
+                let opposite = max(
+                    OrientationBounds.upsideDownShare * reading.characters, ways.first?.reading.letters ?? 0)
+                let way = Legible(quarterTurns: turns, reading: reading, lead: reading.letters - opposite)
+                if way.lead >= OrientationBounds.certainLead { return way }
+                ways.append(way)
+            }
+            var (best, rival) =
+                ways[0].reading.letters >= ways[1].reading.letters ? (ways[0], ways[1]) : (ways[1], ways[0])
+            best.lead = best.reading.letters - rival.reading.letters
+            if best.lead >= max(OrientationBounds.certainLead, rival.reading.letters),
+                best.reading.letters >= OrientationBounds.foreignShare * best.reading.characters
+            {
+                return best
+            }
+        }
+        return nil
+    }
+
+    /// The detector's answer if it is certain and agrees with the body's axis; else the rotation that reads best, if any does.
+    private func doubtfulRotation(
+        of page: borrowing DecodedPage, _ sample: PageSample, _ look: OrientationDetector.Look?
+    ) throws(Failure) -> Int {
+        let mayHaveColumns: Bool =
+            !Self.scripts(of: sample.reader).isDisjoint(with: Self.columnScripts)
+            || look?.script.map(Self.columnScripts.contains) == true
+                && look?.confidence ?? 0 >= OrientationBounds.certainDetection
+        let possible: [Int] = sample.body.hasClearAxis && !mayHaveColumns ? sample.body.levelTurns : [0, 1, 2, 3]
+        if let look, look.confidence >= OrientationBounds.certainDetection, possible.contains(look.quarterTurns) {
+            return look.quarterTurns
+        }
+        var letters = [Double](repeating: 0, count: 4)
+        for turns in possible {
+            letters[turns] = try read(OrientationBounds.lineCounts[1], of: page, sample, quarterTurns: turns).letters
+        }
+        let best = letters.indices.max { letters[$0] < letters[$1] } ?? 0
+        return letters[best] >= max(OrientationBounds.turningLetters, 2 * letters[0]) ? best : 0
+    }
+
+    /// Lines that a Latin model reads well are Latin; of other lines the detector tells the script.
+    private func look(of legible: Legible, on page: borrowing DecodedPage, _ sample: PageSample, isDecisive: Bool)
+        throws(Failure) -> OrientationDetector.Look
+    {
+        let confidence = OrientationDetector.figure(Float(10 * legible.lead / OrientationBounds.certainLead))
+        var look = OrientationDetector.Look(
+            quarterTurns: legible.quarterTurns, confidence: confidence, script: "Latin", scriptConfidence: confidence)
+        let reading = legible.reading
+        if Self.scripts(of: sample.reader) == ["Latin"],
+            reading.letters >= OrientationBounds.latinShare * reading.characters,
+            !isDecisive || reading.knownLetters >= OrientationBounds.knownShare * reading.characters
+        {
+            return look
+        }
+        let fewest = isDecisive ? OrientationBounds.decisiveLineCount : OrientationBounds.reportedLineCount
+        var detected: OrientationDetector.Look?
+        // Short lines have too few letters for the detector.
+        for count in [fewest, 4 * fewest] where detected == nil {
+            guard let excerpt = sample.body.excerpt(of: page, quarterTurns: legible.quarterTurns, lineCount: count)
+            else { break }
+            defer { withExtendedLifetime(excerpt) {} }
+            detected = try detect(in: excerpt.image)
+        }
+        (look.script, look.scriptConfidence) = (detected?.script, detected?.scriptConfidence ?? 0)
+        return look
+    }
+
+    private static func scripts(of specification: String) -> Set<String> {
+        Set(specification.split(separator: "+").map { LanguageCandidates.script(of: String($0)) })
+    }
+
+    private func detect(in image: OpaquePointer?) throws(Failure) -> OrientationDetector.Look? {
+        let detector = try orientationDetector()
+        do {
+            return try detector.look(at: image)
+        } catch {
+            forgetDetector()
+            throw error
+        }
+    }
+}
