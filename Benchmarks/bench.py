@@ -2,7 +2,8 @@
 
     Benchmarks/run.sh [--only PART,…] [FOLDER]
 
-Parts: images, smallest, exact, engine, cluster, submit, pages, s3, reuse, outputs, quality, export, search, web, fleet.
+Parts: images, smallest, speed, exact, engine, cluster, submit, pages, s3, reuse, outputs, quality, export, search, web,
+fleet.
 FOLDER holds the images (default ../shared/corpus, else Samples). Settings come from the environment, see
 Benchmarks/README.md.
 Exit codes: 0 all measured · 1 something could not be measured, or with BENCH_STRICT=1 a target is missed.
@@ -28,6 +29,7 @@ import pdf_documents
 import reuse_jobs
 import s3_jobs
 import search_jobs
+import speed_ratios
 import submit_lines
 import text_quality
 import web_pages
@@ -207,8 +209,8 @@ def add_image_rows(settings: Settings, report: Report, parts: list[str]) -> None
             report.notes.append(f"{label}: the shortest run took {shortest:.1f} s, less than asked for")
 
 
-PARTS = ["images", "smallest", "exact", "engine", "cluster", "submit", "pages", "s3", "reuse", "outputs", "quality",
-         "pdf", "export", "search", "web", "api", "fleet"]
+PARTS = ["images", "smallest", "speed", "exact", "engine", "cluster", "submit", "pages", "s3", "reuse", "outputs",
+         "quality", "pdf", "export", "search", "web", "api", "fleet"]
 
 
 def main() -> int:
@@ -230,6 +232,8 @@ def main() -> int:
     image_parts = [part for part in PARTS[:2] if part in parts]
     if image_parts:
         add_image_rows(settings, report, image_parts)
+    if "speed" in parts:
+        speed_ratios.add_rows(settings, report)
     if "exact" in parts:
         exact_pages.add_rows(settings, report)
     if "engine" in parts:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
 from pathlib import Path
 
 from harness import Failed, Report, Row, Scratch, Settings, Unavailable, median, rate_text, say
@@ -12,15 +11,12 @@ from recognisers import Measured, OurNode
 
 TEXT = "text"
 OUTPUTS = ("hocr", "alto", "tsv", "words", "pdf")
-AUTOMATIC = "--language auto"
-# What the table calls it: what `node submit` is given. The language is a column of the manifest.
+# What the table calls it: what `node submit` is given.
 VARIANTS: dict[str, tuple[str, ...]] = {
     TEXT: (),
     **{f"--outputs {output}": ("--outputs", output) for output in OUTPUTS},
     "all outputs": ("--outputs", ",".join(OUTPUTS)),
     "--deskew": ("--deskew",),
-    "--rotate-pages": ("--rotate-pages",),
-    AUTOMATIC: (),
 }
 
 
@@ -33,8 +29,7 @@ def round_of(settings: Settings, tessdata: str, images: list[Image], scratch: Pa
     with Node(settings, settings.cores, tessdata) as node:
         node_tool.measure_with(node, images, scratch, batch="warm")
         for index, name in enumerate(names[shift:] + names[:shift]):
-            chosen = [replace(image, language="auto") for image in images] if name == AUTOMATIC else images
-            measured[name] = node_tool.measure_with(node, chosen, scratch, batch=f"v{index}", options=VARIANTS[name])
+            measured[name] = node_tool.measure_with(node, images, scratch, batch=f"v{index}", options=VARIANTS[name])
             say(f"{name}: {measured[name].seconds:.1f} s, CPU {measured[name].cpu_seconds:.1f} s")
     return measured
 
