@@ -2,8 +2,8 @@
 
     Benchmarks/run.sh [--only PART,…] [FOLDER]
 
-Parts: images, smallest, speed, exact, engine, cluster, submit, pages, s3, reuse, outputs, quality, export, search, web,
-fleet.
+Parts: images, smallest, speed, exact, engine, cluster, submit, pages, s3, reuse, outputs, quality, tables, pdf, export,
+search, web, api, fleet.
 FOLDER holds the images (default ../shared/corpus, else Samples). Settings come from the environment, see
 Benchmarks/README.md.
 Exit codes: 0 all measured · 1 something could not be measured, or with BENCH_STRICT=1 a target is missed.
@@ -31,6 +31,7 @@ import s3_jobs
 import search_jobs
 import speed_ratios
 import submit_lines
+import table_costs
 import text_quality
 import web_pages
 from harness import (
@@ -210,7 +211,7 @@ def add_image_rows(settings: Settings, report: Report, parts: list[str]) -> None
 
 
 PARTS = ["images", "smallest", "speed", "exact", "engine", "cluster", "submit", "pages", "s3", "reuse", "outputs",
-         "quality", "pdf", "export", "search", "web", "api", "fleet"]
+         "quality", "tables", "pdf", "export", "search", "web", "api", "fleet"]
 
 
 def main() -> int:
@@ -252,6 +253,8 @@ def main() -> int:
         output_jobs.add_rows(settings, report)
     if "quality" in parts:
         text_quality.add_rows(settings, report)
+    if "tables" in parts:
+        table_costs.add_rows(settings, report)
     if "pdf" in parts:
         pdf_documents.add_rows(settings, report)
     if "export" in parts:

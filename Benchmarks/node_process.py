@@ -38,13 +38,15 @@ class Node:
 
     def __init__(self, settings: Settings, workers: int, tessdata: str | None = None,
                  start_limit_seconds: float = 60, reuses: bool = False, engine: str = "auto",
-                 reader: str | None = None, web_port: int | None = None) -> None:
+                 reader: str | None = None, web_port: int | None = None, has_own_models: bool = False) -> None:
         self.settings, self.workers = settings, workers
         # Sets hold copies of images: with reuse, most of a run would be answers that are there already.
         self.reuses = reuses
         self.engine = engine
         # A second reader that is installed first; None afterwards where that failed.
         self.reader = reader
+        # What `models install` gets is then removed with the node.
+        self.has_own_models = has_own_models
         self.web_flags = ["--http", f"127.0.0.1:{web_port}"] if web_port else []
         self.binary = product_binary(settings, "node")
         self.start_limit_seconds = start_limit_seconds
@@ -61,7 +63,8 @@ class Node:
         self.data = self.folder / "d"
         self.log = tempfile.TemporaryFile()
         (self.folder / "cluster.conf").write_text(
-            f'[work]\nreuse = "{"on" if self.reuses else "off"}"\n[ocr]\nengine = "{self.engine}"\n')
+            f'[work]\nreuse = "{"on" if self.reuses else "off"}"\n[ocr]\nengine = "{self.engine}"\n'
+            + (f'model_dir = "{self.folder}/models"\n' if self.has_own_models else ""))
         try:
             if self.reader and self.command("readers", "install", self.reader, limit_seconds=900, accept=(0, 1)).code:
                 self.reader = None

@@ -4,6 +4,7 @@ engine. The product scores them, with the code of `node plan --truth`."""
 from __future__ import annotations
 
 import json
+import os
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -23,6 +24,9 @@ VARIANTS: dict[str, tuple[str, ...]] = {
     SHRINK: ("--shrink",), READER: ("--reader", READER)}
 # A page is better or worse when so many more or fewer of its characters, in percent, are wrong.
 POINT = 1.0
+# Of the word errors (order ignored) and the CPU time, against plain text.
+TARGETS: dict[str, tuple[float, float]] = {"better": (0.75, 1.5), BEST: (0.5, 2.0)}
+EXTRA_MEGABYTES = 80
 
 
 @dataclass(frozen=True)
@@ -67,15 +71,24 @@ def shrunk_sources(path: Path) -> set[str]:
         return {line["source"] for line in map(json.loads, file) if (line.get("read_scale") or 1) < 1}
 
 
+def install_line_model(node: Node) -> bool:
+    """Installs the official model, or the one in the folder BENCH_LINE_MODEL. Returns whether that succeeded."""
+    source = ["--from", os.path.abspath(folder)] if (folder := os.environ.get("BENCH_LINE_MODEL")) else []
+    return run([node.binary, "models", "install", "lines", *source], 900, accept=tuple(range(256)),
+               cwd=node.folder, env=node.environment).code == 0
+
+
 def add_comparison(label: str, name: str, images: list[Image], found: dict[str, Score], cpu: dict[str, float],
                    report: Report) -> None:
     """The rows of one variant against plain text."""
     ours, plain = found[name], found[PLAIN]
-    for what, own, other in (("characters", ours.characters, plain.characters), ("words", ours.words, plain.words),
-                             ("words, order ignored", ours.bag, plain.bag)):
+    most_errors, most_cpu = TARGETS.get(name, (None, None))
+    for what, own, other, target in (("characters", ours.characters, plain.characters, None),
+                                     ("words", ours.words, plain.words, None),
+                                     ("words, order ignored", ours.bag, plain.bag, most_errors)):
         # Where nothing was wrong, nothing can be better.
         report.rows.append(Row(f"{label}: wrong {what}, {name} against plain", f"{own:.2f} %", f"{other:.2f} %",
-                               own / other if other else 1.0 + own))
+                               own / other if other else 1.0 + own, "≤" if target else "", target))
     for kind, own in ours.found.items():
         other = plain.found[kind]
         report.rows.append(Row(f"{label}: {kind} found, {name} against plain", f"{own:.2f} %", f"{other:.2f} %",
@@ -86,7 +99,8 @@ def add_comparison(label: str, name: str, images: list[Image], found: dict[str, 
         report.rows.append(Row(f"{label}: pages {word} by a point, of all, {name}", str(count), str(len(images)),
                                count / len(images)))
     report.rows.append(Row(f"{label}: CPU a page, {name} against plain", f"{cpu[name] / len(images):.3f} s",
-                           f"{cpu[PLAIN] / len(images):.3f} s", cpu[name] / cpu[PLAIN]))
+                           f"{cpu[PLAIN] / len(images):.3f} s", cpu[name] / cpu[PLAIN],
+                           "≤" if most_cpu else "", most_cpu))
     worse = [f"{image.path.name} {other:.1f} → {own:.1f} %"
              for image, own, other, change in zip(images, ours.pages, plain.pages, changes, strict=True)
              if change > POINT]
@@ -107,20 +121,21 @@ def add_rows(settings: Settings, report: Report) -> None:
         read: dict[str, dict[str, str]] = {}
         found: dict[str, Score] = {}
         cpu: dict[str, float] = {}
+        megabytes: dict[str, float] = {}
         large: list[Image] = []
         node_tool = OurNode(settings, tessdata)
-        with Scratch() as scratch, Node(settings, settings.cores, tessdata, reader=READER) as node:
+        with Scratch() as scratch, Node(settings, 1, tessdata, reader=READER, has_own_models=True) as node:
             # The models are loaded before anything is counted.
             node_tool.measure_with(node, images, scratch, batch="warm")
             for name, options in VARIANTS.items():
                 if name == READER and not node.reader:
                     report.notes.append(f"{READER} could not be installed: it needs Python 3.11 with venv, and PyPI")
                     continue
-                if name == BEST and run([node.binary, "models", "install", "lines"], 900, accept=tuple(range(256)),
-                                        cwd=node.folder, env=node.environment).code:
+                if name == BEST and not install_line_model(node):
                     report.notes.append(f"{BEST} was not measured: `node models install lines` failed")
                     continue
-                cpu[name] = node_tool.measure_with(node, images, scratch, batch=name, options=options).cpu_seconds
+                measured = node_tool.measure_with(node, images, scratch, batch=name, options=options)
+                cpu[name], megabytes[name] = measured.cpu_seconds, (measured.worker_memory_bytes or 0) / 1e6
                 read[name] = texts(scratch / "export.jsonl")
                 found[name] = score(node, images, read[name], scratch)
                 if name == SHRINK:
@@ -143,6 +158,10 @@ def add_rows(settings: Settings, report: Report) -> None:
     for name in found:
         if name != PLAIN:
             add_comparison(f"{folder}, {len(images)} pages", name, images, found, cpu, report)
+    if megabytes.get(BEST) and megabytes[PLAIN]:
+        report.rows.append(Row(f"peak worker memory, {BEST} against plain plus {EXTRA_MEGABYTES} MB",
+                               f"{megabytes[BEST]:.0f} MB", f"{megabytes[PLAIN]:.0f} + {EXTRA_MEGABYTES} MB",
+                               megabytes[BEST] / (megabytes[PLAIN] + EXTRA_MEGABYTES), "≤", 1.0))
     if large:
         add_comparison(f"{folder}, the {len(large)} pages that were shrunk", SHRINK, large, large_found, large_cpu,
                        report)

@@ -30,42 +30,13 @@ struct LookTests {
         try #require(try OutputReader(recognition).wordPages().first)
     }
 
-    /// Words of all outputs with boxes, which are the same ones at the same places.
-    private func expectAgreement(_ recognition: Recognition, _ comment: Comment) throws {
-        let reader = OutputReader(recognition)
-        let words = try self.words(recognition)
-        let texts = [words.map(\.text)]
-        #expect(try reader.hocrPages() == texts, comment)
-        #expect(try reader.altoPages() == texts, comment)
-        #expect(reader.tsvPages() == texts, comment)
-        let boxes = words.map(\.box)
-        let hocr = reader.hocrFile.matches(of: /ocrx_word'[^>]*bbox (\d+) (\d+) (\d+) (\d+)/).map {
-            [$0.1, $0.2, $0.3, $0.4].compactMap { Int($0) }
-        }
-        #expect(hocr == boxes, comment)
-        let alto = reader.altoFile.matches(of: /<String [^>]*HPOS="(\d+)" VPOS="(\d+)" WIDTH="(\d+)" HEIGHT="(\d+)"/)
-            .map {
-                Self.box([$0.1, $0.2, $0.3, $0.4])
-            }
-        #expect(alto == boxes, comment)
-        let tsv = (reader.bodies[.tsv] ?? "").split(separator: "\n").map { $0.split(separator: "\t") }
-            .filter { $0.first == "5" }.map { Self.box(Array($0[6...9])) }
-        #expect(tsv == boxes, comment)
-    }
-
-    /// Left, top, right and bottom from left, top, width and height.
-    private static func box(_ fields: [Substring]) -> [Int] {
-        let numbers = fields.compactMap { Int($0) }
-        return numbers.count == 4 ? [numbers[0], numbers[1], numbers[0] + numbers[2], numbers[1] + numbers[3]] : []
-    }
-
-    @Test("keeps the engine's own bytes where it was read with certainty")
+    @Test("is read once where it was read with certainty")
     func certain() throws {
         let image = try Samples.fixture("eng_harbour.jpg")
         let plain = try recognition(image) { _ in }
         let better = try recognition(image) { $0.quality = .better }
-        #expect(better.page == plain.page)
-        #expect(better.recognition.outputs == plain.recognition.outputs)
+        #expect(better.page.text == plain.page.text && better.page.notes.care == nil)
+        try OutputReader(better.recognition).expectAgreement("certain")
         let blank = try recognition(try Samples.fixture("zxx_blank.tif")) { $0.quality = .better }
         #expect(blank.page.isEmpty && blank.page.notes.care == nil)
     }
@@ -81,7 +52,7 @@ struct LookTests {
         let care = try #require(better.page.notes.care)
         #expect(care.scale == 2 && care.readings > 1)
         #expect((better.page.width, better.page.height) == (plain.page.width, plain.page.height))
-        try expectAgreement(better.recognition, "enlarged")
+        try OutputReader(better.recognition).expectAgreement("enlarged")
         // The page was made of this one at three tenths of its size.
         let large = try words(try recognition(try Samples.fixture("eng_harbour.jpg")) { _ in }.recognition)
         let small = try words(better.recognition)
@@ -107,7 +78,7 @@ struct LookTests {
         #expect(care.scale < 1 && care.readings == 1)
         #expect((shrunk.page.width, shrunk.page.height) == (plain.page.width, plain.page.height))
         #expect(shrunk.page.text.contains("four hundred and twelve"))
-        try expectAgreement(shrunk.recognition, "reduced")
+        try OutputReader(shrunk.recognition).expectAgreement("reduced")
         // Letters of the usual size stay as they are.
         let usual = try recognition(try Samples.fixture("eng_harbour.jpg")) { $0.shrinks = true }
         #expect(usual.page.notes.care == nil)
@@ -120,7 +91,7 @@ struct LookTests {
         let better = try recognition(headlong) { $0.quality = .better }
         #expect(better.page.text.contains("Kingsbridge"))
         #expect(better.page.rotationDegrees == 180)
-        try expectAgreement(better.recognition, "turned")
+        try OutputReader(better.recognition).expectAgreement("turned")
     }
 
     @Test("loses lines of dirt in all outputs")
@@ -132,9 +103,8 @@ struct LookTests {
             try image.withUnsafeBytes { (bytes: UnsafeRawBufferPointer) in
                 let page = try ImageDecoder(bytes, pages: .all, limits: RecognitionLimits()).decode(page: 1)
                 var outputs = OutputCollector(profile.outputs)
-                let look = ocr_look(
-                    page: page.image, has_local_thresholds: false, is_fraktur: false,
-                    certain_confidence: certain)
+                var look = ocr_look()
+                (look.page, look.certain_confidence) = (page.image, certain)
                 let reading = try engine.read(
                     ocr_image_prepared(page.image, 2), of: page, number: 1, profile: profile, remaining: .seconds(60),
                     look: look, resolution: 600)
@@ -168,18 +138,6 @@ struct LookTests {
         let better = try recognition(image, language: "frk") { $0.quality = .better }
         #expect(better.page.text.contains("der Kirche"))
         #expect(try words(better.recognition).contains { $0.text == "Kirche" })
-        try expectAgreement(better.recognition, "mended")
-    }
-}
-
-extension OutputReader {
-    fileprivate init(_ recognition: Recognition) { self.init(recognition.outputs) }
-
-    fileprivate init(_ outputs: [OutputBody]) {
-        self.init(
-            Dictionary(
-                uniqueKeysWithValues: outputs.filter { $0.kind != .pdf }.map {
-                    ($0.kind, String(decoding: $0.bytes, as: UTF8.self))
-                }))
+        try OutputReader(better.recognition).expectAgreement("mended")
     }
 }

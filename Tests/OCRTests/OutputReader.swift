@@ -11,6 +11,7 @@ struct OutputReader {
         let box: [Int]
         let line: Int
         let block: Int
+        let table, row, column: Int?
     }
 
     struct NotWellFormed: Error {

@@ -1,0 +1,92 @@
+"""What finding and reading tables costs at `--quality better`: on pages without one, against the last release, and on
+registers, against a plain reading of as many words on ordinary pages."""
+
+from __future__ import annotations
+
+import os
+from collections import Counter, defaultdict
+from contextlib import ExitStack
+from dataclasses import replace
+from pathlib import Path
+
+from fleet_jobs import released_binary
+from harness import ROOT, Failed, Report, Row, Scratch, Settings, Unavailable, say
+from images import Image, installed_languages, load_images, tessdata_folder, warm_page_cache, within_budget
+from node_process import Node
+from recognisers import OurNode
+from speed_ratios import IMAGES_AT_ONCE, exported_texts
+
+BETTER = ("--quality", "better")
+REGISTERS = (ROOT / ".." / "shared" / "corpus-registers", ROOT / "Tests" / "Fixtures" / "tables")
+WITHOUT_TABLES = ("CPU of better on pages without a table, against the last release", "≤", 1.05)
+PER_WORD = ("CPU per word of better on registers, against plain on ordinary pages", "≤", 3.0)
+
+
+def read(tool: OurNode, node: Node, images: list[Image], scratch: Path, batch: str, *options: str) -> tuple[float, int]:
+    """The CPU seconds of the node and its worker, and the words that they found."""
+    measured = tool.measure_with(node, images, scratch, batch, options)
+    words = sum(len(text.split()) for text in exported_texts(node, batch).values())
+    return measured.node_cpu_seconds + measured.worker_cpu_seconds, words
+
+
+def tabular(tool: OurNode, node: Node, images: list[Image], scratch: Path, batch: str) -> list[Image]:
+    """The images in which a table is found."""
+    tool.measure_with(node, images, scratch, batch, BETTER)
+    texts = exported_texts(node, batch)
+    return [image for image in images if "\t" in texts[str(image.path)]]
+
+
+def measure(settings: Settings) -> tuple[dict[str, float], Counter[str]]:
+    """CPU seconds and words of each way to read; the ways take turns on a few images at a time."""
+    tessdata = tessdata_folder()
+    languages, tool = installed_languages(tessdata), OurNode(settings, tessdata)
+    pages = within_budget(load_images(settings, languages)[1], settings.corpus_cpu_seconds)
+    folder = Path(os.environ.get("BENCH_REGISTERS") or next(path for path in REGISTERS if path.is_dir()))
+    registers = load_images(replace(settings, corpus=folder), languages)[1]
+    warm_page_cache(pages + registers, tessdata)
+    seconds: dict[str, float] = defaultdict(float)
+    words: Counter[str] = Counter()
+    with ExitStack() as stack:
+        scratch = stack.enter_context(Scratch())
+        ours, release = Node(settings, 1, tessdata), Node(settings, 1, tessdata)
+        release.binary = released_binary(scratch)
+        for node in ours, release:
+            stack.enter_context(node)
+        registers = tabular(tool, ours, registers, scratch, "registers")
+        with_tables = tabular(tool, ours, pages, scratch, "pages")
+        pages = [page for page in pages if page not in with_tables]
+        if not pages or not registers:
+            raise Unavailable(f"pages with and without tables are needed; {folder} has {len(registers)} with one")
+        # Our node has loaded its models by now.
+        read(tool, release, pages, scratch, "pages", *BETTER)
+        turns = -(-len(pages) // IMAGES_AT_ONCE)
+        for turn in range(turns):
+            for name, node, images, options in (
+                ("plain", ours, pages, ()),
+                ("better", ours, pages, BETTER),
+                ("release", release, pages, BETTER),
+                ("registers", ours, registers, BETTER),
+            ):
+                if images[turn::turns]:
+                    spent, found = read(tool, node, images[turn::turns], scratch, f"{name}-{turn}", *options)
+                    seconds[name] += spent
+                    words[name] += found
+    say(f"{len(pages)} pages without a table, {len(registers)} registers")
+    return seconds, words
+
+
+def add_rows(settings: Settings, report: Report) -> None:
+    """Adds the two ratios, or why they could not be measured."""
+    try:
+        seconds, words = measure(settings)
+    except (Unavailable, Failed, OSError, KeyError, ValueError) as error:
+        say(str(error))
+        for what, bound, target in WITHOUT_TABLES, PER_WORD:
+            report.unmeasured(what, bound, target, str(error))
+        return
+    per_word = [1_000 * seconds[name] / max(words[name], 1) for name in ("registers", "plain")]
+    for (what, bound, target), (ours, other), unit in (
+        (WITHOUT_TABLES, (seconds["better"], seconds["release"]), "s"),
+        (PER_WORD, per_word, "ms"),
+    ):
+        report.rows.append(Row(what, f"{ours:.2f} {unit}", f"{other:.2f} {unit}", ours / other, bound, target))
