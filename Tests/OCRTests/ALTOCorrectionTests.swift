@@ -26,4 +26,9 @@ import Testing
         #expect(page.contains(#"CONTENT="mittee" SUBS_TYPE="HypPart2" SUBS_CONTENT="committee"/>"#))
         #expect(!corrected("Anglo-", "Saxon").contains("SUBS_") && !corrected("1914-", "18").contains("SUBS_"))
     }
+
+    @Test func `a word does not continue in the next cell of a table`() {
+        let page = word("ex-") + "\n<TextBlock ID=\"p1_table_1_row_1_column_2\">\n" + word("officer")
+        #expect(ALTOCorrections.applied(to: page) == page)
+    }
 }

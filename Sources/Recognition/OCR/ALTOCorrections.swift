@@ -12,6 +12,9 @@ enum ALTOCorrections {
             isWord = bytes.drop { $0 <= 0x20 }.starts(with: "<String ".utf8)
         }
 
+        /// Whether a table's cell begins here. No word continues in it.
+        var opensCell: Bool { !isWord && self["ID"].contains("_column_") }
+
         /// Where the first attribute of this name has its value. In content a quotation mark is an entity.
         func place(of name: String) -> Range<Int>? {
             guard let mark = bytes.firstRange(of: Array(" \(name)=\"".utf8)),
@@ -46,7 +49,9 @@ enum ALTOCorrections {
             let following: Line = lines[next]
             if next == index + 1 {
                 correctSpace(after: &lines[index], before: following)
-            } else if let whole = divide(&lines[index], before: following["CONTENT"]) {
+            } else if !lines[index..<next].contains(where: \.opensCell),
+                let whole = divide(&lines[index], before: following["CONTENT"])
+            {
                 mark(&lines[next], as: "HypPart2", of: whole)
             }
         }
