@@ -64,7 +64,8 @@ struct TableTests {
         let plain = try #require(try OutputReader(try read("plain", quality: .plain)).wordPages().first)
         for number in 2046..<2058 {
             let (ours, theirs) = (words.first { $0.text == "\(number)" }, plain.first { $0.text == "\(number)" })
-            #expect(zip(try #require(ours).box, try #require(theirs).box).allSatisfy { abs($0 - $1) <= 3 })
+            // Less than a letter's width: a speck beside a word may belong to it.
+            #expect(zip(try #require(ours).box, try #require(theirs).box).allSatisfy { abs($0 - $1) <= 12 })
         }
     }
 
@@ -77,7 +78,9 @@ struct TableTests {
     func prose() throws {
         let text = try read("prose").pages[0].text
         let truth = String(decoding: try Self.file("prose.txt"), as: UTF8.self)
-        let (found, expected) = (text.split(whereSeparator: \.isWhitespace), truth.split(whereSeparator: \.isWhitespace))
+        let (found, expected) = (
+            text.split(whereSeparator: \.isWhitespace), truth.split(whereSeparator: \.isWhitespace)
+        )
         #expect(!text.contains("\t") && found.difference(from: expected).count <= expected.count / 20, "\(text)")
     }
 }

@@ -165,8 +165,8 @@ extension Profile {
         Option(
             "quality", \.quality, noun: "quality",
             help:
-                "plain: unmodified Tesseract output; better: enhance pages and recognise low-confidence ones again; best: also "
-                + "reread low-confidence words with the line model (node models install lines)."),
+                "plain: unmodified Tesseract output; better: enhance pages, read tables by rows and retry low-confidence pages; "
+                + "best: also reread low-confidence words with the line model (node models install lines)."),
         Option("shrink", \.shrinks, help: "Downscale pages with large text, such as 600 dpi scans, for speed."),
         Option(
             "reader", \.reader, isValid: ReaderName.isValid, expected: "the name of a reader (node readers)",

@@ -91,19 +91,21 @@ extension Recogniser {
     private func survey(_ page: inout DecodedPage, _ looks: PageLooks) throws(Failure) -> PageSurvey {
         let survey = try PageSurvey(page)
         let turns: Int = try withEngine(looks) { engine throws(Failure) in
-            Rules.tableModes.contains(engine.mode(of: looks.profile)) ? try engine.readTables(survey, of: page, looks) : 0
+            Rules.tableModes.contains(engine.mode(of: looks.profile))
+                ? try engine.readTables(survey, of: page, looks) : 0
         }
         try page.turn(quarterTurns: turns)
         return survey
     }
 
-    /// Looks at a doubtful page in other ways: upright, enlarged, as it was scanned, and with local thresholds.
+    /// Looks at a doubtful page in other ways: as it was scanned, upright, enlarged, and with local thresholds.
     private func lookAgain(_ page: inout DecodedPage, _ looks: PageLooks, best: inout BestReading) throws(Failure) {
         let facts: ocr_survey_facts = best.survey.facts
         if facts.table_count > 0, facts.table_confidence < Rules.certainTables {
             try tryLook(page, shrunk(Look(survey: best.survey), page, looks), looks, best: &best)
         }
         if best.look.usesTables, facts.table_share >= Rules.tablePage { return }
+        if facts.has_light_letters { try tryLook(page, shrunk(Look(scale: 1), page, looks), looks, best: &best) }
         let isUnread: Bool = best.reading.page.has_ink
         guard best.reading.page.is_doubtful || isUnread else { return }
         if best.confidence < Rules.turned || facts.is_sideways, !best.look.usesTables, !looks.profile.rotatesPages {
@@ -117,12 +119,6 @@ extension Recogniser {
             try tryLook(page, look, looks, best: &best)
         }
         let isTwoValued = page.image.map { ocr_image_is_two_valued($0) } ?? false
-        // Flattening takes light letters on a dark ground for background.
-        if best.confidence < Rules.turned || best.reading.page.has_ink, !isTwoValued, !look.usesTables {
-            var scanned: Look = look
-            (scanned.survey, scanned.scale) = (nil, look.scale ?? 1)
-            try tryLook(page, scanned, looks, margin: Rules.margin, best: &best)
-        }
         guard best.confidence < Rules.certain, look.scale != nil || !isTwoValued else { return }
         look.hasLocalThresholds = true
         look.resolution = resolution(look, letters, looks.profile)
@@ -183,7 +179,8 @@ extension Recogniser {
 
     /// Adds the lines that the best reading has missed, and at `best` rereads its doubtful words.
     private func complete(_ best: BestReading, _ page: borrowing DecodedPage, _ looks: PageLooks) throws(Failure) {
-        let model: OpaquePointer? = looks.profile.quality == .best && looks.suitsLineModel ? try lineModel().handle : nil
+        let model: OpaquePointer? =
+            looks.profile.quality == .best && looks.suitsLineModel ? try lineModel().handle : nil
         do throws(Failure) {
             try withEngine(looks) { engine throws(Failure) in
                 let wish = ocr_completion(
@@ -198,7 +195,9 @@ extension Recogniser {
     }
 
     /// A handle that was interrupted is not trusted again.
-    private func withEngine<Value>(_ looks: PageLooks, _ body: (Engine) throws(Failure) -> Value) throws(Failure) -> Value {
+    private func withEngine<Value>(_ looks: PageLooks, _ body: (Engine) throws(Failure) -> Value) throws(Failure)
+        -> Value
+    {
         let engine: Engine = try self.engine(for: looks.language, in: looks.directory)
         do {
             return try body(engine)

@@ -410,6 +410,8 @@ typedef struct ocr_survey_facts {
     int capital_height;
     // The lines of the page's body run up or down.
     bool is_sideways;
+    // The scan seems to have light letters on a dark ground, which flattening damages.
+    bool has_light_letters;
     // Of the tables that were read: their share of the page's letters, 0...1, and the mean confidence of their characters, 0...100.
     int table_count;
     double table_share, table_confidence;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <numeric>
 #include <vector>
 
 using namespace ocr;
@@ -16,6 +17,10 @@ constexpr int closing_share = 50;
 constexpr int least_closing = 5;
 // Darker paper is not brightened further: its noise would become ink.
 constexpr float darkest_paper = 100;
+// Grey levels: a darker ground may carry light letters, which lean their cells by at least so much.
+constexpr int darkest_light_ground = 128, least_leaning = 20;
+// About three words.
+constexpr int least_light_cells = 80;
 
 // Leptonica keeps the first pixel of a row in the highest byte of a word.
 constexpr int byte_order = __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__ ? 3 : 0;
@@ -43,26 +48,55 @@ PixOwner grey_copy(Pix *page) {
     return grey;
 }
 
-PixOwner paper_of(Pix *grey) {
-    const int width = pixGetWidth(grey) / reduction, height = pixGetHeight(grey) / reduction;
-    const PixOwner small = owned(pixCreate(width, height, 8));
-    std::vector<uint16_t> sums(static_cast<size_t>(width) * reduction);
-    for (int y = 0; y < height; y++) {
-        std::fill(sums.begin(), sums.end(), 0);
-        for (int row = 0; row < reduction; row++) {
-            const uint8_t *__restrict pixels = bytes_of(grey, y * reduction + row);
+// A page in cells of `reduction` pixels each way.
+struct Cells {
+    PixOwner means;
+    // By how much the middle of a cell's range is above its mean, plus 128. Thin light strokes raise it and dark ones lower it.
+    PixOwner leanings;
+
+    explicit Cells(Pix *grey) {
+        const int width = pixGetWidth(grey) / reduction, height = pixGetHeight(grey) / reduction;
+        means = owned(pixCreate(width, height, 8));
+        leanings = owned(pixCreate(width, height, 8));
+        const size_t count = static_cast<size_t>(width) * reduction;
+        std::vector<uint16_t> sums;
+        std::vector<uint8_t> lows, highs;
+        for (int y = 0; y < height; y++) {
+            sums.assign(count, 0), lows.assign(count, 255), highs.assign(count, 0);
             uint16_t *__restrict sum = sums.data();
-            for (int x = 0; x < width * reduction; x++) sum[x] += pixels[x];
-        }
-        for (int x = 0; x < width; x++) {
-            int sum = 0;
-            for (int column = 0; column < reduction; column++) sum += sums[x * reduction + column];
-            bytes_of(small.get(), y)[x ^ byte_order] = static_cast<uint8_t>(sum / (reduction * reduction));
+            uint8_t *__restrict low = lows.data(), *__restrict high = highs.data();
+            for (int row = 0; row < reduction; row++) {
+                const uint8_t *__restrict pixels = bytes_of(grey, y * reduction + row);
+                for (size_t x = 0; x < count; x++) {
+                    sum[x] += pixels[x];
+                    low[x] = pixels[x] < low[x] ? pixels[x] : low[x];
+                    high[x] = pixels[x] > high[x] ? pixels[x] : high[x];
+                }
+            }
+            for (int x = 0; x < width; x++, sum += reduction, low += reduction, high += reduction) {
+                const int mean = std::accumulate(sum, sum + reduction, 0) / (reduction * reduction);
+                const int middle = (*std::min_element(low, low + reduction) + *std::max_element(high, high + reduction)) / 2;
+                bytes_of(means.get(), y)[x ^ byte_order] = static_cast<uint8_t>(mean);
+                bytes_of(leanings.get(), y)[x ^ byte_order] = static_cast<uint8_t>(std::clamp(128 + middle - mean, 0, 255));
+            }
         }
     }
-    const int side = std::max(least_closing, std::max(width, height) / closing_share) | 1;
+};
+
+// Whether light strokes stand inside a dark ground. The edge of the paper on a dark surround does not count.
+bool has_light_strokes(const Cells &cells) {
+    const PixOwner dark = owned(pixThresholdToBinary(cells.means.get(), darkest_light_ground));
+    const PixOwner ground = owned(pixErodeBrick(nullptr, owned(pixCloseBrick(nullptr, dark.get(), 3, 3)).get(), 5, 5));
+    const PixOwner even = owned(pixThresholdToBinary(cells.leanings.get(), 128 + least_leaning));
+    l_int32 count = 0;
+    pixCountPixels(owned(pixSubtract(nullptr, ground.get(), even.get())).get(), &count, nullptr);
+    return count >= least_light_cells;
+}
+
+PixOwner paper_of(Pix *means) {
+    const int side = std::max(least_closing, std::max(pixGetWidth(means), pixGetHeight(means)) / closing_share) | 1;
     // Leptonica's own border is black, which would darken the paper along the edges.
-    const PixOwner framed = owned(pixAddContinuedBorder(small.get(), side, side, side, side));
+    const PixOwner framed = owned(pixAddContinuedBorder(means, side, side, side, side));
     const PixOwner closed = owned(pixCloseGray(framed.get(), side, side));
     return owned(pixRemoveBorder(closed.get(), side));
 }
@@ -86,13 +120,16 @@ struct PaperRow {
 
 }  // namespace
 
-PixOwner ocr::flattened(Pix *page) {
+PixOwner ocr::flattened(Pix *page, bool &has_light_letters) {
+    has_light_letters = false;
     if (pixGetDepth(page) == 1 && pixGetColormap(page) == nullptr) return owned(pixClone(page));
     PixOwner grey = grey_copy(page);
     // Tesseract treats what was a PNG differently.
     pixSetInputFormat(grey.get(), IFF_UNKNOWN);
     if (std::min(pixGetWidth(page), pixGetHeight(page)) < 2 * reduction) return grey;
-    const PixOwner paper = paper_of(grey.get());
+    const Cells cells(grey.get());
+    has_light_letters = has_light_strokes(cells);
+    const PixOwner paper = paper_of(cells.means.get());
     const int byte_count = 4 * pixGetWpl(grey.get());
     PaperRow above(paper.get(), 0, byte_count), below = above;
     for (int y = 0; y < pixGetHeight(page); y++) {

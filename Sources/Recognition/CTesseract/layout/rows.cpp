@@ -254,7 +254,8 @@ std::vector<Row> ocr::rows_of(const std::vector<Piece> &pieces, const Ink &ink) 
             const double edge = row.phrases.empty() ? -HUGE_VAL : row.phrases.back().right;
             const bool follows_leader = std::any_of(leader_ends.begin(), leader_ends.end(), [&](double end) { return end > edge && end <= piece.right; });
             if (piece.left - edge > gap || follows_leader || is_ruled_between(ink, edge - 1, piece.left + 1, piece.middle().y)) {
-                row.phrases.emplace_back().follows_leader = follows_leader && row.phrases.size() > 1;
+                row.phrases.emplace_back();
+                row.phrases.back().follows_leader = follows_leader && row.phrases.size() > 1;
             }
             row.phrases.back().add(piece);
         }

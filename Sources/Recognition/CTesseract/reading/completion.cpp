@@ -2,6 +2,7 @@
 
 #include "completion.h"
 
+#include <algorithm>
 #include <cstdlib>
 #include <cstring>
 
@@ -90,6 +91,10 @@ void ocr::keep_layout(PageText text, const Sheet &sheet, const ocr_look &look, o
     text.tidy();
     if (has_tables) {
         for (const Block &table : look.tables->tables) text.insert(table);
+        // The running head of a sideways table precedes it.
+        std::stable_partition(text.blocks.begin(), text.blocks.end(), [](const Block &block) {
+            return !block.paragraphs.empty() && block.paragraphs[0].lines[0].degrees % 180 != 0;
+        });
     }
     const Sureness all = sureness(text);
     page.character_confidence = all.confidence();

@@ -19,7 +19,7 @@ constexpr double upright_confidence = 80;
 constexpr double table_confidence = 55, cell_confidence = 65;
 // The least share of rows with several such cells, with rules or leaders and without.
 constexpr double least_marked_share = 0.2, least_plain_share = 0.4;
-constexpr size_t least_rows = 3;
+constexpr size_t least_rows = 3, least_sentence_words = 4;
 // The sine of half a degree.
 constexpr double least_skew = 0.0087;
 
@@ -93,6 +93,19 @@ Area trim(Block &block, const Table &table) {
     return area;
 }
 
+// Running text beside a picture or another column: many long cells begin in the middle of a sentence, and no column has keys.
+bool is_running_text(const Block &table) {
+    const int row_count = table.paragraphs.back().row;
+    int continued = 0;
+    std::vector<int> keys(table.column_count + 1);
+    for (const Paragraph &cell : table.paragraphs) {
+        const std::vector<Word> &words = cell.lines[0].words;
+        continued += words.size() >= least_sentence_words && words[0].text[0] >= 'a' && words[0].text[0] <= 'z' ? 1 : 0;
+        keys[cell.column] += words.size() < least_sentence_words && is_readable(cell) ? 1 : 0;
+    }
+    return 4 * continued >= row_count && 2 * *std::max_element(keys.begin(), keys.end()) < row_count;
+}
+
 bool is_credible(const Block &table, bool is_marked) {
     Sureness all;
     std::vector<int> readable(table.paragraphs.back().row + 1);
@@ -101,7 +114,7 @@ bool is_credible(const Block &table, bool is_marked) {
         readable[cell.row] += is_readable(cell) ? 1 : 0;
     }
     const auto whole_rows = static_cast<size_t>(std::count_if(readable.begin(), readable.end(), [](int count) { return count > 1; }));
-    return all.confidence() >= table_confidence && whole_rows >= least_rows
+    return !is_running_text(table) && all.confidence() >= table_confidence && whole_rows >= least_rows
         && static_cast<double>(whole_rows) >= (is_marked ? least_marked_share : least_plain_share) * table.paragraphs.back().row;
 }
 
@@ -209,6 +222,7 @@ int ocr_survey::read_tables(StripReader &reader) {
     }
     current().read(found, reader);
     if (other == nullptr || other->tables.empty()) return 0;
+    other->has_light_letters = has_light_letters;
     *this = std::move(*other);
     return quarter_turns;
 }
@@ -244,7 +258,11 @@ extern "C" {
 
 ocr_survey *ocr_survey_create(const ocr_image *page) {
     ocr_survey *survey = nullptr;
-    status_of([&] { survey = new ocr_survey(flattened(reinterpret_cast<Pix *>(const_cast<ocr_image *>(page)))); });
+    status_of([&] {
+        bool has_light_letters = false;
+        survey = new ocr_survey(flattened(reinterpret_cast<Pix *>(const_cast<ocr_image *>(page)), has_light_letters));
+        survey->has_light_letters = has_light_letters;
+    });
     return survey;
 }
 
@@ -255,8 +273,8 @@ const ocr_image *ocr_survey_image(const ocr_survey *survey, bool without_tables)
 }
 
 ocr_survey_facts ocr_survey_facts_of(const ocr_survey *survey) {
-    return {static_cast<int>(survey->ink.size), survey->ink.is_sideways, static_cast<int>(survey->tables.size()), survey->table_share(),
-            sureness(PageText{survey->tables}).confidence()};
+    return {static_cast<int>(survey->ink.size), survey->ink.is_sideways, survey->has_light_letters,
+            static_cast<int>(survey->tables.size()), survey->table_share(), sureness(PageText{survey->tables}).confidence()};
 }
 
 ocr_status ocr_survey_read_tables(ocr_survey *survey, ocr_engine *engine, const ocr_request *request, bool is_fraktur, int *quarter_turns) {

@@ -11,6 +11,8 @@ struct ocr_survey {
 
     ocr::PixOwner flat;
     ocr::Ink ink;
+    // See `flattened`.
+    bool has_light_letters = false;
     // Lines that run up or down the page. Their pieces are no longer in `ink`.
     std::vector<ocr::Area> cross_lines;
     // The tables that were read, their areas, and `flat` without them; null without any.
