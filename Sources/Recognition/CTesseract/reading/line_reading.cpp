@@ -20,9 +20,11 @@ constexpr float space_probability = 0.15f;
 bool is_latin(char32_t code) { return code < 0x180 || std::u32string(U"ȘșȚț–—‘’“”„†‡•…‰€™").find(code) != std::u32string::npos; }
 
 // Words whose weakest character has this probability are right about as often as words that Tesseract gives this confidence.
-float on_tesseract_scale(double weakest) { return static_cast<float>(std::clamp(20 + 75 * weakest, 0.0, 95.0)); }
+float on_tesseract_scale(double weakest) { return static_cast<float>(90 * weakest * weakest); }
 
 }  // namespace
+
+float ocr::confirmed_confidence(float own) { return 20 + 75 * std::sqrt(own / 90); }
 
 LineNetwork::LineNetwork(ocr_line_model &model) : model(model) {
     for (size_t index = 0; index < model.characters.size(); index++) {

@@ -52,4 +52,7 @@ class LineReading {
     std::vector<Character> characters;
 };
 
+// The confidence of a word of `LineReading::words` where Tesseract has read the same. Two engines seldom make the same mistake.
+float confirmed_confidence(float own);
+
 }  // namespace ocr

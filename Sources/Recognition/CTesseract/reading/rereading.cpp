@@ -195,8 +195,9 @@ class Rereader {
         const Text first = decoded(joined(part)), second = reading.text.substr(begin, end - begin);
         std::vector<Word> others = reading.words(begin, end);
         if (first == second && others.size() == part.size()) {
-            // Two engines seldom make the same mistake.
-            for (size_t index = 0; index < part.size(); index++) part[index].confidence = std::max(part[index].confidence, others[index].confidence);
+            for (size_t index = 0; index < part.size(); index++) {
+                part[index].confidence = std::max(part[index].confidence, confirmed_confidence(others[index].confidence));
+            }
             return part;
         }
         const auto [mean, weakest] = reading.probabilities(begin, end);
