@@ -4,7 +4,7 @@ plain recognition. All four take turns on a few images at a time, so that other 
 from __future__ import annotations
 
 import json
-from collections import Counter
+from collections import defaultdict
 from contextlib import ExitStack
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -39,7 +39,7 @@ CORPUS = ROOT / ".." / "shared" / "corpus-more"
 class Round:
     """CPU seconds of each way to read the images, and the names of those whose text is not Tesseract's."""
 
-    seconds: Counter[str] = field(default_factory=Counter)
+    seconds: dict[str, float] = field(default_factory=lambda: defaultdict(float))
     different: list[str] = field(default_factory=list)
 
 

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 from documents import WORDS, DocumentTest, pdf, tool
 
-HEAD = "BT /F 11 Tf 14 TL 30 400 Td (The harbour office of the northern district keeps these) ' (records for the public) ' ET "
+HEAD = (
+    "BT /F 11 Tf 14 TL 30 400 Td (The harbour office of the northern district keeps these) ' "
+    "(records for the public) ' ET "
+)
 # Matrices that lay the body into the page below the head, and the clockwise rotation that makes it upright again.
 BODIES = {
     0: "1 0 0 1 20 20",

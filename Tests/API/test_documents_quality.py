@@ -30,7 +30,7 @@ class QualityTest(DocumentTest):
     def words(self, scan: Path, quality: str, formats: str = "words") -> list[Any]:
         self.ocr("run", scan, "--to", quality, "--quality", quality, "--format", formats, "--strip-extension")
         [file] = (self.folder / quality).glob(f"{scan.stem}.*json*")
-        return list(json.loads(file.read_text())["words"])
+        return list(json.loads(file.read_text()))
 
     def test_a_word_that_only_the_line_model_reads_is_at_its_place_in_every_output(self) -> None:
         scan = TABLES / "grid.tif"
@@ -61,11 +61,12 @@ class QualityTest(DocumentTest):
         with open(self.folder / "out/ruled_leaders.tif.p0001.t1.csv", newline="") as file:
             rows = [row[4:] for row in csv.reader(file)][1:]
         truth = [line.split("\t") for line in (TABLES / "ruled_leaders.txt").read_text().splitlines() if "\t" in line]
-        self.assertEqual([[bool(cell) for cell in row] for row in rows], [[bool(cell) for cell in row] for row in truth])
+        self.assertEqual(
+            [[bool(cell) for cell in row] for row in rows], [[bool(cell) for cell in row] for row in truth]
+        )
         self.assertEqual([row[0] for row in rows], [row[0] for row in truth])
         hit = json.loads(self.ocr("search", "2050", *self.batch, "--json").stdout)
-        self.assertIn(truth[5][1], hit["snippet"])
-        self.assertIn(truth[5][5], hit["snippet"])
+        self.assertEqual(hit["snippet"].split("\t"), ["[2050]", *rows[5][1:]])
 
     def test_a_plain_page_whose_body_lies_sideways_is_listed_for_review(self) -> None:
         self.write("pages/sideways.png", page(prose(), BODIES[90]))

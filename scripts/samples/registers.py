@@ -31,12 +31,19 @@ def entries(name: str, count: int) -> list[list[str]]:
     for number in range(count):
         date = f"{chance.choice(MONTHS)} {chance.randint(2, 28)}, 1923"
         rest = [chance.choice(UNITS), chance.choice(PORTS), date, str(chance.randint(20, 990))]
-        rows.append([str(2046 + number), chance.choice(GOODS), *(cell * (chance.random() > EMPTY_SHARE) for cell in rest)])
+        rows.append(
+            [str(2046 + number), chance.choice(GOODS), *(cell * (chance.random() > EMPTY_SHARE) for cell in rest)]
+        )
     return rows
 
 
 def table(
-    page: Page, rows: Sequence[Sequence[str]], ruling: Ruling, has_leaders: bool, padding: float = 0.7, leading: float = 1.35
+    page: Page,
+    rows: Sequence[Sequence[str]],
+    ruling: Ruling,
+    has_leaders: bool,
+    padding: float = 0.7,
+    leading: float = 1.35,
 ) -> None:
     """Sets rows at the left of the page. The last column is aligned at the right. Lengths are in font sizes."""
     face, pad, pitch = font(page.face, page.size), round(padding * page.size), round(leading * page.size)
