@@ -67,8 +67,9 @@ struct ModelDownload: Sendable {
                 }
             }
         } catch {
-            // The advice about credentials that follows a refusal is meant for the sources of jobs.
-            let reason: String = error.text.split(separator: ": submit it", maxSplits: 1).first.map(String.init) ?? ""
+            // The text of a refusal has advice that is meant for the sources of jobs.
+            let reason: String =
+                error.kind == .denied ? "\(SourceReference(path: url).withoutSecrets.text) was refused" : error.text
             throw OperationError(
                 "the download failed: \(reason)",
                 hint: error.kind == .missing
