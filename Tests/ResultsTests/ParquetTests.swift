@@ -17,8 +17,9 @@ import Testing
     /// What stands in the code blocks that write a Parquet file.
     private static let commands: [String] = {
         let document = (try? String(contentsOfFile: repository + "/docs/guides/export.md", encoding: .utf8)) ?? ""
-        return document.components(separatedBy: "\n```\n").enumerated()
-            .filter { $0.offset % 2 == 1 && $0.element.contains("'x.parquet'") }.map(\.element)
+        return document.components(separatedBy: "\n```").enumerated()
+            .filter { $0.offset % 2 == 1 && $0.element.contains("'x.parquet'") }
+            .map { String($0.element.drop { $0 != "\n" }.dropFirst()) }
     }()
 
     /// Compares each row with its line; what a line lacks is null.
