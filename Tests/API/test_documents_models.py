@@ -173,7 +173,10 @@ class NodeTests(ModelTest):
         lacking.run("submit", *self.folder.glob("*.png"), "--quality=best", "--batch=b")
         lacking.run("wait", "--batch=b")
         rows = [json.loads(line) for line in having.run("export", "--batch=b").splitlines()]
-        self.assertEqual([(row["models"].split(",")[-1], row["attempts"]) for row in rows], [(digest(TINY), 1)] * 7)
+        self.assertEqual([row["models"].split(",")[-1] for row in rows], [digest(TINY)] * 7)
+        # `attempts` also counts a stolen job that was handed back unstarted.
+        shown = [json.loads(having.run("show", row["job"], "--json")) for row in rows]
+        self.assertEqual([job["last_failure"] for job in shown], [None] * 7)
         self.assertEqual(json.loads(lacking.run("verify", "--sample=1", "--json"))["equal"], 1)
         self.assertFalse(has_runtime_loaded(lacking))
 
