@@ -13,6 +13,7 @@ from harness import Failed, Report, Row, Scratch, Settings, Unavailable, run, sa
 from images import Image, installed_languages, load_images, tessdata_folder, warm_page_cache, within_budget
 from node_process import Node
 from recognisers import OurNode
+from speed_ratios import IMAGES_AT_ONCE
 
 PLAIN = "plain"
 BEST = "best"
@@ -122,25 +123,31 @@ def add_rows(settings: Settings, report: Report) -> None:
         found: dict[str, Score] = {}
         cpu: dict[str, float] = {}
         megabytes: dict[str, float] = {}
-        large: list[Image] = []
         node_tool = OurNode(settings, tessdata)
         with Scratch() as scratch, Node(settings, 1, tessdata, reader=READER, has_own_models=True) as node:
-            # The models are loaded before anything is counted.
-            node_tool.measure_with(node, images, scratch, batch="warm")
-            for name, options in VARIANTS.items():
-                if name == READER and not node.reader:
-                    report.notes.append(f"{READER} could not be installed: it needs Python 3.11 with venv, and PyPI")
-                    continue
-                if name == BEST and not install_line_model(node):
-                    report.notes.append(f"{BEST} was not measured: `node models install lines` failed")
-                    continue
-                measured = node_tool.measure_with(node, images, scratch, batch=name, options=options)
-                cpu[name], megabytes[name] = measured.cpu_seconds, (measured.worker_memory_bytes or 0) / 1e6
-                read[name] = texts(scratch / "export.jsonl")
+            variants = dict(VARIANTS)
+            if not node.reader:
+                report.notes.append(f"{READER} could not be installed: it needs Python 3.11 with venv, and PyPI")
+                del variants[READER]
+            if not install_line_model(node):
+                report.notes.append(f"{BEST} was not measured: `node models install lines` failed")
+                del variants[BEST]
+            # The models are loaded before any CPU time is counted. The line model comes with a new worker.
+            for name in (name for name in (PLAIN, BEST) if name in variants):
+                measured = node_tool.measure_with(node, images, scratch, f"warm-{name}", variants[name])
+                megabytes[name] = (measured.worker_memory_bytes or 0) / 1e6
+            shrunk: set[str] = set()
+            for first in range(0, len(images), IMAGES_AT_ONCE):
+                for name, options in variants.items():
+                    some = images[first:first + IMAGES_AT_ONCE]
+                    measured = node_tool.measure_with(node, some, scratch, f"{name}-{first}", options)
+                    cpu[name] = cpu.get(name, 0) + measured.node_cpu_seconds + measured.worker_cpu_seconds
+                    read.setdefault(name, {}).update(texts(scratch / "export.jsonl"))
+                    if name == SHRINK:
+                        shrunk |= shrunk_sources(scratch / "export.jsonl")
+            large = [image for image in images if str(image.path) in shrunk]
+            for name in variants:
                 found[name] = score(node, images, read[name], scratch)
-                if name == SHRINK:
-                    shrunk = shrunk_sources(scratch / "export.jsonl")
-                    large = [image for image in images if str(image.path) in shrunk]
                 say(f"{folder}, {len(images)} pages, {name}: {found[name].characters:.2f} % of characters wrong, "
                     f"CPU {cpu[name]:.1f} s")
             # Most pages are left as they are: what shrinking saves shows on the others alone.
