@@ -13,6 +13,10 @@
 #include <vector>
 
 #include "CTesseract.h"
+#include "pix.h"
+
+using ocr::owned;
+using ocr::PixOwner;
 
 namespace {
 
@@ -26,16 +30,6 @@ constexpr int least_letter = 5, greatest_letter = 80;
 constexpr size_t letter_limit = 40'000;
 // Lines are cut after so many times their height: about 50 letters.
 constexpr int longest_line = 24;
-
-struct PixDeleter {
-    void operator()(Pix *pix) const { pixDestroy(&pix); }
-};
-using PixOwner = std::unique_ptr<Pix, PixDeleter>;
-
-PixOwner owned(Pix *pix) {
-    if (pix == nullptr) throw std::bad_alloc();
-    return PixOwner(pix);
-}
 
 // A box as lines of one axis see it: `begin` to `end` along the line, `top` to `bottom` across it.
 struct Span {
