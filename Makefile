@@ -14,9 +14,13 @@ endif
 # Swift 6.4 defaults to another build system, which builds no single test bundle and cannot link Foundation statically.
 # Line tables are all that a backtrace needs, and take much less time to compile and link than full debug information.
 BUILD = SWIFT_DETERMINISTIC_HASHING=1 $(SWIFT) build --build-system native -Xswiftc -gline-tables-only -Xcc -gline-tables-only
+# Optimising for size compiles faster; Package.swift keeps the targets that do much work per job at full optimisation. The
+# compiler's checks of its own output run in the debug build. SwiftPM puts a -g for C++ behind the flags of -Xcc.
+LEAN = -Xswiftc -Osize -Xswiftc -Xfrontend -Xswiftc -disable-llvm-verify -Xswiftc -Xfrontend -Xswiftc -sil-verify-none \
+    -Xcxx -gline-tables-only
 # Products by name: without one Swift builds the tools of all packages as well, Google's protoc among them, twice the work.
 # The commit for --version enters at link time, so a new commit recompiles nothing.
-RELEASE = $(BUILD) -c release -Xlinker "$$(scripts/commit-object.sh)" $(RELEASE_FLAGS)
+RELEASE = $(BUILD) -c release $(LEAN) -Xlinker "$$(scripts/commit-object.sh)" $(RELEASE_FLAGS)
 # Tests and checks share one debug build: the same command, so that nothing is built twice. Every program that a test
 # starts comes with it.
 DEBUG = $(BUILD) --product ocr-clusterPackageTests

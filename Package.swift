@@ -10,8 +10,12 @@ let strict: [SwiftSetting] = [
 ]
 
 /// Optimised in debug builds, too: what tests give much to do, and tests that do much themselves. They would take some ten
-/// times as long.
-let optimised = strict + [.unsafeFlags(["-O"], .when(configuration: .debug))]
+/// times as long. A release build optimises everything else for size (see the Makefile); only a frontend flag overrides that.
+let optimised =
+    strict + [
+        .unsafeFlags(["-O"], .when(configuration: .debug)),
+        .unsafeFlags(["-Xfrontend", "-O"], .when(configuration: .release)),
+    ]
 
 /// Leptonica 1.83 renamed its library from `lept`. Earlier versions install it under both names.
 let leptonica: LinkerSetting = .linkedLibrary("leptonica")
