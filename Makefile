@@ -17,7 +17,7 @@ BUILD = SWIFT_DETERMINISTIC_HASHING=1 $(SWIFT) build --build-system native -Xswi
 # Optimising for size compiles faster; Package.swift keeps the targets that do much work per job at full optimisation. The
 # compiler's checks of its own output run in the debug build. SwiftPM puts a -g for C++ behind the flags of -Xcc.
 LEAN = -Xswiftc -Osize -Xswiftc -Xfrontend -Xswiftc -disable-llvm-verify -Xswiftc -Xfrontend -Xswiftc -sil-verify-none \
-    -Xcxx -gline-tables-only
+    -Xcxx -gline-tables-only $$(scripts/standard-headers.sh '$(SWIFT)')
 # Products by name: without one Swift builds the tools of all packages as well, Google's protoc among them, twice the work.
 # The commit for --version enters at link time, so a new commit recompiles nothing.
 RELEASE = $(BUILD) -c release $(LEAN) -Xlinker "$$(scripts/commit-object.sh)" $(RELEASE_FLAGS)

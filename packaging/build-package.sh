@@ -111,8 +111,8 @@ install -m 644 "$here"/debian/{triggers,conffiles} "$stage/DEBIAN/"
 (cd "$stage" && find etc usr -type f -print0 | sort -z | xargs -0 md5sum) >"$stage/DEBIAN/md5sums"
 find "$stage" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
 deb=ocr-cluster_${version}_$arch.deb
-# Several threads would give other bytes than one.
-dpkg-deb --root-owner-group -Zxz --threads-max=1 --build "$stage" "$dist/$deb" >/dev/null
+# Several threads would give other bytes than one. The default level takes five times as long and saves 8 %.
+dpkg-deb --root-owner-group -Zxz -z2 --threads-max=1 --build "$stage" "$dist/$deb" >/dev/null
 (cd "$dist" && sha256sum "$deb" "$name.tar.zst" "$name.debug.zst" >SHA256SUMS)
 ls -l "$dist"
 # What it always says is answered in lintian-overrides.
