@@ -233,14 +233,18 @@ final class PrefixRunner: WatchRunner {
     // MARK: Messages
 
     private func take(from queue: any EventQueue) async {
+        // An error in handling messages stays on display while they are hidden.
+        var isUnhandled: Bool = false
         while !Task.isCancelled {
             do throws(StoreError) {
                 let messages = try await queue.receive()
+                if !messages.isEmpty { isUnhandled = true }
                 let done = try await handled(messages)
+                if !messages.isEmpty { isUnhandled = false }
                 try await queue.delete(done)
                 state.withLock { state in
                     state.messages += done.count
-                    if !messages.isEmpty || state.note.hasPrefix("the queue") { state.note = "" }
+                    if !isUnhandled { state.note = "" }
                     if done.count < messages.count {
                         state.note =
                             "the queue has messages for other locations, of an unknown kind, or not yet replicated; "
