@@ -20,13 +20,11 @@ template <typename Body> auto guarded(char *error, size_t capacity, const Body &
 
 }  // namespace
 
-ocr::PixPointer ocr::new_page(int width, int height, int depth) {
-    PixPointer page(pixCreate(width, height, depth), [](Pix *pix) { pixDestroy(&pix); });
-    if (page == nullptr) throw std::bad_alloc();
-    return page;
+ocr::PixOwner ocr::new_page(int width, int height, int depth) {
+    return owned(pixCreate(width, height, depth));
 }
 
-Pix *ocr::from_rgba(PixPointer page) {
+Pix *ocr::from_rgba(PixOwner page) {
     pixEndianByteSwap(page.get());
     auto *image = reinterpret_cast<ocr_image *>(page.release());
     ocr_image_note_alpha(image);

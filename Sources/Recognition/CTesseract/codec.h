@@ -12,6 +12,7 @@
 #include <string>
 
 #include "CTesseract.h"
+#include "pix.h"
 
 // Its functions throw std::runtime_error and std::bad_alloc.
 struct ocr_coded {
@@ -55,12 +56,10 @@ class Library {
     void *handle = nullptr;
 };
 
-using PixPointer = std::unique_ptr<Pix, void (*)(Pix *)>;
-
 // A page without pixels set.
-PixPointer new_page(int width, int height, int depth);
+PixOwner new_page(int width, int height, int depth);
 // Finishes a page whose rows were filled with bytes in the order red, green, blue, alpha.
-Pix *from_rgba(PixPointer page);
+Pix *from_rgba(PixOwner page);
 
 const Library &jpeg_xl_library();
 const Library &heif_library();

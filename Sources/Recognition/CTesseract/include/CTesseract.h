@@ -406,8 +406,6 @@ void ocr_survey_free(ocr_survey *survey);
 const ocr_image *ocr_survey_image(const ocr_survey *survey, bool without_tables);
 
 typedef struct ocr_survey_facts {
-    // Pixels of most capitals; 0 where there are too few letters to tell.
-    int capital_height;
     // The lines of the page's body run up or down.
     bool is_sideways;
     // The scan seems to have light letters on a dark ground, which flattening damages.

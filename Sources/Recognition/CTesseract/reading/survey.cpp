@@ -273,7 +273,7 @@ const ocr_image *ocr_survey_image(const ocr_survey *survey, bool without_tables)
 }
 
 ocr_survey_facts ocr_survey_facts_of(const ocr_survey *survey) {
-    return {static_cast<int>(survey->ink.size), survey->ink.is_sideways, survey->has_light_letters,
+    return {survey->ink.is_sideways, survey->has_light_letters,
             static_cast<int>(survey->tables.size()), survey->table_share(), sureness(PageText{survey->tables}).confidence()};
 }
 
