@@ -152,10 +152,13 @@ let package = Package(
         .target(
             name: "CFastEngine", path: "Sources/Recognition/CFastEngine",
             cxxSettings: [.unsafeFlags(["-O2"], .when(configuration: .debug))],
-            linkerSettings: [.linkedLibrary("tesseract"), leptonica, .linkedLibrary("m")]),
+            linkerSettings: [.linkedLibrary("tesseract"), leptonica, .linkedLibrary("jpeg"), .linkedLibrary("m")]),
         .target(
             name: "CTesseract", dependencies: ["CFastEngine"], path: "Sources/Recognition/CTesseract",
-            cxxSettings: [.unsafeFlags(["-O2"], .when(configuration: .debug))],
+            // The stable sort of libstdc++ 12 calls a function that its own header deprecates.
+            cxxSettings: [
+                .unsafeFlags(["-O2"], .when(configuration: .debug)), .unsafeFlags(["-Wno-deprecated-declarations"]),
+            ],
             linkerSettings: [
                 .linkedLibrary("tesseract"), leptonica, .linkedLibrary("tiff"), .linkedLibrary("jpeg"),
                 .linkedLibrary("webp"), .linkedLibrary("z"),

@@ -3,23 +3,20 @@
 // Only steps up or down beside the point count. The library looks at every step of an outline; here those that are far
 // above or below are passed by, 32 or 4 at a time.
 
-#include <array>
 #include <cstdint>
 #include <cstdlib>
 #include <cstring>
 
 #include "detour.h"
 #include "library_types.h"
+#include "outline_steps.h"
 
 namespace fast {
 
 namespace {
 
 using library::Outline;
-
-struct Point {
-    int16_t x, y;
-};
+using library::Point;
 
 int16_t count_turns(const Outline *outline, Point point);
 
@@ -28,28 +25,7 @@ const Replaced<int16_t(const Outline *, Point)> library_count_turns(
 
 constexpr int16_t on_the_edge = INT16_MAX;
 
-enum Step { left, down, right, up };
-
-// Where four steps lead to.
-struct Way {
-    int8_t across = 0, upwards = 0;
-};
-
-constexpr std::array<Way, 256> make_ways() {
-    std::array<Way, 256> ways;
-    for (int steps = 0; steps < 256; steps++) {
-        for (int i = 0; i < 8; i += 2) {
-            const int step = steps >> i & 3;
-            ways[steps].across += step == right ? 1 : step == left ? -1 : 0;
-            ways[steps].upwards += step == up ? 1 : step == down ? -1 : 0;
-        }
-    }
-    return ways;
-}
-
-constexpr std::array<Way, 256> ways = make_ways();
-
-int16_t count_turns(const Outline *outline, Point point) {
+[[gnu::always_inline]] inline int16_t walk(const Outline *outline, Point point) {
     const uint8_t *const steps = outline->steps.data();
     const int count = outline->step_count;
     int x = outline->x - point.x, y = outline->y - point.y, turns = 0;
@@ -75,21 +51,21 @@ int16_t count_turns(const Outline *outline, Point point) {
         }
         const int end = count - i < 4 ? count : i + 4;
         for (; i < end; i++) {
-            switch (steps[i / 4] >> i % 4 * 2 & 3) {
-            case left:
+            switch (step_at(steps, i)) {
+            case Step::left:
                 x--;
                 break;
-            case right:
+            case Step::right:
                 x++;
                 break;
-            case up:
+            case Step::up:
                 if (y == 0) {
                     if (x == 0) return on_the_edge;
                     turns += x > 0;
                 }
                 y++;
                 break;
-            case down:
+            case Step::down:
                 if (y == 1) {
                     if (x == 0) return on_the_edge;
                     turns -= x > 0;
@@ -100,6 +76,17 @@ int16_t count_turns(const Outline *outline, Point point) {
         }
     }
     return turns;
+}
+
+#if defined(__x86_64__)
+[[gnu::target("popcnt")]] int16_t walk_by_instruction(const Outline *outline, Point point) { return walk(outline, point); }
+#endif
+
+int16_t count_turns(const Outline *outline, Point point) {
+#if defined(__x86_64__)
+    if (__builtin_cpu_supports("popcnt")) return walk_by_instruction(outline, point);
+#endif
+    return walk(outline, point);
 }
 
 }  // namespace

@@ -95,8 +95,6 @@ std::string start(tesseract::TessBaseAPI &api) {
     use(false);
     const std::string expected = outputs(api, page.get());
     use(true);
-    // Twice: the first line that a network sees goes through both.
-    outputs(api, page.get());
     const std::string found = outputs(api, page.get());
     api.SetPageSegMode(mode);
     if (!expected.empty() && found == expected) return "";

@@ -3,6 +3,7 @@
 // Layout analysis keeps blobs and partitions in a grid of lists, most of them empty, and searches it some million times
 // a page. The library sets up an iterator for every cell; here empty ones are passed by.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -80,15 +81,25 @@ bool end(Search<Item> &search, const List *last) {
 template <typename Item>
 bool move_on(Search<Item> &search, int first_column, int last_column, int last_row) {
     const List *last = search.place.list;
-    do {
-        if (++search.column > last_column) {
-            search.column = first_column;
-            if (--search.row < last_row) return end(search, last);
+    for (int column = search.column + 1;; column = first_column) {
+        const List *const cells = search.grid->lists + static_cast<ptrdiff_t>(search.row) * search.grid->columns;
+        // The first cell of a row is read even if the box is inside out.
+        const int limit = column == first_column ? std::max(first_column, last_column) : last_column;
+        if (column <= limit) last = cells + limit;
+        for (; column + 3 <= limit; column += 4) {
+            uintptr_t any = 0;
+            for (int i = 0; i < 4; i++) any |= reinterpret_cast<uintptr_t>(cells[column + i].last);
+            if (any != 0) break;
         }
-        last = cell(search);
-    } while (last->last == nullptr);
-    search.place.start(last);
-    return true;
+        for (; column <= limit; column++) {
+            if (cells[column].last == nullptr) continue;
+            search.column = column;
+            search.place.start(cells + column);
+            return true;
+        }
+        search.column = first_column;
+        if (--search.row < last_row) return end(search, last);
+    }
 }
 
 // Goes on to the next cell that has anything, in a strip that is `radius` cells and one more wide: across it, from its

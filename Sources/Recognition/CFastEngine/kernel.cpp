@@ -31,6 +31,24 @@
 
 namespace fast {
 
+bool SparseMatrix::suits(const Matrix &matrix) {
+    const int inputs = matrix.groups * group;
+    return inputs >= least_inputs && inputs <= most_inputs && inputs % 16 == 0 && matrix.blocks * block_rows % tile_rows == 0;
+}
+
+void SparseMatrix::pack(const Matrix &matrix, uint8_t *weights, int32_t *totals) {
+    const int inputs = matrix.groups * group;
+    for (int row = 0; row < matrix.blocks * block_rows; row++) {
+        const int place = row % tile_rows / 64 * 64 + row / 4 % 4 * 16 + row / 16 % 4 * 4 + row % 4;
+        for (int input = 0; input < inputs; input++) {
+            const int in_group = row / block_rows * matrix.groups + input / group;
+            const int8_t weight = matrix.weights[(in_group * block_rows + row % block_rows) * group + input % group];
+            weights[(row / tile_rows * inputs + input) * tile_rows + place] = static_cast<uint8_t>(weight + 128);
+            totals[row] += weight;
+        }
+    }
+}
+
 #if defined(__x86_64__)
 
 #if defined(__clang__)
@@ -48,11 +66,11 @@ namespace avx2 {
 
 #if defined(__clang__)
 #pragma clang attribute pop
-#pragma clang attribute push(__attribute__((target("avx2,avx512f,avx512vl,avx512vnni"))), apply_to = function)
+#pragma clang attribute push(__attribute__((target("avx2,popcnt,avx512f,avx512bw,avx512dq,avx512vl,avx512vnni"))), apply_to = function)
 #else
 #pragma GCC pop_options
 #pragma GCC push_options
-#pragma GCC target("avx2,avx512f,avx512vl,avx512vnni")
+#pragma GCC target("avx2,popcnt,avx512f,avx512bw,avx512dq,avx512vl,avx512vnni")
 #endif
 
 namespace avx512_vnni {
@@ -63,6 +81,7 @@ inline __m256i multiply_bytes(__m256i sums, __m256i unsigned_bytes, __m256i sign
 #include "kernel_x86.h"
 #include "kernel_vnni.h"
 #include "kernel_loops.h"
+#include "kernel_avx512_sparse.h"
 #include "kernel_avx512.h"
 }  // namespace avx512_vnni
 
@@ -107,7 +126,9 @@ std::vector<const Kernel *> kernels() {
     static constexpr Kernel with_avx2 = avx2::kernel("AVX2");
     std::vector<const Kernel *> found;
     if (!__builtin_cpu_supports("avx2")) return found;
-    if (__builtin_cpu_supports("avx512vl") && __builtin_cpu_supports("avx512vnni")) found.push_back(&with_avx512_vnni);
+    if (__builtin_cpu_supports("avx512bw") && __builtin_cpu_supports("avx512dq") && __builtin_cpu_supports("avx512vl") &&
+        __builtin_cpu_supports("avx512vnni"))
+        found.push_back(&with_avx512_vnni);
     if (has_avx_vnni()) found.push_back(&with_avx_vnni);
     found.push_back(&with_avx2);
     return found;

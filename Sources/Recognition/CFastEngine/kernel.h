@@ -31,11 +31,28 @@ struct Matrix {
     const float *scale;
 };
 
+// The weights of a `Matrix` in the order of its inputs, so that those of an input that is 0 need not be read. They are raised by
+// 128 and lie as [tile of 256 rows][input][quarter of the tile][64 rows]; the 64 rows are a 4 × 4 square of fours, transposed.
+struct SparseMatrix {
+    static constexpr int tile_rows = 256;
+    // A smaller LSTM puts out few zeros, and its weights stay in the first cache. The upper limit is that of buffers.
+    static constexpr int least_inputs = 192, most_inputs = 1024;
+
+    const uint8_t *weights;
+    // The sum of the weights of each row.
+    const int32_t *totals;
+
+    static bool suits(const Matrix &);
+    // Writes as many `weights` as a suitable matrix has, and adds to `totals`.
+    static void pack(const Matrix &, uint8_t *weights, int32_t *totals);
+};
+
 // An LSTM: block b holds the cell inputs, input gates, forget gates and output gates of states 8b to 8b + 7. `input`
-// has the bias and the scale, `state` the weights of what was put out a step before.
+// has the bias and the scale, `state` the weights of what was put out a step before. `sparse_state` may have these again.
 struct Memory {
     int states;
     Matrix input, state;
+    SparseMatrix sparse_state = {};
 };
 
 // One of the sequences an LSTM runs over. Steps are distances in bytes from one row of values to the next. `cells`
@@ -77,6 +94,8 @@ struct Kernel {
     void (*multiply)(const Matrix &, const uint8_t *input, int count, float *output, int output_step);
     // The softmax of `count` rows of `classes` scores, `step` floats apart and padded to whole blocks, which it overwrites.
     void (*normalise)(float *scores, int step, int count, int classes, float *output);
+    // Whether `remember` has a use for `Memory::sparse_state`.
+    bool skips_zeros = false;
 
     size_t row_size(int values) const { return header + static_cast<size_t>(values) * value_size; }
 };

@@ -10,6 +10,9 @@ constexpr int lanes = 16;
 // Of a block, and of two, which hold 16 states.
 constexpr int block_registers = block_rows / lanes, pair_registers = 2 * block_registers;
 
+// For `_mm512_range_ps`; the sign is that of the first operand.
+constexpr int smaller_magnitude = 0b1010, smaller_magnitude_with_sign = 0b0010;
+
 inline Floats load(const float *values) { return (Floats)_mm512_loadu_ps(values); }
 inline __m512i load(const void *values) { return _mm512_loadu_si512(values); }
 
@@ -24,6 +27,8 @@ inline void put(Floats x, uint8_t *output) {
     put(__builtin_convertvector(scaled + half, Ints), output);
 }
 
+inline Floats fraction(Floats x) { return _mm512_reduce_ps(x, _MM_FROUND_TO_ZERO | _MM_FROUND_NO_EXC); }
+
 inline __m512i spread(const void *bytes) {
     int32_t four;
     __builtin_memcpy(&four, bytes, sizeof four);
@@ -37,22 +42,24 @@ public:
     [[gnu::always_inline]] void set(int n, Floats x) {
         const Floats place = (Floats)((Ints)x & INT32_MAX) * 256.0f;
         Ints index = __builtin_convertvector(place, Ints);
-        fractions_[n] = (Ints)(place - __builtin_convertvector(index, Floats)) | ((Ints)x & INT32_MIN);
+        fractions_[n] = fraction(place);
+        signs_[n] = _mm512_movepi32_mask((__m512i)x);
         index = index >= Curve::last ? Ints{} + (Curve::last + 1) : index;
         _mm512_store_si512(indices_[n], (__m512i)index);
     }
 
-    [[gnu::always_inline]] Floats tanh(const Curves &curves, int n) const {
-        return (Floats)((Ints)follow(curves.tanh, n) | (fractions_[n] & INT32_MIN));
+    // Of an argument that was looked up in the curve of that name.
+    [[gnu::always_inline]] Floats tanh(int n) const {
+        const Floats value = follow(n);
+        return _mm512_mask_or_ps(value, signs_[n], value, _mm512_set1_ps(-0.0f));
     }
 
-    [[gnu::always_inline]] Floats logistic(const Curves &curves, int n) const {
-        const Floats value = follow(curves.logistic, n);
-        return fractions_[n] < 0 ? 1.0f - value : value;
+    [[gnu::always_inline]] Floats logistic(int n) const {
+        const Floats value = follow(n);
+        return _mm512_mask_sub_ps(value, signs_[n], _mm512_set1_ps(1), value);
     }
 
-private:
-    [[gnu::always_inline]] Floats follow(const Curve &curve, int n) const {
+    [[gnu::always_inline]] void look_up(const Curve &curve, int n) {
         const auto pair = [&](uint32_t index) { return reinterpret_cast<const double *>(curve.values + index); };
         const auto four_pairs = [&](int lane) {
             uint64_t two[2];
@@ -68,15 +75,21 @@ private:
         const auto eight_pairs = [&](int lane) {
             return _mm512_castpd_ps(_mm512_insertf64x4(_mm512_castpd256_pd512(four_pairs(lane)), four_pairs(lane + 4), 1));
         };
-        const __m512 low = eight_pairs(0), high = eight_pairs(8);
+        for (int half = 0; half < 2; half++) pairs_[n][half] = eight_pairs(8 * half);
+    }
+
+private:
+    [[gnu::always_inline]] Floats follow(int n) const {
+        const __m512 low = pairs_[n][0], high = pairs_[n][1];
         constexpr Ints even = {0, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 22, 24, 26, 28, 30};
         const auto value = (Floats)_mm512_permutex2var_ps(low, (__m512i)even, high);
         const auto next = (Floats)_mm512_permutex2var_ps(low, (__m512i)(even + 1), high);
-        return (next - value) * (Floats)(fractions_[n] & INT32_MAX) + value;
+        return (next - value) * fractions_[n] + value;
     }
 
     alignas(64) int32_t indices_[capacity][lanes];
-    Ints fractions_[capacity];
+    Floats fractions_[capacity], pairs_[capacity][2];
+    __mmask16 signs_[capacity];
 };
 
 // tanh without a lookup, within 0.000008 of the library's curve: a cubic for each quarter from 0 to 8.
@@ -100,12 +113,12 @@ public:
 
     // Of a quarter of `fourfold`.
     [[gnu::always_inline]] Floats operator()(Floats fourfold) const {
-        const auto place = (Floats)_mm512_min_ps((Floats)((Ints)fourfold & INT32_MAX), Floats{} + 31.99f);
+        const auto place = (Floats)_mm512_range_ps(fourfold, Floats{} + 31.99f, smaller_magnitude);
         const Ints piece = __builtin_convertvector(place, Ints);
-        const Floats fraction = place - __builtin_convertvector(piece, Floats);
+        const Floats part = fraction(place);
         const auto term = [&](int i) { return _mm512_permutex2var_ps(terms_[i][0], (__m512i)piece, terms_[i][1]); };
         __m512 value = term(3);
-        for (int i = 2; i >= 0; i--) value = _mm512_fmadd_ps(value, fraction, term(i));
+        for (int i = 2; i >= 0; i--) value = _mm512_fmadd_ps(value, part, term(i));
         return (Floats)((Ints)value | ((Ints)fourfold & INT32_MIN));
     }
 
@@ -136,7 +149,7 @@ public:
     void finish() {
         const int count = std::exchange(count_, 0);
         Arguments arguments;
-        Floats gates[capacity][4];
+        Floats output_gates[capacity], outputs[capacity];
         for (int n = 0; n < count; n++) {
             __m512 x[pair_registers];
             for (int r = 0; r < pair_registers; r++)
@@ -145,36 +158,39 @@ public:
             arguments.set(3 * n, _mm512_shuffle_f32x4(x[0], x[2], 0x44));
             arguments.set(3 * n + 1, _mm512_shuffle_f32x4(x[0], x[2], 0xEE));
             arguments.set(3 * n + 2, _mm512_shuffle_f32x4(x[1], x[3], 0x44));
-            gates[n][3] = _mm512_shuffle_f32x4(x[1], x[3], 0xEE);
+            output_gates[n] = _mm512_shuffle_f32x4(x[1], x[3], 0xEE);
         }
         for (int n = 0; n < count; n++) {
-            gates[n][0] = arguments.tanh(curves_, 3 * n);
-            for (int gate = 1; gate < 3; gate++) gates[n][gate] = arguments.logistic(curves_, 3 * n + gate);
+            arguments.look_up(curves_.tanh, 3 * n);
+            for (int gate = 1; gate < 3; gate++) arguments.look_up(curves_.logistic, 3 * n + gate);
         }
         for (int n = 0; n < count; n++) {
-            Floats cell = gates[n][0] * gates[n][1] + load(all_[n].cells) * gates[n][2];
-            cell = cell > 100.0f ? Floats{} + 100.0f : cell;
-            cell = cell < -100.0f ? Floats{} - 100.0f : cell;
+            Floats cell = arguments.tanh(3 * n) * arguments.logistic(3 * n + 1) + load(all_[n].cells) * arguments.logistic(3 * n + 2);
+            cell = _mm512_range_ps(cell, Floats{} + 100.0f, smaller_magnitude_with_sign);
             _mm512_storeu_ps(all_[n].cells, cell);
         }
         // Only an integer is left of an output. Rough curves put it within 127 × (1 + 1/2) × 0.000008 of the library's value,
         // so they tell which one, unless that is close to a half.
         constexpr float certain = 0.5f - 0.002f;
         static const RoughTanh rough_tanh;
+        for (int n = 0; n < count; n++)
+            outputs[n] = _mm512_fmadd_ps(rough_tanh(output_gates[n] * 2.0f), Floats{} + 63.5f, Floats{} + 63.5f);
+        for (int n = 0; n < count; n++) outputs[n] *= rough_tanh(load(all_[n].cells) * 4.0f);
         unsigned doubtful = 0;
         for (int n = 0; n < count; n++) {
-            const __m512 shown = _mm512_fmadd_ps(rough_tanh(gates[n][3] * 2.0f), Floats{} + 63.5f, Floats{} + 63.5f);
-            const Floats scaled = rough_tanh(load(all_[n].cells) * 4.0f) * shown;
+            const Floats scaled = outputs[n];
             const auto nearest = (Ints)_mm512_cvtps_epi32(scaled);
             put(nearest, all_[n].output);
-            const auto distance = (Floats)((Ints)(scaled - __builtin_convertvector(nearest, Floats)) & INT32_MAX);
+            const auto distance = (Floats)((Ints)_mm512_reduce_ps(scaled, _MM_FROUND_NO_EXC) & INT32_MAX);
             doubtful |= unsigned{_mm512_cmp_ps_mask(distance, Floats{} + certain, _CMP_GT_OQ) != 0} << n;
         }
         for (; doubtful != 0; doubtful &= doubtful - 1) {
             const int n = __builtin_ctz(doubtful);
             arguments.set(0, load(all_[n].cells));
-            arguments.set(1, gates[n][3]);
-            put(arguments.tanh(curves_, 0) * arguments.logistic(curves_, 1), all_[n].output);
+            arguments.set(1, output_gates[n]);
+            arguments.look_up(curves_.tanh, 0);
+            arguments.look_up(curves_.logistic, 1);
+            put(arguments.tanh(0) * arguments.logistic(1), all_[n].output);
         }
     }
 
@@ -228,6 +244,25 @@ inline void project(const Memory &memory, int block, const uint8_t *const (&inpu
             _mm512_storeu_si512(output + (n * memory.state.blocks + block) * block_rows + r * lanes, sums[n][r]);
 }
 
+// Adds the products with the output of the step before. Back and forth: the weights that were used last are still in a cache.
+inline void add_state(const Memory &memory, const uint8_t *previous, bool is_backwards, int32_t *all_sums) {
+    const int blocks = memory.state.blocks;
+    if (memory.sparse_state.weights != nullptr) {
+        const SparseRow row(previous, memory.states);
+        const int tiles = blocks * block_rows / SparseMatrix::tile_rows;
+        for (int n = 0; n < tiles; n++) row.add_products(memory.sparse_state, is_backwards ? tiles - 1 - n : n, all_sums);
+        return;
+    }
+    for (int n = 0; n < blocks; n += 2) {
+        const int block = is_backwards ? blocks - 2 - n : n;
+        int32_t *const place = all_sums + block * block_rows;
+        __m512i sums[1][pair_registers];
+        for (int r = 0; r < pair_registers; r++) sums[0][r] = load(place + r * lanes);
+        accumulate<1>(sums, memory.state, block, {previous});
+        for (int r = 0; r < pair_registers; r++) _mm512_storeu_si512(place + r * lanes, sums[0][r]);
+    }
+}
+
 inline void remember_one(const Memory &memory, const Curves &curves, const Sequence &sequence, int steps, int32_t *all_sums) {
     const int blocks = memory.state.blocks, row = blocks * block_rows;
     for (int block = 0; block < blocks; block += 2) {
@@ -239,20 +274,13 @@ inline void remember_one(const Memory &memory, const Curves &curves, const Seque
         for (; step < steps; step++) project<1>(memory, block, {input(step)}, nullptr, all_sums + step * row);
     }
     Renewal renewal(memory, curves);
-    const uint8_t *previous[1] = {sequence.previous};
+    const uint8_t *previous = sequence.previous;
     for (int step = 0; step < steps; step++, all_sums += row) {
-        for (int n = 0; n < blocks; n += 2) {
-            const int block = step % 2 == 0 ? n : blocks - 2 - n;
-            int32_t *const place = all_sums + block * block_rows;
-            __m512i sums[1][pair_registers];
-            for (int r = 0; r < pair_registers; r++) sums[0][r] = load(place + r * lanes);
-            accumulate<1>(sums, memory.state, block, previous);
-            for (int r = 0; r < pair_registers; r++) _mm512_storeu_si512(place + r * lanes, sums[0][r]);
-        }
+        add_state(memory, previous, step % 2 != 0, all_sums);
         uint8_t *const output = sequence.output + step * sequence.output_step;
         renewal.add(all_sums, sequence.cells, output);
         renewal.finish();
-        previous[0] = output;
+        previous = output;
     }
 }
 
@@ -296,7 +324,8 @@ void convolve(const Matrix &matrix, const Curves &curves, const Squares &squares
             }
             arguments.set(n, __builtin_convertvector(greatest + (Ints)load(matrix.bias), Floats) * load(matrix.scale));
         }
-        for (int n = 0; n < count; n++) put(arguments.tanh(curves, n), output + (first + n) * output_step);
+        for (int n = 0; n < count; n++) arguments.look_up(curves.tanh, n);
+        for (int n = 0; n < count; n++) put(arguments.tanh(n), output + (first + n) * output_step);
     }
 }
 
@@ -322,7 +351,7 @@ void multiply(const Matrix &matrix, const uint8_t *input, int count, float *outp
 }
 
 constexpr Kernel kernel(const char *name) {
-    return {name, header, value_size, offset, convolve, remember, multiply, normalise};
+    return {name, header, value_size, offset, convolve, remember, multiply, normalise, true};
 }
 
 }  // namespace wide

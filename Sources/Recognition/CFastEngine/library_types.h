@@ -1,7 +1,7 @@
 // What this engine assumes of libtesseract's private memory.
 //
 // The library exports its functions but not the members of its classes. The types below repeat only the *order and
-// types* of members up to the last one that is read; nothing here is ever constructed. They hold for 5.3.0 to 5.5.3
+// types* of members up to the last one that is read; the library owns all but a few copies. They hold for 5.3.0 to 5.5.3
 // built with single-precision networks (the default, and what Debian and Ubuntu ship). `fast_engine.cpp` refuses any
 // other version, and compares results bit by bit before the engine is used.
 
@@ -125,6 +125,24 @@ struct Outline {
     int16_t step_count;
     uint64_t flags;
     std::vector<uint8_t> steps;
+    void *offsets;
+    Outline *last_child;  // of a ring
+};
+
+// The outlines of a connected component: a ring, known by its end.
+struct OutlinedBlob {
+    OutlinedBlob *next;
+    Outline *last_outline;
+};
+
+struct Point {
+    int16_t x, y;
+};
+
+// A reduced image of the page, whose upper left corner is at `left` and `top`.
+struct Projection {
+    int scale, left, top;
+    Pix *pixels;
 };
 
 // A connected component in layout analysis.

@@ -1,8 +1,8 @@
 // Images of text lines, kept as they are.
 //
 // The library hands each line from the page to its network as a PNG file in memory: compressing and reading it back
-// costs more than recognising it. Here the same bytes hold the pixels themselves. What has a palette stays with the
-// library.
+// costs more than recognising it. Here the same bytes hold the pixels themselves. A palette with transparency, which PNG
+// would turn into colours, stays with the library.
 
 #include <leptonica/allheaders.h>
 
@@ -19,6 +19,8 @@ namespace {
 struct Header {
     char mark[8];
     int32_t width, height, depth, samples, words_per_row;
+    // Their values lie behind the pixels, a word each.
+    int32_t colour_count;
 };
 
 constexpr char mark[8] = {'r', 'a', 'w', ' ', 'l', 'i', 'n', 'e'};
@@ -33,16 +35,26 @@ const Replaced<library::Image(const std::vector<char> &)> library_read_image(
 
 void write_image(library::Image image, std::vector<char> *data) {
     Pix *pixels = image.pixels;
-    if (pixels == nullptr || pixGetColormap(pixels) != nullptr) return library_write_image(image, data);
+    if (pixels == nullptr) return library_write_image(image, data);
+    std::vector<l_uint32> colours;
+    if (PixColormap *const palette = pixGetColormap(pixels)) {
+        int is_opaque = 0;
+        pixcmapIsOpaque(palette, &is_opaque);
+        colours.resize(pixcmapGetCount(palette));
+        if (is_opaque == 0 || colours.empty() || pixGetDepth(pixels) != 8) return library_write_image(image, data);
+        for (size_t i = 0; i < colours.size(); i++) pixcmapGetColor32(palette, static_cast<int>(i), &colours[i]);
+    }
     Header header = {{}, pixGetWidth(pixels), pixGetHeight(pixels), pixGetDepth(pixels), pixGetSpp(pixels),
-        pixGetWpl(pixels)};
+        pixGetWpl(pixels), static_cast<int32_t>(colours.size())};
     std::memcpy(header.mark, mark, sizeof mark);
     const auto *first = reinterpret_cast<const char *>(pixGetData(pixels));
     const size_t size = size_t{4} * header.words_per_row * header.height;
     data->clear();
-    data->reserve(sizeof header + size);
+    data->reserve(sizeof header + size + 4 * colours.size());
     data->insert(data->end(), reinterpret_cast<char *>(&header), reinterpret_cast<char *>(&header + 1));
     data->insert(data->end(), first, first + size);
+    const auto *first_colour = reinterpret_cast<const char *>(colours.data());
+    data->insert(data->end(), first_colour, first_colour + 4 * colours.size());
     pixDestroy(&pixels);
 }
 
@@ -54,7 +66,17 @@ library::Image read_image(const std::vector<char> &data) {
     Pix *pixels = pixCreateNoInit(header.width, header.height, header.depth);
     if (pixels == nullptr) return {nullptr};
     pixSetSpp(pixels, header.samples);
-    std::memcpy(pixGetData(pixels), data.data() + sizeof header, data.size() - sizeof header);
+    const size_t size = size_t{4} * header.words_per_row * header.height;
+    std::memcpy(pixGetData(pixels), data.data() + sizeof header, size);
+    if (header.colour_count > 0) {
+        PixColormap *const palette = pixcmapCreate(8);
+        for (int i = 0; i < header.colour_count; i++) {
+            l_uint32 colour;
+            std::memcpy(&colour, data.data() + sizeof header + size + sizeof colour * i, sizeof colour);
+            pixcmapAddColor(palette, colour >> L_RED_SHIFT & 255, colour >> L_GREEN_SHIFT & 255, colour >> L_BLUE_SHIFT & 255);
+        }
+        pixSetColormap(pixels, palette);
+    }
     return {pixels};
 }
 

@@ -80,7 +80,10 @@ bool Network::is_copy_of(const library::Layer &layer) const {
     std::vector<const library::Weights *> all;
     collect(layer, all);
     return std::equal(all.begin(), all.end(), scales_.begin(), scales_.end(),
-        [](const library::Weights *weights, const std::vector<float> &scales) { return weights->scales == scales; });
+        [](const library::Weights *weights, const std::vector<float> &scales) {
+            return weights->scales.size() == scales.size() &&
+                   std::memcmp(weights->scales.data(), scales.data(), scales.size() * sizeof(float)) == 0;
+        });
 }
 
 uint64_t &Network::random(const library::Layer &layer) { return *layers(*layers(layer)[1])[0]->random; }
@@ -161,6 +164,11 @@ bool Network::read_recurrence(const library::Layer &layer, Recurrence &recurrenc
     recurrence.states = states;
     recurrence.input = pack(gates, 0, layer.inputs);
     recurrence.state = pack(gates, layer.inputs, states);
+    if (kernel_.skips_zeros && SparseMatrix::suits(recurrence.state.matrix())) {
+        recurrence.sparse_weights.resize(recurrence.state.packed.size());
+        recurrence.totals.resize(recurrence.state.bias.size());
+        SparseMatrix::pack(recurrence.state.matrix(), recurrence.sparse_weights.data(), recurrence.totals.data());
+    }
     return true;
 }
 

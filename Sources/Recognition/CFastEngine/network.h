@@ -60,7 +60,11 @@ private:
         int states = 0;
         bool is_reversed = false;
         Weights input, state;
-        Memory memory() const { return {states, input.matrix(), state.matrix()}; }
+        Aligned<uint8_t> sparse_weights;
+        Aligned<int32_t> totals;
+        Memory memory() const {
+            return {states, input.matrix(), state.matrix(), {totals.empty() ? nullptr : sparse_weights.data(), totals.data()}};
+        }
     };
 
     Network(const Curves &curves, const Kernel &kernel) : curves_(curves), kernel_(kernel) {}

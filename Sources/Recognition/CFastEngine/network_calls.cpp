@@ -68,7 +68,7 @@ public:
         return entries_.front();
     }
 
-    // After a line that went through both.
+    // After a trial that went through both.
     void judge(const library::Layer &layer, bool is_equal) {
         const std::lock_guard<std::mutex> lock(mutex_);
         const auto known = position(layer);
@@ -96,6 +96,9 @@ private:
 
 Networks networks;
 
+// Enough for every loop of a kernel to run several times and leave a remainder. The library takes ten times as long as they do.
+constexpr int trial_width = 3 * 39 + 1;
+
 // A row of steps, as the library describes the output of such a network.
 library::Shape row_of(int steps) { return {{1, 1, steps}, {steps, steps, 1}, {1}, {steps}}; }
 
@@ -108,9 +111,9 @@ void forward(
     Layer *layer, bool debug, const Activations &input, const void *transposed, void *scratch, Activations *output) {
     // A network the library runs comes here again for each group of layers inside it.
     static thread_local bool is_inside = false;
-    const auto run_library = [&] {
+    const auto run_library = [&](const Activations &line) {
         const bool was_inside = std::exchange(is_inside, true);
-        library_forward(layer, debug, input, transposed, scratch, output);
+        library_forward(layer, debug, line, transposed, scratch, output);
         is_inside = was_inside;
     };
     const int *size = input.shape.size;
@@ -118,25 +121,35 @@ void forward(
     if (best_kernel() != nullptr && !is_inside && !debug && size[0] == 1 && size[2] >= 3) known = networks.find(*layer);
     if (known.network == nullptr || !input.is_whole || input.whole.columns != 1 ||
         size[1] != known.network->height())
-        return run_library();
+        return run_library(input);
 
     const Network &network = *known.network;
-    const int width = size[2], steps = Network::steps(width);
     uint64_t &random = Network::random(*layer);
-    if (known.is_trusted) {
-        const Shape shape = row_of(steps);
-        resize(output, false, &shape, network.classes());
-        return network.run(input.whole.values, width, random, output->real.values);
-    }
+    if (!known.is_trusted) {
+        // The beginning of the first line of every network goes through both.
+        const int height = size[1], width = std::min(size[2], trial_width), steps = Network::steps(width);
+        std::vector<int8_t> pixels(static_cast<size_t>(height) * width);
+        for (int y = 0; y < height; y++) std::copy_n(input.whole.values + y * size[2], width, &pixels[y * width]);
+        Activations part = input;
+        part.whole.values = pixels.data();
+        part.whole.rows = part.whole.capacity = height * width;
+        part.shape = {{1, height, width}, {height * width, width, 1}, {height}, {width}};
 
-    // The first line of every network goes through both.
-    uint64_t own_random = random;
-    std::vector<float> own(static_cast<size_t>(steps) * network.classes());
-    network.run(input.whole.values, width, own_random, own.data());
-    run_library();
-    networks.judge(*layer, own_random == random && !output->is_whole && is_same(output->shape, row_of(steps)) &&
-                               output->real.columns == network.classes() &&
-                               std::memcmp(own.data(), output->real.values, own.size() * sizeof(float)) == 0);
+        const uint64_t first_random = random;
+        uint64_t own_random = random;
+        std::vector<float> own(static_cast<size_t>(steps) * network.classes());
+        network.run(pixels.data(), width, own_random, own.data());
+        run_library(part);
+        const bool is_equal = own_random == random && !output->is_whole && is_same(output->shape, row_of(steps)) &&
+                              output->real.columns == network.classes() &&
+                              std::memcmp(own.data(), output->real.values, own.size() * sizeof(float)) == 0;
+        networks.judge(*layer, is_equal);
+        random = first_random;
+        if (!is_equal) return run_library(input);
+    }
+    const Shape shape = row_of(Network::steps(size[2]));
+    resize(output, false, &shape, network.classes());
+    network.run(input.whole.values, size[2], random, output->real.values);
 }
 
 }  // namespace

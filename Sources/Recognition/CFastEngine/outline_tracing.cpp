@@ -34,12 +34,26 @@ struct Step {
     int16_t x, y;  // where it begins
     int8_t across, up, direction;
     Step *previous, *next;
+    // Not of the library: how long the line is, at both of its ends.
+    int length = 1;
 };
 
-static_assert(sizeof(Step) == 24);
+static_assert(offsetof(Step, next) == 16);
 
 const Borrowed<void(Step *, void *)> complete_outline(
     "_ZN9tesseract13complete_edgeEPNS_9CRACKEDGEEPNS_12C_OUTLINE_ITE");
+
+// The library walks around every outline to see whether it is closed and neither too short nor too long. Here that is known.
+constexpr int least_length = 8, greatest_length = 16000, accepted = 3;
+
+int check_outline(Step *start);
+
+const Replaced<decltype(check_outline)> library_check_outline(
+    "_ZN9tesseract16check_path_legalEPNS_9CRACKEDGEE", check_outline, Presence::depends_on_build);
+
+thread_local const Step *checked_outline = nullptr;
+
+int check_outline(Step *start) { return start == checked_outline ? accepted : library_check_outline(start); }
 
 constexpr int white = 1, black = 0;
 
@@ -129,10 +143,12 @@ private:
             step->previous = end->previous;
             step->next = end;
             step->previous->next = end->previous = step;
+            step->length = step->previous->length = end->length + 1;
         } else {
             step->next = end->next;
             step->previous = end;
             step->next->previous = end->next = step;
+            step->length = step->next->length = end->length + 1;
         }
         return step;
     }
@@ -141,10 +157,13 @@ private:
     void join(Step *one, Step *other) {
         if (!leads_to(*one, *other)) std::swap(one, other);
         if (one->next == other) {
-            complete_outline(one, outlines_);
+            checked_outline = one;
+            if (one->length >= least_length && one->length <= greatest_length) complete_outline(one, outlines_);
+            checked_outline = nullptr;
             one->previous->next = free_;
             free_ = one;
         } else {
+            other->previous->length = one->next->length = one->length + other->length;
             other->previous->next = one->next;
             one->next->previous = other->previous;
             one->next = other;

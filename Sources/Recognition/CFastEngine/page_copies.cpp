@@ -27,6 +27,28 @@ Pix *copy(Pix *target, const Pix *image) {
     return target;
 }
 
+Pix *blend(Pix *, l_uint32 background);
+
+const Replaced<decltype(blend)> library_blend("pixAlphaBlendUniform", blend);
+
+// An alpha channel of a scan is nearly always opaque.
+Pix *blend(Pix *image, l_uint32 background) {
+    if (image == nullptr || pixGetDepth(image) != 32 || pixGetSpp(image) != 4) return library_blend(image, background);
+    Pix *result = pixCreateTemplateNoInit(image);
+    if (result == nullptr) return nullptr;
+    const l_uint32 *const from = pixGetData(image);
+    l_uint32 *const to = pixGetData(result);
+    l_uint32 common = 255;
+    for (size_t i = 0, count = static_cast<size_t>(pixGetWpl(image)) * pixGetHeight(image); i < count; i++) {
+        common &= from[i];
+        to[i] = from[i] & ~l_uint32{255};
+    }
+    pixSetSpp(result, 3);
+    if (common == 255) return result;
+    pixDestroy(&result);
+    return library_blend(image, background);
+}
+
 // Elsewhere the library's compiler may have fused additions with multiplications, and ours may do so at other places.
 #if defined(__x86_64__)
 

@@ -6,9 +6,11 @@
 #include <leptonica/allheaders.h>
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <numeric>
 #include <optional>
 #include <tuple>
 #include <vector>
@@ -246,65 +248,75 @@ l_ok find_edge(Pix *page, Box *box, int from, int *place) {
     }
 }
 
-// All four channels of a coloured image at once: Otsu's method asks for one after another, and the page fits into no cache.
-struct ColourCounts {
-    std::tuple<const Pix *, int, int, int, int> part;
-    int next_channel = 0;
-    int counts[4][256];
-};
+// How often each byte of a word has each value, the highest byte first.
+using ByteCounts = std::array<std::array<int, 256>, 4>;
 
-void count_colours(Pix *image, int channel, int left, int top, int width, int height, int *histogram) {
-    thread_local ColourCounts last;
-    const auto part = std::tuple<const Pix *, int, int, int, int>(image, left, top, width, height);
-    if (channel == 0 || channel != last.next_channel || part != last.part) {
-        // Neighbours are often alike: two tables keep them from waiting for each other.
-        int counts[2][4][256] = {};
-        for (int y = top; y < top + height; y++) {
-            const l_uint32 *row = pixGetData(image) + static_cast<std::ptrdiff_t>(y) * pixGetWpl(image) + left;
+// Of `count` words in each of `height` rows. Halves of words are counted: neighbouring samples are alike, so that few of the
+// 65,536 pairs occur.
+ByteCounts count_bytes(const l_uint32 *row, int stride, int count, int height) {
+    std::vector<int> pairs(2 << 16);
+    int *const high = pairs.data(), *const low = high + (1 << 16);
+    const auto add = [&](uint32_t word, int times) {
+        high[word >> 16] += times;
+        low[word & 0xFFFF] += times;
+    };
+    for (int y = 0; y < height; y++, row += stride) {
+        int x = 0;
+        for (; x + 16 <= count; x += 16) {
             uint32_t differences = 0;
-            for (int x = 0; x < width; x++) differences |= row[x] ^ row[0];
-            const auto add = [&](int table, uint32_t pixel) {
-                for (int i = 0; i < 3; i++) counts[table][i][pixel >> (24 - 8 * i) & 0xFF]++;
-            };
-            for (int x = 0; x + 1 < width; x += 2) {
-                add(0, row[x]);
-                add(1, row[x + 1]);
-            }
-            if (width % 2 != 0) add(0, row[width - 1]);
-            // The fourth channel is nearly always padding.
-            if ((differences & 0xFF) == 0) {
-                counts[0][3][row[0] & 0xFF] += width;
+            for (int i = 0; i < 16; i++) differences |= row[x + i] ^ row[x];
+            // Additions to one counter would wait for each other.
+            if (differences == 0) {
+                add(row[x], 16);
             } else {
-                for (int x = 0; x < width; x++) counts[x % 2][3][row[x] & 0xFF]++;
+                for (int i = 0; i < 16; i++) add(row[x + i], 1);
             }
         }
-        for (int i = 0; i < 4; i++)
-            for (int value = 0; value < 256; value++) last.counts[i][value] = counts[0][i][value] + counts[1][i][value];
+        for (; x < count; x++) add(row[x], 1);
+    }
+    ByteCounts counts = {};
+    for (int half = 0; half < 2; half++) {
+        for (int first = 0; first < 256; first++) {
+            const int *const seconds = &pairs[half << 16 | first << 8];
+            counts[2 * half][first] = std::accumulate(seconds, seconds + 256, 0);
+            for (int second = 0; second < 256; second++) counts[2 * half + 1][second] += seconds[second];
+        }
+    }
+    return counts;
+}
+
+// All four channels of a coloured image at once: Otsu's method asks for one after another, and the page fits into no cache.
+void count_colours(Pix *image, int channel, int left, int top, int width, int height, int *histogram) {
+    using Part = std::tuple<const Pix *, int, int, int, int>;
+    thread_local struct {
+        Part part;
+        int next_channel = 0;
+        ByteCounts counts;
+    } last;
+    const Part part(image, left, top, width, height);
+    if (channel == 0 || channel != last.next_channel || part != last.part) {
+        const int stride = pixGetWpl(image);
+        last.counts = count_bytes(pixGetData(image) + static_cast<std::ptrdiff_t>(top) * stride + left, stride, width, height);
         last.part = part;
     }
     last.next_channel = channel + 1;
-    std::copy_n(last.counts[channel], 256, histogram);
+    std::copy_n(last.counts[channel].begin(), 256, histogram);
 }
 
 void count_values(Image image, int channel, int left, int top, int width, int height, int *histogram) {
-    const int depth = pixGetDepth(image.pixels);
+    const int depth = pixGetDepth(image.pixels), stride = pixGetWpl(image.pixels);
     if (depth == 32 && width > 0)
         return count_colours(image.pixels, std::clamp(channel, 0, 3), left, top, width, height, histogram);
-    if (depth != 8) return library_count_values(image, channel, left, top, width, height, histogram);
-    int counts[4][256] = {};
-    for (int y = top; y < top + height; y++) {
-        const l_uint32 *row = pixGetData(image.pixels) + static_cast<std::ptrdiff_t>(y) * pixGetWpl(image.pixels);
-        int x = left;
-        const int end = left + width;
-        for (; x < end && x % 4 != 0; x++) counts[0][GET_DATA_BYTE(row, x)]++;
-        for (; x + 4 <= end; x += 4) {
-            const uint32_t word = row[x / 4];
-            for (int i = 0; i < 4; i++) counts[i][word >> 8 * i & 0xFF]++;
-        }
-        for (; x < end; x++) counts[0][GET_DATA_BYTE(row, x)]++;
-    }
+    if (depth != 8 || width < 8) return library_count_values(image, channel, left, top, width, height, histogram);
+    const l_uint32 *row = pixGetData(image.pixels) + static_cast<std::ptrdiff_t>(top) * stride;
+    const int first_word = (left + 3) / 4, end_word = (left + width) / 4;
+    const ByteCounts counts = count_bytes(row + first_word, stride, end_word - first_word, height);
     for (int value = 0; value < 256; value++)
         histogram[value] = counts[0][value] + counts[1][value] + counts[2][value] + counts[3][value];
+    for (int y = 0; y < height; y++, row += stride) {
+        for (int x = left; x < 4 * first_word; x++) histogram[GET_DATA_BYTE(row, x)]++;
+        for (int x = 4 * end_word; x < left + width; x++) histogram[GET_DATA_BYTE(row, x)]++;
+    }
 }
 
 typedef uint8_t Bytes __attribute__((vector_size(16)));

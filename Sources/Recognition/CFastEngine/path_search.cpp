@@ -96,9 +96,11 @@ bool PathSearch::find_top_codes(TopCodes &found) const {
     for (int lane = 0; code < code_count_; code++, lane++)
         greatest[lane] = std::max(greatest[lane], probabilities_[code]);
     // Each of these stands for a code: no less likely one is among the top codes.
-    TopCodes lane_tops;
-    for (int lane = 0; lane < lanes; lane++) lane_tops.add({greatest[lane], lane});
-    const float least = lane_tops.codes[top_count - 1].score;
+    int greater_counts[lanes] = {};
+    for (const float other : greatest)
+        for (int lane = 0; lane < lanes; lane++) greater_counts[lane] += other > greatest[lane];
+    float least = 1;
+    for (int lane = 0; lane < lanes; lane++) least = std::min(least, greatest[lane] + (greater_counts[lane] >= top_count));
 
     for (code = 0; code < code_count_; code += at_once) {
         const int end = std::min(code + at_once, code_count_);

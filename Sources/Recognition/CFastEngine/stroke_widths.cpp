@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 #include "detour.h"
@@ -58,7 +59,7 @@ private:
 class Levels {
 public:
     Levels(Pix *page, int left, int top, int width, int height)
-        : stride_((width + 63) / 64 + 1), size_((height + 3) * stride_ + 1), bits_(4 * size_) {
+        : stride_((width + 63) / 64 + 1), size_((height + 3) * stride_ + 1), bits_(4 * size_), is_asleep_(size_) {
         std::fill_n(outside_, size_, ~uint64_t{0});
         const int words_per_row = pixGetWpl(page);
         for (int y = 0; y < height; y++) {
@@ -72,21 +73,29 @@ public:
                 const int place = (y + 1) * stride_ + 1 + i;
                 outside_[place] = beyond;
                 black_[place] = pixels & ~beyond;
-                if (black_[place] != 0) places_.push_back(place);
             }
         }
         std::copy_n(outside_, size_, alike_);
+        for (int i = stride_; i < size_ - 2 * stride_; i++) {
+            if (black_[i] == 0) continue;
+            is_asleep_[i] = (black_[i] & black_[i - 1] & black_[i + 1] & black_[i - stride_] & black_[i + stride_]) == full;
+            if (is_asleep_[i]) {
+                has_sleepers_ = true;
+            } else {
+                places_.push_back(i);
+            }
+        }
     }
 
     // Adds the ridges of all levels, a level being its pixels' distance from white. A ridge is a pixel, or two of the
     // same level, between lower ones, in a row or a column; its neighbours to both sides of that line are as high as
-    // itself. False if there are more levels than the library has numbers for.
-    [[gnu::always_inline]] bool measure(Widths &horizontal, Widths &vertical) {
+    // itself. The library has no number for a level above 255.
+    [[gnu::always_inline]] void measure(Widths &horizontal, Widths &vertical) {
         for (int level = 1; !places_.empty(); level++) {
-            if (level >= UINT8_MAX) return false;
+            const uint64_t may_climb = level < UINT8_MAX ? ~uint64_t{0} : 0;
             for (int i : places_) {
                 inner_[i] = black_[i] & black_[i - stride_] & black_[i + stride_];
-                inner_[i] &= to_right(black_, i) & to_left(black_, i);
+                inner_[i] &= to_right(black_, i) & to_left(black_, i) & may_climb;
                 alike_[i] = (black_[i] & ~inner_[i]) | outside_[i];
             }
             int single_columns = 0, double_columns = 0, single_rows = 0, double_rows = 0;
@@ -110,7 +119,6 @@ public:
             vertical.add(2 * level, double_rows);
             climb();
         }
-        return true;
     }
 
 private:
@@ -128,7 +136,9 @@ private:
     // Goes on to the next level, which has pixels only where this one has.
     void climb() {
         size_t count = 0;
+        cracked_.clear();
         for (int i : places_) {
+            if (has_sleepers_ && black_[i] == full && inner_[i] != full) cracked_.push_back(i);
             black_[i] = inner_[i];
             if (black_[i] != 0) {
                 places_[count++] = i;
@@ -137,28 +147,37 @@ private:
             }
         }
         places_.resize(count);
+        for (int i : cracked_) {
+            for (int neighbour : {i - stride_, i - 1, i + 1, i + stride_})
+                if (std::exchange(is_asleep_[neighbour], 0) != 0) places_.push_back(neighbour);
+        }
     }
 
+    static constexpr uint64_t full = ~uint64_t{0};
     const int stride_, size_;
     std::vector<uint64_t> bits_;
     uint64_t *const black_ = bits_.data();  // of this level or a higher one
     uint64_t *const inner_ = black_ + size_;  // of a higher one
     uint64_t *const alike_ = inner_ + size_;  // of this level, or outside
     uint64_t *const outside_ = alike_ + size_;
-    std::vector<int> places_;  // of the words that have any
+    std::vector<int> places_;  // of the words that have any and are awake
+    // Nothing happens in a full word between full words, until one of these has lost a pixel.
+    std::vector<uint8_t> is_asleep_;
+    std::vector<int> cracked_;
+    bool has_sleepers_ = false;
 };
 
 #if defined(__x86_64__)
-[[gnu::target("popcnt")]] bool measure_by_instruction(Levels &levels, Widths &horizontal, Widths &vertical) {
-    return levels.measure(horizontal, vertical);
+[[gnu::target("popcnt")]] void measure_by_instruction(Levels &levels, Widths &horizontal, Widths &vertical) {
+    levels.measure(horizontal, vertical);
 }
 #endif
 
-bool measure(Levels &&levels, Widths &horizontal, Widths &vertical) {
+void measure(Levels &&levels, Widths &horizontal, Widths &vertical) {
 #if defined(__x86_64__)
     if (__builtin_cpu_supports("popcnt")) return measure_by_instruction(levels, horizontal, vertical);
 #endif
-    return levels.measure(horizontal, vertical);
+    levels.measure(horizontal, vertical);
 }
 
 void set_stroke_widths(Image page, Blob *blob) {
@@ -166,9 +185,9 @@ void set_stroke_widths(Image page, Blob *blob) {
     const int width = blob->bounds.right - left, height = blob->bounds.top - blob->bounds.bottom;
     const bool is_within = left >= 0 && top >= 0 && width > 0 && height > 0 &&
                            left + width <= pixGetWidth(page.pixels) && top + height <= pixGetHeight(page.pixels);
-    Widths horizontal(std::max(width, 0)), vertical(std::max(height, 0));
-    if (!is_within || !measure(Levels(page.pixels, left, top, width, height), horizontal, vertical))
-        return library_set_stroke_widths(page, blob);
+    if (!is_within) return library_set_stroke_widths(page, blob);
+    Widths horizontal(width), vertical(height);
+    measure(Levels(page.pixels, left, top, width, height), horizontal, vertical);
 
     const int enough = (width + height) / 4;
     const bool has_vertical = vertical.total() >= enough;

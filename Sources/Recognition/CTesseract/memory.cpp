@@ -33,6 +33,8 @@ extern "C" void ocr_keep_freed_memory(void) {
     // Every copy of a page would otherwise be mapped, cleared by the kernel and unmapped again.
     mallopt(M_MMAP_MAX, 0);
     mallopt(M_TRIM_THRESHOLD, kept_byte_limit);
+    // Small blocks that merge as they are freed are handed out side by side, which suits the library's linked lists.
+    mallopt(M_MXFAST, 0);
 }
 
 extern "C" void ocr_release_spare_memory(void) {
