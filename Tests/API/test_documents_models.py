@@ -144,7 +144,7 @@ class NodeTests(ModelTest):
             )
         self.ocr(*INSTALL.split(), "--from", TINY)
         plain = self.recognised(node, "plain")
-        self.assertEqual(self.recognised(node, "better", "--quality=better")["engine"], plain["engine"] + " rules-2")
+        self.assertEqual(self.recognised(node, "better", "--quality=better")["engine"], plain["engine"] + " rules-3")
         self.assertTrue(self.recognised(node, "better-again", "--quality=better")["reused"])
         self.assertFalse(has_runtime_loaded(node))
 

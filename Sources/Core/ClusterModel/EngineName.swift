@@ -1,10 +1,10 @@
 // The `engine` of a result: the software that recognised it. The content key and `verify` both read it.
 
-/// "tesseract 5.3.0 leptonica-1.82.0", followed by " rules-2" above plain quality and " onnxruntime-1.32.0" at the best.
+/// "tesseract 5.3.0 leptonica-1.82.0", followed by " rules-3" above plain quality and " onnxruntime-1.32.0" at the best.
 package struct EngineName: Hashable, Sendable {
     /// The revision of what `better` and `best` do to a page. Raise it whenever their output changes: deduplication then
     /// ignores earlier results. Those of revision 1 do not name it.
-    private static let rulesRevision: Int = 2
+    private static let rulesRevision: Int = 3
     private static let runtimePrefix: String = " onnxruntime-"
 
     /// The libraries and rules. Results are interchangeable only if these are equal.

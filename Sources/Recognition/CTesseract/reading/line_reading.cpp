@@ -12,7 +12,7 @@ using namespace ocr;
 namespace {
 
 // Columns of the network's input for a character, and for a frame. The cost grows with the width, and so does memory.
-constexpr double character_columns = 15;
+constexpr double character_columns = 12;
 constexpr int frame_columns = 8, least_frames = 4, frame_limit = 250;
 // The network leaves out spaces readily: one is set where its probability reaches this, or a half before punctuation.
 constexpr float space_probability = 0.15f;
