@@ -178,9 +178,10 @@ Curves curves() {
 // All layers in turn, on pixels of noise: what is put out, and the states that are left.
 std::vector<float> run(const Kernel &kernel, unsigned seed) {
     static const Curves functions = curves();
-    // Four sequences, a pair and one more; states that fill wide registers, that do not, and that need several rounds.
+    // Four sequences, a pair and one more; states that fill wide registers, that do not, that need several rounds, and whose
+    // zeros are skipped.
     constexpr int steps = 8, count = 7, features = 16;
-    const int states = seed % 2 == 0 ? 48 : 40, more_states = seed % 5 == 0 ? 208 : 32;
+    const int states = seed % 2 == 0 ? 48 : 40, more_states = seed % 5 == 0 ? 208 : seed % 5 == 1 ? 192 : 32;
     Source source(seed);
 
     // Squares overlap, as columns of an image do.
@@ -223,7 +224,14 @@ std::vector<float> run(const Kernel &kernel, unsigned seed) {
     from_outputs.take_back(from_last, kernel.offset);
     std::fill(cells.begin(), cells.end(), 0.0f);
     const Sequence one = sequence(0, outputs, state_size, last, last_size);
-    kernel.remember({more_states, from_outputs.matrix(), from_last.matrix()}, functions, &one, 1, steps, sums.data());
+    Memory memory = {more_states, from_outputs.matrix(), from_last.matrix()};
+    std::vector<uint8_t> sparse_weights(from_last.values.size());
+    std::vector<int32_t> totals(from_last.bias.size());
+    if (kernel.skips_zeros && SparseMatrix::suits(memory.state)) {
+        SparseMatrix::pack(memory.state, sparse_weights.data(), totals.data());
+        memory.sparse_state = {sparse_weights.data(), totals.data()};
+    }
+    kernel.remember(memory, functions, &one, 1, steps, sums.data());
     all.insert(all.end(), cells.begin(), cells.end());
 
     Weights classes = source.weights(2, more_states / group);

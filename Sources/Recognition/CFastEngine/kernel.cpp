@@ -16,6 +16,7 @@
 // GCC 12 takes the undefined registers of its own AVX-512 header for mistakes.
 #if !defined(__clang__)
 #pragma GCC diagnostic ignored "-Wmaybe-uninitialized"
+#pragma GCC diagnostic ignored "-Wuninitialized"
 #endif
 #include <immintrin.h>
 #elif defined(__aarch64__)

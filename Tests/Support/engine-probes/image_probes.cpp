@@ -1,3 +1,4 @@
+#include <dlfcn.h>
 #include <leptonica/allheaders.h>
 #include <tesseract/baseapi.h>
 
@@ -6,15 +7,15 @@
 #include <functional>
 #include <memory>
 #include <random>
+#include <vector>
 
 #include "fast_engine.h"
+#include "library_types.h"
 #include "probes.h"
+#include "random_input.h"
 
 namespace {
 
-struct PixDeleter {
-    void operator()(Pix *image) const { pixDestroy(&image); }
-};
 using Image = std::unique_ptr<Pix, PixDeleter>;
 
 int number(std::mt19937 &random, int least, int greatest) {
@@ -118,4 +119,80 @@ int compare_thresholds(unsigned seed, int rounds) {
         });
     }
     return differences;
+}
+
+int compare_local_thresholds(unsigned seed, int rounds) {
+    std::mt19937 random(seed);
+    int differences = 0;
+    for (int round = 0; round < rounds; round++) {
+        const Image image = draw(random, 8);
+        const int limit = number(random, 0, 256), reach = number(random, 2, 25), tiles = number(random, 2, 3);
+        const float factor = fraction(random, 0, 1);
+        differences += !agree([&] { return pixThresholdToBinary(image.get(), limit); });
+        if (std::min(pixGetWidth(image.get()), pixGetHeight(image.get())) < tiles * (reach + 2)) continue;
+        Image results[2][2];
+        for (bool is_fast : {true, false}) {
+            fast::use(is_fast);
+            Pix *thresholds = nullptr, *binary = nullptr;
+            pixSauvolaBinarizeTiled(image.get(), reach, factor, tiles, tiles, &thresholds, &binary);
+            results[is_fast][0].reset(thresholds);
+            results[is_fast][1].reset(binary);
+        }
+        differences += results[0][1] == nullptr || !is_equal(results[0][0], results[1][0]) || !is_equal(results[0][1], results[1][1]);
+    }
+    return differences;
+}
+
+int compare_blending(unsigned seed, int rounds) {
+    std::mt19937 random(seed);
+    int differences = 0;
+    for (int round = 0; round < rounds; round++) {
+        const Image image = draw(random, 32);
+        const int count = pixGetWidth(image.get()) * pixGetHeight(image.get());
+        pixSetComponentArbitrary(image.get(), L_ALPHA_CHANNEL, 255);
+        pixSetSpp(image.get(), 4);
+        if (number(random, 0, 1) == 0) pixGetData(image.get())[number(random, 0, count - 1)] -= number(random, 1, 255);
+        differences += !agree([&] { return pixAlphaBlendUniform(image.get(), 0xFFFFFF00); });
+    }
+    return differences;
+}
+
+int compare_jpeg(unsigned seed, int rounds) {
+    std::mt19937 random(seed);
+    int differences = 0;
+    for (int round = 0; round < rounds; round++) {
+        const Image image = draw(random, number(random, 0, 1) == 0 ? 8 : 32);
+        pixSetResolution(image.get(), number(random, 0, 600), number(random, 0, 600));
+        l_uint8 *bytes = nullptr;
+        size_t size = 0;
+        if (pixWriteMemJpeg(&bytes, &size, image.get(), number(random, 10, 100), number(random, 0, 1)) != 0) return -1;
+        if (round % 50 == 0) size -= number(random, 1, static_cast<int>(size / 2));
+        differences += !agree([&] { return pixReadMem(bytes, size); });
+        lept_free(bytes);
+    }
+    return differences;
+}
+
+int compare_line_images(unsigned seed, int rounds) {
+    using Handle = fast::library::Image;
+    const auto write = reinterpret_cast<void (*)(Handle, std::vector<char> *)>(
+        dlsym(RTLD_DEFAULT, "_ZN9tesseract9ImageData14SetPixInternalENS_5ImageEPSt6vectorIcSaIcEE"));
+    const auto read = reinterpret_cast<Handle (*)(const std::vector<char> &)>(
+        dlsym(RTLD_DEFAULT, "_ZN9tesseract9ImageData14GetPixInternalERKSt6vectorIcSaIcEE"));
+    if (write == nullptr || read == nullptr) return -1;
+    return differences(seed, rounds, [=](Source &source) {
+        std::mt19937 random(source.number(0, 1'000'000));
+        const int kind = number(random, 0, 3);
+        const std::shared_ptr<Pix> image = draw(random, kind == 0 ? 32 : 8);
+        if (kind > 1) {
+            PixColormap *const palette = pixcmapCreate(8);
+            for (int i = 0; i < 256; i++) pixcmapAddRGBA(palette, number(random, 0, 255), i, 255 - i, kind == 2 ? 255 : i);
+            pixSetColormap(image.get(), palette);
+        }
+        return [=] {
+            std::vector<char> bytes;
+            write({pixCopy(nullptr, image.get())}, &bytes);
+            return Page(read(bytes).pixels);
+        };
+    });
 }

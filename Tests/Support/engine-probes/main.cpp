@@ -24,9 +24,11 @@ int main(int argc, char **argv) {
     constexpr struct {
         const char *name;
         int (*compare)(unsigned, int);
-    } probes[] = {{"bricks", compare_bricks}, {"components", compare_components}, {"counts", compare_counts},
-        {"edges", compare_edges}, {"enclosures", compare_enclosures}, {"grey", compare_grey},
-        {"moved starts", compare_moved_starts}, {"pitches", compare_pitches}, {"scaling", compare_scaling},
+    } probes[] = {{"blending", compare_blending}, {"bricks", compare_bricks}, {"components", compare_components},
+        {"counts", compare_counts}, {"edges", compare_edges}, {"enclosures", compare_enclosures}, {"grey", compare_grey},
+        {"JPEG", compare_jpeg}, {"line images", compare_line_images}, {"local thresholds", compare_local_thresholds},
+        {"moved starts", compare_moved_starts}, {"neighbours", compare_neighbours}, {"outlines", compare_outlines},
+        {"pitches", compare_pitches}, {"projections", compare_projections}, {"scaling", compare_scaling},
         {"searches", compare_searches}, {"seeds", compare_seeds}, {"sharpening", compare_sharpening},
         {"stroke widths", compare_stroke_widths}, {"thresholds", compare_thresholds}};
     bool is_equal = true;

@@ -1,4 +1,4 @@
-// Each function is called as the libraries call it, first with the engine switched off and then with it.
+// Functions on pages in black and white. Each is called as the libraries call it.
 
 #include "probes.h"
 
@@ -6,14 +6,13 @@
 #include <leptonica/allheaders.h>
 
 #include <memory>
-#include <random>
 #include <string>
 #include <tuple>
 #include <utility>
 #include <vector>
 
-#include "fast_engine.h"
 #include "library_types.h"
+#include "random_input.h"
 
 namespace {
 
@@ -21,78 +20,6 @@ using fast::library::Blob;
 using fast::library::Bounds;
 using fast::library::Image;
 using fast::library::Outline;
-
-struct PixDeleter {
-    void operator()(Pix *page) const { pixDestroy(&page); }
-};
-using Page = std::unique_ptr<Pix, PixDeleter>;
-
-class Source {
-public:
-    explicit Source(unsigned seed) : numbers_(seed) {}
-
-    int number(int first, int last) { return std::uniform_int_distribution<int>(first, last)(numbers_); }
-
-    // Rectangles and lines in black and white on each other, some of them with specks.
-    Page page(int limit) {
-        Page page(pixCreate(number(1, limit), number(1, limit), 1));
-        const int width = pixGetWidth(page.get()), height = pixGetHeight(page.get());
-        for (int count = number(0, 30); count > 0; count--) {
-            const bool is_thin = number(0, 1) == 0;
-            const int x = number(-5, width), y = number(-5, height);
-            const int long_side = number(1, limit), short_side = is_thin ? number(1, 8) : number(1, limit);
-            const bool is_wide = number(0, 1) == 0;
-            pixRasterop(page.get(), x, y, is_wide ? long_side : short_side, is_wide ? short_side : long_side,
-                number(0, 3) == 0 ? PIX_CLR : PIX_SET, nullptr, 0, 0);
-        }
-        for (int count = number(0, 3) == 0 ? number(0, width * height / 8) : 0; count > 0; count--)
-            pixSetPixel(page.get(), number(0, width - 1), number(0, height - 1), number(0, 1));
-        return page;
-    }
-
-    // A few pixels, and corridors between walls in the mask: the longer they are, the more often the page is gone over.
-    Page seeds(Pix *mask) {
-        Page seeds(pixCreateTemplate(mask));
-        const int width = pixGetWidth(mask), height = pixGetHeight(mask), gap = number(1, 5);
-        for (int x = gap, i = 0; x < width; x += gap + 1, i++) {
-            pixRasterop(mask, x - gap, 0, gap, height, PIX_SET, nullptr, 0, 0);
-            pixRasterop(mask, x, i % 2 == 0 ? 0 : gap, 1, height - gap, PIX_CLR, nullptr, 0, 0);
-        }
-        pixSetPixel(seeds.get(), number(0, width - 1), number(0, height - 1), 1);
-        return seeds;
-    }
-
-private:
-    std::mt19937 numbers_;
-};
-
-bool is_equal(const Page &one, const Page &other) {
-    int is_same = one == nullptr && other == nullptr;
-    if (one != nullptr && other != nullptr) pixEqual(one.get(), other.get(), &is_same);
-    return is_same != 0;
-}
-
-template <typename Value>
-bool is_equal(const Value &one, const Value &other) {
-    return one == other;
-}
-
-// Counts the rounds in which what a function returns depends on who does the work.
-template <typename Round>
-int differences(unsigned seed, int rounds, Round round) {
-    Source source(seed);
-    int count = 0;
-    for (int i = 0; i < rounds; i++) {
-        const auto run = round(source);
-        fast::use(false);
-        const auto expected = run();
-        fast::use(true);
-        const auto found = run();
-        fast::use(false);
-        count += !is_equal(expected, found);
-    }
-    return count;
-}
 
 }  // namespace
 
@@ -152,14 +79,16 @@ int compare_stroke_widths(unsigned seed, int rounds) {
         dlsym(RTLD_DEFAULT, "_ZN9tesseract18SetBlobStrokeWidthENS_5ImageEPNS_8BLOBNBOXE"));
     if (set_widths == nullptr) return -1;
     return differences(seed, rounds, [=](Source &source) {
-        const std::shared_ptr<Pix> page = source.page(250);
+        // The middle of a large black area is further from white than the library counts.
+        const bool is_solid = source.number(0, 19) == 0;
+        const std::shared_ptr<Pix> page = is_solid ? source.blot() : source.page(250);
         const int width = pixGetWidth(page.get()), height = pixGetHeight(page.get());
-        const int left = source.number(0, width - 1), bottom = source.number(0, height - 1);
+        const int left = source.number(0, is_solid ? 20 : width - 1), bottom = source.number(0, is_solid ? 20 : height - 1);
         Blob blob = {};
         blob.bounds.left = left;
         blob.bounds.bottom = bottom;
-        blob.bounds.right = source.number(left + 1, width);
-        blob.bounds.top = source.number(bottom + 1, height);
+        blob.bounds.right = source.number(is_solid ? width - 20 : left + 1, width);
+        blob.bounds.top = source.number(is_solid ? height - 20 : bottom + 1, height);
         return [=] {
             Blob measured = blob;
             set_widths({page.get()}, &measured);
@@ -241,7 +170,7 @@ int compare_pitches(unsigned seed, int rounds) {
         for (int x = 100; x < width + 100; x += source.number(0, letter / 2))
             for (int end = x + source.number(letter / 2, letter); x < end && x < width + 100; x++)
                 ink[x] = source.number(0, 30);
-        const short pitch = source.number(6, 60), tolerance = source.number(1, 12), zero = source.number(0, 3);
+        const short pitch = source.number(6, source.number(0, 3) == 0 ? 200 : 60), tolerance = source.number(1, 12), zero = source.number(0, 3);
         const float scale = source.number(1, 40) / 4.0F;
         return [=] {
             Histogram histogram = {-100, width + 99, 0, ink.data()};

@@ -13,6 +13,12 @@ int compare_counts(unsigned seed, int rounds);
 int compare_edges(unsigned seed, int rounds);
 /// Whether an outline encloses another one.
 int compare_enclosures(unsigned seed, int rounds);
+/// The nearest similar blob on each side of a blob.
+int compare_neighbours(unsigned seed, int rounds);
+/// Areas, directions and extents of outlines.
+int compare_outlines(unsigned seed, int rounds);
+/// How many boxes cover each place, and the means along lines.
+int compare_projections(unsigned seed, int rounds);
 /// Where a row of fixed pitch could be cut.
 int compare_pitches(unsigned seed, int rounds);
 /// Pages filled from seeds within a mask.
@@ -27,6 +33,14 @@ int compare_scaling(unsigned seed, int rounds);
 int compare_sharpening(unsigned seed, int rounds);
 /// Coloured images in grey, with all weights.
 int compare_grey(unsigned seed, int rounds);
+/// Grey images in black and white, by a fixed threshold and by Sauvola's method.
+int compare_local_thresholds(unsigned seed, int rounds);
+/// Opaque and nearly opaque images on white.
+int compare_blending(unsigned seed, int rounds);
+/// Whole and truncated JPEG files.
+int compare_jpeg(unsigned seed, int rounds);
+/// Lines with and without a palette, on their way to the network.
+int compare_line_images(unsigned seed, int rounds);
 
 /// The likeliest text in columns of probabilities, without a dictionary, for scripts with one or several codes a
 /// character.
