@@ -74,6 +74,12 @@ struct TableTests {
         #expect(try read("ruled_leaders", quarterTurns: quarterTurns).pages[0].text.contains("HARBOUR RECORDS"))
     }
 
+    @Test("are not found in prose with a faded stripe")
+    func striped() throws {
+        let text = try read("striped").pages[0].text
+        #expect(!text.contains("\t") && text.contains("reservoir above the mill"), "\(text)")
+    }
+
     @Test("are not found in two columns of prose")
     func prose() throws {
         let text = try read("prose").pages[0].text

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import random
+import textwrap
 from collections.abc import Iterator, Sequence
 from typing import Literal
 
@@ -114,6 +115,18 @@ def prose() -> Page:
     return page
 
 
+def striped() -> Page:
+    """Typed lines that begin with capitals, with a faded stripe through the longest of them: no table."""
+    page = Page(1100, 480, margin=50, size=26, face=TYPEWRITER)
+    words = texts.REPORT.split()
+    for length in (56, 40, 56, 40, 40, 56, 40, 40, 56):
+        line = textwrap.wrap(" ".join(words), length)[0]
+        del words[: len(line.split())]
+        page.line(line[0].upper() + line[1:])
+    page.draw.rectangle((720, 0, 770, 480), fill=255)
+    return page
+
+
 def _scan(page: Page, name: str, skew: float) -> Picture:
     return bitonal(aged(page.image, name, skew, wear=0.5, specks=10))
 
@@ -127,6 +140,7 @@ def files() -> Iterator[tuple[str, bytes]]:
         "ruled_leaders": (with_running_head(register("ruled_leaders", "columns", True, SERIF)), 1.5),
         "list": (contents(), 0.4),
         "prose": (prose(), 0.3),
+        "striped": (striped(), 0.2),
     }
     for name, (page, skew) in pages.items():
         yield f"{name}.tif", tiff([group4(_scan(page, name, skew))], 200)

@@ -93,14 +93,16 @@ Area trim(Block &block, const Table &table) {
     return area;
 }
 
-// Running text beside a picture or another column: many long cells begin in the middle of a sentence, and no column has keys.
+// Running text beside a picture or another column, or across a faded stripe: many cells that are long, or follow a long one,
+// begin in the middle of a sentence, and no column has keys.
 bool is_running_text(const Block &table) {
     const int row_count = table.paragraphs.back().row;
-    int continued = 0;
+    int continued = 0, long_row = 0;
     std::vector<int> keys(table.column_count + 1);
     for (const Paragraph &cell : table.paragraphs) {
         const std::vector<Word> &words = cell.lines[0].words;
-        continued += words.size() >= least_sentence_words && words[0].text[0] >= 'a' && words[0].text[0] <= 'z' ? 1 : 0;
+        if (words.size() >= least_sentence_words) long_row = cell.row;
+        continued += cell.row == long_row && words[0].text[0] >= 'a' && words[0].text[0] <= 'z' ? 1 : 0;
         keys[cell.column] += words.size() < least_sentence_words && is_readable(cell) ? 1 : 0;
     }
     return 4 * continued >= row_count && 2 * *std::max_element(keys.begin(), keys.end()) < row_count;
