@@ -27,7 +27,7 @@ DEBUG = $(BUILD) --product ocr-clusterPackageTests
 
 .PHONY: help demo samples test test-long fuzz check reference bench bench-membership build package test-package test-upgrade install clean toolchain \
     packages-build packages-check packages-test packages-bench packages-bench-membership packages-package \
-    packages-samples
+    packages-test-package packages-samples
 .DEFAULT_GOAL := help
 
 help: ## show this list
@@ -86,7 +86,7 @@ package: toolchain packages-package ## packages for machines without Swift, in d
 	$(RELEASE) --static-swift-stdlib -Xlinker --no-export-dynamic $(PACKED) --product node
 	@packaging/build-package.sh
 
-test-package: packages-package ## use the package of dist/ in a fresh Debian; needs root
+test-package: packages-test-package ## use the package of dist/ in a fresh Debian; needs root
 	@ls dist/ocr-cluster_*.deb >/dev/null 2>&1 || $(MAKE) package
 	@scripts/test-package.sh
 
@@ -110,5 +110,6 @@ toolchain:
 	    echo "Swift 6.2 or newer is needed and was neither found in PATH nor in /opt/swift/usr/bin." >&2; \
 	    echo "Get it from https://www.swift.org/install/linux/ and put its usr/bin into PATH." >&2; exit 1; }
 
-packages-build packages-check packages-test packages-bench packages-bench-membership packages-package packages-samples: packages-%:
+packages-build packages-check packages-test packages-bench packages-bench-membership packages-package packages-test-package \
+    packages-samples: packages-%:
 	@scripts/install-packages.sh $*

@@ -10,12 +10,12 @@ let strict: [SwiftSetting] = [
 ]
 
 /// Optimised in debug builds, too: what tests give much to do, and tests that do much themselves. They would take some ten
-/// times as long. A release build optimises everything else for size (see the Makefile); only a frontend flag overrides that.
-let optimised =
-    strict + [
-        .unsafeFlags(["-O"], .when(configuration: .debug)),
-        .unsafeFlags(["-Xfrontend", "-O"], .when(configuration: .release)),
-    ]
+/// times as long.
+let optimised = strict + [.unsafeFlags(["-O"], .when(configuration: .debug))]
+
+/// Targets whose own code bounds throughput. A release build optimises everything else for size (see the Makefile); only a
+/// frontend flag overrides that.
+let hot = optimised + [.unsafeFlags(["-Xfrontend", "-O"], .when(configuration: .release))]
 
 /// Leptonica 1.83 renamed its library from `lept`. Earlier versions install it under both names.
 let leptonica: LinkerSetting = .linkedLibrary("leptonica")
@@ -104,10 +104,10 @@ let package = Package(
     ],
     targets: [
         // Core: the standard library only.
-        library("Sources/Core/ClusterModel", settings: optimised),
+        library("Sources/Core/ClusterModel", settings: hot),
         library("Sources/Core/Membership", uses: "ClusterModel", settings: optimised),
-        library("Sources/Core/Coordination", uses: "ClusterModel", settings: optimised),
-        library("Sources/Core/NodeCore", uses: "ClusterModel Coordination Membership", settings: optimised),
+        library("Sources/Core/Coordination", uses: "ClusterModel", settings: hot),
+        library("Sources/Core/NodeCore", uses: "ClusterModel Coordination Membership", settings: hot),
 
         // Platform
         .target(name: "CShims", path: "Sources/Platform/CShims"),
@@ -117,16 +117,16 @@ let package = Package(
         .target(name: "CToml", path: "Sources/Platform/CToml"),
         .systemLibrary(name: "CUnicode", path: "Sources/Platform/CUnicode"),
         library(
-            "Sources/Platform/SystemSupport", uses: "CShims CUnicode ClusterModel SystemPackage", settings: optimised),
+            "Sources/Platform/SystemSupport", uses: "CShims CUnicode ClusterModel SystemPackage", settings: hot),
 
         // Storage
         .systemLibrary(name: "CSQLite", path: "Sources/Storage/CSQLite"),
         library(
-            "Sources/Storage/SQLite", uses: "CSQLite ClusterModel SystemPackage SystemSupport", settings: optimised),
-        library("Sources/Storage/SearchWords", uses: "CSQLite SystemSupport", settings: optimised),
+            "Sources/Storage/SQLite", uses: "CSQLite ClusterModel SystemPackage SystemSupport", settings: hot),
+        library("Sources/Storage/SearchWords", uses: "CSQLite SystemSupport", settings: hot),
         library(
             "Sources/Storage/Ledger",
-            uses: "CSQLite ClusterModel Crypto SQLite SearchWords SystemPackage SystemSupport", settings: optimised),
+            uses: "CSQLite ClusterModel Crypto SQLite SearchWords SystemPackage SystemSupport", settings: hot),
 
         // Network
         library(
@@ -192,7 +192,7 @@ let package = Package(
         // Data
         library(
             "Sources/Data/Submission", uses: "CCompression CShims ClusterModel SystemPackage SystemSupport",
-            settings: optimised),
+            settings: hot),
         library(
             "Sources/Data/ImageSources", uses: "CShims ClusterModel Crypto SystemPackage SystemSupport",
             settings: optimised),
@@ -201,7 +201,7 @@ let package = Package(
             uses:
                 """
                 CCompression CShims ClusterModel Crypto SQLite SearchWords SystemPackage SystemSupport Wire
-                """, settings: optimised),
+                """, settings: hot),
         library("Sources/Data/Reports", uses: "ClusterModel Results Wire", settings: optimised),
 
         // Node
@@ -280,7 +280,7 @@ let package = Package(
                 """),
 
         // Simulation and measurements
-        library("Tools/Simulator", uses: "ClusterModel Coordination Ledger Membership NodeCore", settings: optimised),
+        library("Tools/Simulator", uses: "ClusterModel Coordination Ledger Membership NodeCore", settings: hot),
         program("Tools/simulate", uses: "ArgumentParser ClusterModel Coordination Membership Simulator"),
         program(
             "Benchmarks/bench-engine",

@@ -115,7 +115,3 @@ deb=ocr-cluster_${version}_$arch.deb
 dpkg-deb --root-owner-group -Zxz -z2 --threads-max=1 --build "$stage" "$dist/$deb" >/dev/null
 (cd "$dist" && sha256sum "$deb" "$name.tar.zst" "$name.debug.zst" >SHA256SUMS)
 ls -l "$dist"
-# What it always says is answered in lintian-overrides.
-if command -v lintian >/dev/null; then
-    lintian --allow-root --tag-display-limit 0 "$dist/$deb" || echo "package: lintian has something to say" >&2
-fi

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the system packages of a group that are missing: scripts/install-packages.sh build|check|test|bench|bench-membership|package|samples
+# Installs the system packages of a group that are missing: scripts/install-packages.sh build|check|test|bench|bench-membership|package|test-package|samples
 #
 # Debian and Ubuntu only; says what it installs. Where it may not install, it prints the command and exits with status 1.
 set -euo pipefail
@@ -23,14 +23,15 @@ test)
     ;;
 bench) wanted=("${build[@]}" chromium img2pdf ocrmypdf parallel poppler-utils tesseract-ocr postgresql python3
     python3-tesserocr zstd) ;;
-package) wanted=("${build[@]}" binutils dpkg-dev iproute2 lintian mmdebstrap procps python3 zstd) ;;
+package) wanted=("${build[@]}" binutils dpkg-dev python3 zstd) ;;
+test-package) wanted=(dpkg-dev iproute2 lintian mmdebstrap procps python3) ;;
 bench-membership) wanted=("${build[@]}" iproute2 nftables python3) ;;
 samples)
     wanted=(fonts-blankenburg fonts-freefont-ttf fonts-liberation2 fonts-noto-core fonts-wqy-microhei python3-numpy
         python3-pil)
     ;;
 *)
-    echo "usage: scripts/install-packages.sh build|check|test|bench|bench-membership|package|samples" >&2
+    echo "usage: scripts/install-packages.sh build|check|test|bench|bench-membership|package|test-package|samples" >&2
     exit 64
     ;;
 esac

@@ -5,7 +5,7 @@
 #   FORMER   that of an earlier version, which DEB upgrades; when left out, DEB itself under a lower version
 #   SUITE=trixie   the release of Debian that DEB was built on; by default this machine's
 #   MODES="plain systemd"   all is tried without an init system, as in a container, and in a system that systemd has booted
-# Needs root, mmdebstrap, unshare and ip. Debian's packages are fetched first. What is tested then runs in namespaces that
+# Needs root, lintian, mmdebstrap, unshare and ip. Debian's packages are fetched first. What is tested then runs in namespaces that
 # have no network but their own loopback interface, in a temporary folder which is removed at the end.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
@@ -15,8 +15,8 @@ fail() {
 }
 
 [ "$(id -u)" -eq 0 ] || fail "only root can make a system in a folder: sudo make test-package"
-for tool in mmdebstrap unshare ip pgrep dpkg-deb; do
-    command -v "$tool" >/dev/null || fail "$tool is missing: apt-get install mmdebstrap util-linux iproute2 procps dpkg"
+for tool in lintian mmdebstrap unshare ip pgrep dpkg-deb; do
+    command -v "$tool" >/dev/null || fail "$tool is missing: apt-get install lintian mmdebstrap util-linux iproute2 procps dpkg"
 done
 if [ $# -gt 0 ]; then
     package=$1
@@ -25,6 +25,8 @@ else
     package=${packages[-1]}
 fi
 [ -f "$package" ] || fail "$package is not there: make package"
+# Known findings are explained in packaging/debian/lintian-overrides.
+lintian --allow-root --tag-display-limit 0 "$package" || fail "lintian found errors in $package"
 
 suite=${SUITE:-$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)}
 

@@ -106,7 +106,12 @@ package struct ProxySettings: Hashable, Sendable {
                 let net = bytes(String(exception[..<slash])), let own = bytes(url.host), net.count == own.count,
                 (0...net.count * 8).contains(bits)
             else { return false }
-            return (0..<bits).allSatisfy { (net[$0 / 8] ^ own[$0 / 8]) & (0x80 >> UInt8($0 % 8)) == 0 }
+            // As one expression, this takes the type checker seven seconds.
+            return (0..<bits).allSatisfy { (bit: Int) -> Bool in
+                let mask: UInt8 = 0x80 >> UInt8(bit % 8)
+                let differences: UInt8 = net[bit / 8] ^ own[bit / 8]
+                return differences & mask == 0
+            }
         }
         guard let (host, port) = StoreURL.authority(exception[...]) ?? StoreURL.authority("[\(exception)]") else {
             return false
