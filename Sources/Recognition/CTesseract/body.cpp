@@ -3,6 +3,7 @@
 // Letters are found in a small bitonal copy. Leaders and rules are no letters, and a running head or a caption counts for no
 // more than the letters that it has.
 
+#include <endian.h>
 #include <leptonica/allheaders.h>
 
 #include <algorithm>
@@ -45,6 +46,15 @@ struct Grey {
     std::vector<uint8_t> values;
 };
 
+// Means of `count` squares, from the sums of their columns.
+[[gnu::always_inline]] inline void write_means(const uint16_t *sums, uint32_t factor, size_t count, uint8_t *__restrict means) {
+    for (size_t x = 0; x < count; x++) {
+        uint32_t total = 0;
+        for (size_t i = 0; i < factor; i++) total += sums[x * factor + i];
+        means[x] = static_cast<uint8_t>(total / (factor * factor));
+    }
+}
+
 // Means of squares of `factor` pixels; of colours, the green.
 Grey reduced(Pix *page, int factor) {
     PixOwner converted;
@@ -62,26 +72,29 @@ Grey reduced(Pix *page, int factor) {
     grey.values.resize(static_cast<size_t>(grey.width) * grey.height);
     const int words = pixGetWpl(page);
     const bool is_colour = pixGetDepth(page) == 32;
-    std::vector<uint32_t> sums(is_colour ? words : 4 * words);
-    const uint64_t reciprocal = ((uint64_t{1} << 32) + factor * factor - 1) / (factor * factor);
+    // Of `factor` rows. No page is large enough for a factor of 257.
+    std::vector<uint16_t> sums(is_colour ? words : 4 * words);
+    std::vector<uint32_t> in_order(words);
     for (int y = 0; y < grey.height; y++) {
         std::fill(sums.begin(), sums.end(), 0);
         for (int line = y * factor; line < (y + 1) * factor; line++) {
             const l_uint32 *row = pixGetData(page) + static_cast<size_t>(line) * words;
-            uint32_t *sum = sums.data();
+            uint16_t *__restrict sum = sums.data();
             if (is_colour) {
                 for (int x = 0; x < words; x++) sum[x] += row[x] >> 16 & 0xFF;
             } else {
-                for (int x = 0; x < words; x++)
-                    for (int byte = 0; byte < 4; byte++) sum[4 * x + byte] += row[x] >> (24 - 8 * byte) & 0xFF;
+                std::transform(row, row + words, in_order.begin(), [](uint32_t word) { return htobe32(word); });
+                const auto *bytes = reinterpret_cast<const uint8_t *>(in_order.data());
+                for (int x = 0; x < 4 * words; x++) sum[x] += bytes[x];
             }
         }
         uint8_t *out = grey.values.data() + static_cast<size_t>(y) * grey.width;
-        const uint32_t *sum = sums.data();
-        for (int x = 0, width = grey.width; x < width; x++) {
-            uint32_t total = *sum++;
-            for (int i = 1; i < factor; i++) total += *sum++;
-            out[x] = static_cast<uint8_t>(total * reciprocal >> 32);
+        // With a constant factor, the compiler uses vector instructions.
+        switch (factor) {
+        case 1: write_means(sums.data(), 1, grey.width, out); break;
+        case 2: write_means(sums.data(), 2, grey.width, out); break;
+        case 3: write_means(sums.data(), 3, grey.width, out); break;
+        default: write_means(sums.data(), factor, grey.width, out);
         }
     }
     return grey;

@@ -55,7 +55,7 @@ void ocr_detector_free(ocr_detector *detector) {
     }
 }
 
-bool ocr_detector_look(ocr_detector *detector, const ocr_image *image, ocr_orientation *orientation) {
+bool ocr_detector_look(ocr_detector *detector, const ocr_image *image, int letter_limit, ocr_orientation *orientation) {
     *orientation = ocr_orientation{};
     // In grey: of some palettes the detector sees nothing.
     Pix *grey = reinterpret_cast<Pix *>(ocr_image_reduced(image, greatest_side));
@@ -64,6 +64,8 @@ bool ocr_detector_look(ocr_detector *detector, const ocr_image *image, ocr_orien
     try {
         tesseract::TessBaseAPI &api = detector->api;
         api.SetPageSegMode(tesseract::PSM_AUTO_OSD);
+        // It stops at five times this number.
+        api.SetVariable("min_characters_to_try", std::to_string(letter_limit / 5).c_str());
         api.SetImage(grey);
         int degrees = 0;
         const char *script = nullptr;

@@ -209,10 +209,19 @@ void read(tesseract::TessBaseAPI &api, ocr_reading &reading) {
     reading.text = copied(text);
 }
 
+// Only the legacy classifier learns from what it reads. It takes over for a model without a network, and Tesseract tells
+// that only of the first model.
+bool may_learn(const tesseract::TessBaseAPI &api) {
+    std::vector<std::string> languages;
+    api.GetLoadedLanguagesAsVector(&languages);
+    int mode = 0;
+    return languages.size() > 1 || !api.GetIntVariable("tessedit_ocr_engine_mode", &mode) || mode != tesseract::OEM_LSTM_ONLY;
+}
+
 }  // namespace
 
 void ocr::prepare(tesseract::TessBaseAPI &api, int resolution, tesseract::PageSegMode mode, bool has_local_thresholds) {
-    api.ClearAdaptiveClassifier();
+    if (may_learn(api)) api.ClearAdaptiveClassifier();
     api.SetVariable("debug_file", "/dev/null");
     api.SetVariable("user_defined_dpi", std::to_string(resolution).c_str());
     api.SetVariable("thresholding_method", has_local_thresholds ? "2" : "0");

@@ -37,10 +37,11 @@ final class OrientationDetector {
 
     /// Nil where the page has too little text to tell. The detector is not to be used again after a failure.
     ///
+    /// - Parameter letterLimit: how many letters it classifies at most, each in four rotations.
     /// - Throws: `engineError`.
-    func look(at image: OpaquePointer?) throws(Failure) -> Look? {
+    func look(at image: OpaquePointer?, letterLimit: Int) throws(Failure) -> Look? {
         var orientation = ocr_orientation()
-        guard let image, ocr_detector_look(handle, image, &orientation) else {
+        guard let image, ocr_detector_look(handle, image, Int32(letterLimit), &orientation) else {
             throw Failure(.engineError, "Tesseract could not look for the page's orientation")
         }
         guard orientation.is_known else { return nil }

@@ -35,6 +35,9 @@ extension Recogniser {
         /// Lines in which the detector looks for the script: to report it, and to choose a language by it.
         static let reportedLineCount = 4
         static let decisiveLineCount = 8
+        /// Letters that it classifies: for a script that is only reported, and otherwise Tesseract's default.
+        static let reportedLetterCount = 80
+        static let decisiveLetterCount = 250
     }
 
     /// These may be written in columns, so the axis of their lines does not tell the orientation.
@@ -177,13 +180,15 @@ extension Recogniser {
             return look
         }
         let fewest = isDecisive ? OrientationBounds.decisiveLineCount : OrientationBounds.reportedLineCount
+        let letterLimit: Int =
+            isDecisive ? OrientationBounds.decisiveLetterCount : OrientationBounds.reportedLetterCount
         var detected: OrientationDetector.Look?
         // Short lines have too few letters for the detector.
         for count in [fewest, 4 * fewest] where detected == nil {
             guard let excerpt = sample.body.excerpt(of: page, quarterTurns: legible.quarterTurns, lineCount: count)
             else { break }
             defer { withExtendedLifetime(excerpt) {} }
-            detected = try detect(in: excerpt.image)
+            detected = try detect(in: excerpt.image, letterLimit: letterLimit)
         }
         (look.script, look.scriptConfidence) = (detected?.script, detected?.scriptConfidence ?? 0)
         return look
@@ -193,10 +198,12 @@ extension Recogniser {
         Set(specification.split(separator: "+").map { LanguageCandidates.script(of: String($0)) })
     }
 
-    private func detect(in image: OpaquePointer?) throws(Failure) -> OrientationDetector.Look? {
+    private func detect(in image: OpaquePointer?, letterLimit: Int = OrientationBounds.decisiveLetterCount)
+        throws(Failure) -> OrientationDetector.Look?
+    {
         let detector = try orientationDetector()
         do {
-            return try detector.look(at: image)
+            return try detector.look(at: image, letterLimit: letterLimit)
         } catch {
             forgetDetector()
             throw error

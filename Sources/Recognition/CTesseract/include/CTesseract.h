@@ -234,8 +234,9 @@ typedef struct ocr_orientation {
 // Loads osd from `directory`. Null, and a text in `error`, on failure.
 ocr_detector *ocr_detector_create(const char *directory, char *error, size_t capacity);
 void ocr_detector_free(ocr_detector *detector);
-// Looks at a page. False when Tesseract failed; then the detector is to be freed.
-bool ocr_detector_look(ocr_detector *detector, const ocr_image *image, ocr_orientation *orientation);
+// Looks at up to `letter_limit` letters of a page, and needs a tenth as many. False when Tesseract failed; then the detector is
+// to be freed.
+bool ocr_detector_look(ocr_detector *detector, const ocr_image *image, int letter_limit, ocr_orientation *orientation);
 
 // MARK: The line model
 
