@@ -1,4 +1,3 @@
-#include <dlfcn.h>
 #include <leptonica/allheaders.h>
 #include <tesseract/baseapi.h>
 
@@ -175,10 +174,10 @@ int compare_jpeg(unsigned seed, int rounds) {
 
 int compare_line_images(unsigned seed, int rounds) {
     using Handle = fast::library::Image;
-    const auto write = reinterpret_cast<void (*)(Handle, std::vector<char> *)>(
-        dlsym(RTLD_DEFAULT, "_ZN9tesseract9ImageData14SetPixInternalENS_5ImageEPSt6vectorIcSaIcEE"));
-    const auto read = reinterpret_cast<Handle (*)(const std::vector<char> &)>(
-        dlsym(RTLD_DEFAULT, "_ZN9tesseract9ImageData14GetPixInternalERKSt6vectorIcSaIcEE"));
+    const auto write = library_function<void(Handle, std::vector<char> *)>(
+        "_ZN9tesseract9ImageData14SetPixInternalENS_5ImageEPSt6vectorIcSaIcEE");
+    const auto read = library_function<Handle(const std::vector<char> &)>(
+        "_ZN9tesseract9ImageData14GetPixInternalERKSt6vectorIcSaIcEE");
     if (write == nullptr || read == nullptr) return -1;
     return differences(seed, rounds, [=](Source &source) {
         std::mt19937 random(source.number(0, 1'000'000));

@@ -1,7 +1,5 @@
 // Functions on the structures of layout analysis, which are built here as the library builds them.
 
-#include <dlfcn.h>
-
 #include <algorithm>
 #include <deque>
 #include <memory>
@@ -16,11 +14,6 @@
 namespace {
 
 using namespace fast::library;
-
-template <typename Function>
-Function *library_function(const char *name) {
-    return reinterpret_cast<Function *>(dlsym(RTLD_DEFAULT, name));
-}
 
 Bounds random_box(Source &source, int field, int size) {
     const int left = source.number(0, field - 1), bottom = source.number(0, field - 1);

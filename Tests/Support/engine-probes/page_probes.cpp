@@ -2,7 +2,6 @@
 
 #include "probes.h"
 
-#include <dlfcn.h>
 #include <leptonica/allheaders.h>
 
 #include <memory>
@@ -20,6 +19,7 @@ using fast::library::Blob;
 using fast::library::Bounds;
 using fast::library::Image;
 using fast::library::Outline;
+using fast::library::Point;
 
 }  // namespace
 
@@ -75,8 +75,8 @@ int compare_edges(unsigned seed, int rounds) {
 }
 
 int compare_stroke_widths(unsigned seed, int rounds) {
-    const auto set_widths = reinterpret_cast<void (*)(Image, Blob *)>(
-        dlsym(RTLD_DEFAULT, "_ZN9tesseract18SetBlobStrokeWidthENS_5ImageEPNS_8BLOBNBOXE"));
+    const auto set_widths = library_function<void(Image, Blob *)>(
+        "_ZN9tesseract18SetBlobStrokeWidthENS_5ImageEPNS_8BLOBNBOXE");
     if (set_widths == nullptr) return -1;
     return differences(seed, rounds, [=](Source &source) {
         // The middle of a large black area is further from white than the library counts.
@@ -107,11 +107,8 @@ int compare_seeds(unsigned seed, int rounds) {
 }
 
 int compare_enclosures(unsigned seed, int rounds) {
-    struct Point {
-        int16_t x, y;
-    };
-    const auto count_turns = reinterpret_cast<int16_t (*)(const Outline *, Point)>(
-        dlsym(RTLD_DEFAULT, "_ZNK9tesseract9C_OUTLINE14winding_numberENS_6ICOORDE"));
+    const auto count_turns = library_function<int16_t(const Outline *, Point)>(
+        "_ZNK9tesseract9C_OUTLINE14winding_numberENS_6ICOORDE");
     if (count_turns == nullptr) return -1;
     return differences(seed, rounds, [=](Source &source) {
         // A random walk and its way back, between which lies an area.
@@ -134,8 +131,8 @@ int compare_counts(unsigned seed, int rounds) {
     struct Direction {
         float x, y;
     };
-    const auto count_black = reinterpret_cast<int (*)(Bounds, const Bounds &, const Direction &, Image)>(dlsym(
-        RTLD_DEFAULT, "_ZN9tesseract9ImageFind23CountPixelsInRotatedBoxENS_4TBOXERKS1_RKNS_6FCOORDENS_5ImageE"));
+    const auto count_black = library_function<int(Bounds, const Bounds &, const Direction &, Image)>(
+        "_ZN9tesseract9ImageFind23CountPixelsInRotatedBoxENS_4TBOXERKS1_RKNS_6FCOORDENS_5ImageE");
     if (count_black == nullptr) return -1;
     return differences(seed, rounds, [=](Source &source) {
         const std::shared_ptr<Pix> image = source.page(200);
@@ -159,9 +156,9 @@ int compare_pitches(unsigned seed, int rounds) {
     struct Segment {
         Segment *next;
     };
-    const auto check_row = reinterpret_cast<double (*)(
+    const auto check_row = library_function<double(
         short, short, short, short, short, Histogram *, float, short &, Segment *, short, short)>(
-        dlsym(RTLD_DEFAULT, "_ZN9tesseract17check_pitch_sync3EsssssPNS_5STATSEfRsPNS_12FPSEGPT_LISTEss"));
+        "_ZN9tesseract17check_pitch_sync3EsssssPNS_5STATSEfRsPNS_12FPSEGPT_LISTEss");
     if (check_row == nullptr) return -1;
     return differences(seed, rounds, [=](Source &source) {
         // Letters of a row, some of them touching.

@@ -2,12 +2,19 @@
 
 #pragma once
 
+#include <dlfcn.h>
 #include <leptonica/allheaders.h>
 
 #include <memory>
 #include <random>
 
 #include "fast_engine.h"
+
+// Null if the library does not export it.
+template <typename Function>
+Function *library_function(const char *name) {
+    return reinterpret_cast<Function *>(dlsym(RTLD_DEFAULT, name));
+}
 
 struct PixDeleter {
     void operator()(Pix *page) const { pixDestroy(&page); }
