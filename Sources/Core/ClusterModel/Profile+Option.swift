@@ -32,6 +32,8 @@ extension Profile {
         package let expected: String
         /// Its value in a profile.
         package let text: @Sendable (Profile) -> String
+        /// Its default value.
+        let standardText: String
         /// What messages call it.
         private let noun: String
         private let setter: @Sendable (inout Profile, String) -> Bool
@@ -48,6 +50,7 @@ extension Profile {
             self.expected = expected
             self.help = help
             self.text = { text($0[keyPath: path]) }
+            standardText = text(Profile.standard[keyPath: path])
             setter = { profile, text in
                 guard let value = value(text) else { return false }
                 profile[keyPath: path] = value

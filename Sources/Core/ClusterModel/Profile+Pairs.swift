@@ -36,12 +36,17 @@ extension Profile {
     package static func option(_ name: String) -> Option? { options.first { $0.name == name } }
 
     /// The options that differ from their defaults, by name.
-    package var pairs: [OptionPair] { pairs(of: Self.options) }
+    package var pairs: [OptionPair] { self == .standard ? [] : pairs(of: Self.options) }
 
     /// Those of `pairs` that release 0.1 cannot express.
     package var laterPairs: [OptionPair] {
         let laterValues: [String] =
             (outputs.contains(.pdfLayer) ? ["outputs"] : []) + (quality == .best ? ["quality"] : [])
+        // This is asked for every job, and a walk through the table takes as long as a third of its admission.
+        let first = Profile(
+            pageSegmentationMode: pageSegmentationMode, dpi: dpi, outputs: outputs, models: models,
+            rotatesPages: rotatesPages, deskews: deskews, quality: quality, shrinks: shrinks, reader: reader)
+        if laterValues.isEmpty, self == first { return [] }
         return pairs(of: Self.laterOptions + laterValues.compactMap(Self.option))
     }
 
@@ -49,8 +54,9 @@ extension Profile {
 
     private func pairs(of options: [Option]) -> [OptionPair] {
         var values: [String: String] = unknownOptions
-        for option in options where option.text(self) != option.text(.standard) {
-            values[option.name] = option.text(self)
+        for option in options {
+            let text: String = option.text(self)
+            if text != option.standardText { values[option.name] = text }
         }
         return values.map(OptionPair.init).sorted { $0.name < $1.name }
     }

@@ -260,10 +260,14 @@ package struct Submission: Hashable, Sendable {
     /// without a rejection.
     package var rejection: Failure?
     /// What the sink of the batch has of this job: an ended record, with a remainder where it is done.
-    package let sunk: RecordCopy?
+    package var sunk: RecordCopy? { if case .copy(let copy) = boxedSunk { copy } else { nil } }
     /// The job comes from a backup: it ended as `sunk`, whose result may be whole, or is pending in `fileEpoch`. It says
     /// nothing about the source as it is now, so a known job changes only if the backup has a later state of it.
     package let isRestored: Bool
+
+    /// Few entries have a copy. Stored inline, it would more than double the memory of the chunks in flight.
+    private indirect enum Boxed: Hashable, Sendable { case copy(RecordCopy) }
+    private let boxedSunk: Boxed?
 
     package init(
         key: JobKey, specification: JobSpecification, fileEpoch: UInt32 = 0, isBeyondEnd: Bool = false,
@@ -275,7 +279,7 @@ package struct Submission: Hashable, Sendable {
         self.specification = specification
         self.fileEpoch = fileEpoch
         self.isBeyondEnd = isBeyondEnd
-        self.sunk = sunk
+        boxedSunk = sunk.map(Boxed.copy)
     }
 }
 
