@@ -15,6 +15,9 @@ package enum LanguageSpecification {
     /// (`script/Fraktur`), joined by `+`, no name twice, none that could leave the model directory, `auto` only as the first.
     package static func names(in specification: String) -> [String]? {
         guard specification.utf8.count <= Limits.languageByteCount else { return nil }
+        // Every record of every message is checked, and nearly all have a name like "eng".
+        let letters: ClosedRange<UInt8> = UInt8(ascii: "a")...UInt8(ascii: "z")
+        if !specification.isEmpty, specification.utf8.allSatisfy({ letters.contains($0) }) { return [specification] }
         let names = specification.split(separator: "+", omittingEmptySubsequences: false).map(String.init)
         guard (1...Limits.languageCount).contains(names.count), Set(names).count == names.count,
             !names.dropFirst().contains(automatic)
