@@ -20,6 +20,9 @@ extension Recogniser {
         static let certainDetection: Float = 8
         /// Lines that are read each way: the few, and all if those leave a doubt.
         static let lineCounts = [3, 6]
+        /// Fewer lines are enough if this share of their characters counts as `LineReading.letters`.
+        static let clearLineCount = 2
+        static let clearShare = 0.7
         /// Upside down, up to this share of the characters counts as `LineReading.letters`.
         static let upsideDownShare = 0.4
         /// A model of another script reaches this share either way up.
@@ -123,6 +126,7 @@ extension Recogniser {
     /// Nil where the sample lines leave a doubt.
     private func legibleRotation(of page: borrowing DecodedPage, _ sample: PageSample) throws(Failure) -> Legible? {
         guard Self.scripts(of: sample.reader).isDisjoint(with: Self.columnScripts) else { return nil }
+        if let clear = try clearRotation(of: page, sample) { return clear }
         for count in OrientationBounds.lineCounts {
             var ways: [Legible] = []
             for turns in sample.body.levelTurns {
@@ -143,6 +147,18 @@ extension Recogniser {
             }
         }
         return nil
+    }
+
+    /// The first direction along the axis, if its first lines read so well that one more would change nothing.
+    private func clearRotation(of page: borrowing DecodedPage, _ sample: PageSample) throws(Failure) -> Legible? {
+        let turns: Int = sample.body.levelTurns[0]
+        let reading = try read(OrientationBounds.clearLineCount, of: page, sample, quarterTurns: turns)
+        let lead: Double = reading.letters - OrientationBounds.upsideDownShare * reading.characters
+        guard lead >= OrientationBounds.certainLead,
+            reading.letters >= OrientationBounds.clearShare * reading.characters,
+            reading.knownLetters >= OrientationBounds.knownShare * reading.characters
+        else { return nil }
+        return Legible(quarterTurns: turns, reading: reading, lead: lead)
     }
 
     /// The detector's answer if it is certain and agrees with the body's axis; else the rotation that reads best, if any does.
