@@ -30,6 +30,14 @@ import Testing
         #expect(Profile(pairs: unusual.pairs) == unusual && unusual.laterPairs.isEmpty)
     }
 
+    @Test(arguments: [
+        ("existing_text", "keep"), ("pdfa", "true"), ("coordinates", "source"), ("variables", "a=1"),
+        ("user_words", "a"), ("user_patterns", "a"), ("quality", "best"), ("outputs", "text,pdf-layer"),
+    ])
+    func `each option that release 0.1 cannot express is a later pair`(name: String, value: String) throws {
+        #expect(try Profile.standard.applying([name: value]).laterPairs == [OptionPair(name, value)])
+    }
+
     @Test func `options and values of a later release are kept, and change the digest`() throws {
         let later = [OptionPair("quality", "superb"), OptionPair("word_list", "a=b c")]
         let profile = try #require(Profile(pairs: later + [OptionPair("psm", "6")]))
