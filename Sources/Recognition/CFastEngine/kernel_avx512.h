@@ -148,6 +148,7 @@ public:
 
     void finish() {
         const int count = std::exchange(count_, 0);
+        static const RoughTanh rough_tanh;
         Arguments arguments;
         Floats output_gates[capacity], outputs[capacity];
         for (int n = 0; n < count; n++) {
@@ -161,10 +162,9 @@ public:
             output_gates[n] = _mm512_shuffle_f32x4(x[1], x[3], 0xEE);
         }
         for (int n = 0; n < count; n++) {
+            outputs[n] = _mm512_fmadd_ps(rough_tanh(output_gates[n] * 2.0f), Floats{} + 63.5f, Floats{} + 63.5f);
             arguments.look_up(curves_.tanh, 3 * n);
             for (int gate = 1; gate < 3; gate++) arguments.look_up(curves_.logistic, 3 * n + gate);
-        }
-        for (int n = 0; n < count; n++) {
             Floats cell = arguments.tanh(3 * n) * arguments.logistic(3 * n + 1) + load(all_[n].cells) * arguments.logistic(3 * n + 2);
             cell = _mm512_range_ps(cell, Floats{} + 100.0f, smaller_magnitude_with_sign);
             _mm512_storeu_ps(all_[n].cells, cell);
@@ -172,9 +172,6 @@ public:
         // Only an integer is left of an output. Rough curves put it within 127 × (1 + 1/2) × 0.000008 of the library's value,
         // so they tell which one, unless that is close to a half.
         constexpr float certain = 0.5f - 0.002f;
-        static const RoughTanh rough_tanh;
-        for (int n = 0; n < count; n++)
-            outputs[n] = _mm512_fmadd_ps(rough_tanh(output_gates[n] * 2.0f), Floats{} + 63.5f, Floats{} + 63.5f);
         for (int n = 0; n < count; n++) outputs[n] *= rough_tanh(load(all_[n].cells) * 4.0f);
         unsigned doubtful = 0;
         for (int n = 0; n < count; n++) {

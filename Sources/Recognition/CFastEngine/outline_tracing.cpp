@@ -55,6 +55,33 @@ thread_local const Step *checked_outline = nullptr;
 
 int check_outline(Step *start) { return start == checked_outline ? accepted : library_check_outline(start); }
 
+int16_t survey(Step *&start, library::Point &least, library::Point &greatest);
+
+const Replaced<decltype(survey)> library_survey(
+    "_ZN9tesseract17loop_bounding_boxERPNS_9CRACKEDGEERNS_6ICOORDES4_", survey, Presence::depends_on_build);
+
+// Finds the box and the length of a ring, and makes the leftmost of its highest corners the start; without branches, which
+// would be mispredicted at most turns.
+int16_t survey(Step *&start, library::Point &least, library::Point &greatest) {
+    Step *step = start, *highest = start;
+    int left = INT16_MAX, bottom = INT16_MAX, right = INT16_MIN, length = 0;
+    int64_t best_rank = INT64_MIN;
+    do {
+        const int64_t rank = int64_t{step->y} * 0x10000 - step->x;
+        highest = rank > best_rank ? step : highest;
+        best_rank = std::max(best_rank, rank);
+        left = std::min<int>(left, step->x);
+        right = std::max<int>(right, step->x);
+        bottom = std::min<int>(bottom, step->y);
+        length++;
+        step = step->next;
+    } while (step != start);
+    start = highest;
+    least = {static_cast<int16_t>(left), static_cast<int16_t>(bottom)};
+    greatest = {static_cast<int16_t>(right), highest->y};
+    return static_cast<int16_t>(length);
+}
+
 constexpr int white = 1, black = 0;
 
 class Tracer {

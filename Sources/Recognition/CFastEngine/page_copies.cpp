@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "detour.h"
+#include "library_types.h"
 
 namespace fast {
 
@@ -18,8 +19,34 @@ Pix *copy(Pix *target, const Pix *);
 
 const Replaced<Pix *(Pix *, const Pix *)> library_copy("pixCopy", copy);
 
+void set_page(void *thresholder, library::Image);
+bool binarise(void *thresholder, library::Image *result);
+
+const Replaced<decltype(set_page)> library_set_page("_ZN9tesseract16ImageThresholder8SetImageENS_5ImageE", set_page);
+const Replaced<decltype(binarise)> library_binarise(
+    "_ZN9tesseract16ImageThresholder14ThresholdToPixEPNS_5ImageE", binarise, Presence::depends_on_build);
+
+// The thresholder only reads the grey and coloured copies that it makes, so they can share the pixels of their originals.
+thread_local bool is_in_thresholder = false;
+
+struct InThresholder {
+    InThresholder() { is_in_thresholder = true; }
+    ~InThresholder() { is_in_thresholder = false; }
+};
+
+void set_page(void *thresholder, library::Image page) {
+    const InThresholder scope;
+    library_set_page(thresholder, page);
+}
+
+bool binarise(void *thresholder, library::Image *result) {
+    const InThresholder scope;
+    return library_binarise(thresholder, result);
+}
+
 Pix *copy(Pix *target, const Pix *image) {
     if (target != nullptr || image == nullptr) return library_copy(target, image);
+    if (is_in_thresholder && pixGetDepth(image) >= 8) return pixClone(const_cast<Pix *>(image));
     target = pixCreateTemplateNoInit(image);
     if (target == nullptr) return nullptr;
     const size_t size = size_t{4} * static_cast<size_t>(pixGetWpl(image)) * static_cast<size_t>(pixGetHeight(image));

@@ -153,7 +153,7 @@ void recognise(tesseract::TessBaseAPI &api, PixOwner pix, const ocr_request &req
     const double scale_x = static_cast<double>(width) / pixGetWidth(pix.get());
     const double scale_y = static_cast<double>(height) / pixGetHeight(pix.get());
     const ocr::Corrections corrections{{request.boxes, scale_x, scale_y}, look != nullptr && look->is_fraktur};
-    // Copies the pixels: ours are not needed any longer.
+    // The library has a copy or a reference of its own.
     api.SetImage(pix.get());
     pix.reset();
     ProcessorMonitor monitor(request.deadline_milliseconds);
@@ -307,7 +307,7 @@ ocr_status ocr_engine_read_line(
     return ocr::status_of([&] {
         tesseract::TessBaseAPI &api = engine->api;
         ocr::prepare(api, 0, tesseract::PSM_SINGLE_LINE);
-        // Copies the pixels, and changes none.
+        // Changes no pixel.
         api.SetImage(reinterpret_cast<Pix *>(const_cast<ocr_image *>(line)));
         ProcessorMonitor(deadline_milliseconds).recognise(api);
         read(api, *reading);

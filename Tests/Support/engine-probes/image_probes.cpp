@@ -156,6 +156,43 @@ int compare_blending(unsigned seed, int rounds) {
     return differences;
 }
 
+int compare_rectangles(unsigned seed, int rounds) {
+    constexpr int depths[] = {1, 1, 4, 8, 32};
+    constexpr int operations[] = {PIX_SRC, PIX_PAINT, PIX_MASK, PIX_SUBTRACT, PIX_XOR};
+    std::mt19937 random(seed);
+    int differences = 0;
+    for (int round = 0; round < rounds; round++) {
+        const int depth = depths[number(random, 0, 4)];
+        const auto noise = [&] {
+            Image image(pixCreate(number(random, 1, 1500), number(random, 1, 40), depth));
+            std::generate_n(pixGetData(image.get()), pixGetWpl(image.get()) * pixGetHeight(image.get()), std::ref(random));
+            return image;
+        };
+        const Image target = noise(), source = noise();
+        for (const int operation : operations) {
+            const auto across = [&] { return number(random, 0, 2) == 0 ? 32 * number(random, 0, 3) : number(random, -70, 200); };
+            const int left = across(), source_left = across(), top = number(random, -5, 9), source_top = number(random, -5, 9);
+            const int width = number(random, 0, 1600), height = number(random, 0, 45);
+            differences += !agree([&] {
+                Pix *result = pixCopy(nullptr, target.get());
+                pixRasterop(result, left, top, width, height, operation, source.get(), source_left, source_top);
+                return result;
+            });
+        }
+    }
+    return differences;
+}
+
+int compare_blurring(unsigned seed, int rounds) {
+    std::mt19937 random(seed);
+    int differences = 0;
+    for (int round = 0; round < rounds; round++) {
+        const Image image = draw(random, 8);
+        differences += !agree([&] { return pixBlockconv(image.get(), 1, 1); });
+    }
+    return differences;
+}
+
 int compare_jpeg(unsigned seed, int rounds) {
     std::mt19937 random(seed);
     int differences = 0;

@@ -30,7 +30,8 @@ int main(int argc, char **argv) {
         {"moved starts", compare_moved_starts}, {"neighbours", compare_neighbours}, {"outlines", compare_outlines},
         {"pitches", compare_pitches}, {"projections", compare_projections}, {"scaling", compare_scaling},
         {"searches", compare_searches}, {"seeds", compare_seeds}, {"sharpening", compare_sharpening},
-        {"stroke widths", compare_stroke_widths}, {"thresholds", compare_thresholds}};
+        {"stroke widths", compare_stroke_widths}, {"thresholds", compare_thresholds}, {"blurring", compare_blurring},
+        {"pool", check_pool}, {"rectangles", compare_rectangles}};
     bool is_equal = true;
     const auto tell = [&](const char *name, int differences) {
         std::printf("%s %d\n", name, differences);

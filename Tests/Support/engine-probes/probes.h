@@ -37,6 +37,10 @@ int compare_grey(unsigned seed, int rounds);
 int compare_local_thresholds(unsigned seed, int rounds);
 /// Opaque and nearly opaque images on white.
 int compare_blending(unsigned seed, int rounds);
+/// Rectangles copied and combined, also across the edges of their images.
+int compare_rectangles(unsigned seed, int rounds);
+/// Means of 3 × 3 pixels.
+int compare_blurring(unsigned seed, int rounds);
 /// Whole and truncated JPEG files.
 int compare_jpeg(unsigned seed, int rounds);
 /// Lines with and without a palette, on their way to the network.
@@ -45,6 +49,9 @@ int compare_line_images(unsigned seed, int rounds);
 /// The likeliest text in columns of probabilities, without a dictionary, for scripts with one or several codes a
 /// character.
 int compare_searches(unsigned seed, int rounds);
+
+/// Objects from the pool, deleted in any order and by any thread: how many overlap, are misaligned or are not reused.
+int check_pool(unsigned seed, int rounds);
 
 /// Starts of functions, moved to another place: how many are not as expected. Always the same ones.
 int compare_moved_starts(unsigned, int);

@@ -24,6 +24,8 @@ std::string prepare();
 std::string start(tesseract::TessBaseAPI &);
 
 /// Uses the engine, or leaves all to the library, from now on. After `start`, between two pages.
+///
+/// With the engine, `SetImage` may share the caller's pixels. The caller may destroy its image, but not change it before `Clear`.
 void use(bool is_fast);
 
 /// The instructions that networks are computed with, such as "AVX2"; null where the processor has none that are used, and
