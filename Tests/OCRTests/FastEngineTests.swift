@@ -83,7 +83,7 @@ import Testing
         let rounds = Samples.isLong ? "3000" : "200"
         let (status, output) = try Self.run("engine-probes", [rounds, "1", "eng", image])
         let lines = String(decoding: output, as: UTF8.self).split(separator: "\n")
-        #expect(lines.count == 25)
+        #expect(lines.count == 26)
         #expect(lines.filter { !$0.hasSuffix(" 0") } == [])
         #expect(status == 0)
     }

@@ -31,7 +31,7 @@ int main(int argc, char **argv) {
         {"pitches", compare_pitches}, {"projections", compare_projections}, {"scaling", compare_scaling},
         {"searches", compare_searches}, {"seeds", compare_seeds}, {"sharpening", compare_sharpening},
         {"stroke widths", compare_stroke_widths}, {"thresholds", compare_thresholds}, {"blurring", compare_blurring},
-        {"pool", check_pool}, {"rectangles", compare_rectangles}};
+        {"pool", check_pool}, {"rectangles", compare_rectangles}, {"rings", compare_rings}};
     bool is_equal = true;
     const auto tell = [&](const char *name, int differences) {
         std::printf("%s %d\n", name, differences);

@@ -34,6 +34,29 @@ int compare_bricks(unsigned seed, int rounds) {
     });
 }
 
+int compare_rings(unsigned seed, int rounds) {
+    struct Step {
+        Point place;
+        Step *previous, *next;
+    };
+    const auto survey = library_function<int16_t(Step *&, Point &, Point &)>(
+        "_ZN9tesseract17loop_bounding_boxERPNS_9CRACKEDGEERNS_6ICOORDES4_");
+    if (survey == nullptr) return -1;
+    return differences(seed, rounds, [=](Source &source) {
+        const auto ring = std::make_shared<std::vector<Step>>(source.number(1, 60));
+        for (size_t i = 0; i < ring->size(); i++) {
+            const Point place = {static_cast<int16_t>(source.number(0, 9)), static_cast<int16_t>(source.number(0, 9))};
+            (*ring)[i] = {place, nullptr, &(*ring)[(i + 1) % ring->size()]};
+        }
+        return [=] {
+            Step *start = ring->data();
+            Point least, greatest;
+            const int length = survey(start, least, greatest);
+            return std::vector<int>{static_cast<int>(start - ring->data()), length, least.x, least.y, greatest.x, greatest.y};
+        };
+    });
+}
+
 int compare_components(unsigned seed, int rounds) {
     return differences(seed, rounds, [](Source &source) {
         const std::shared_ptr<Pix> page = source.page(200);

@@ -21,6 +21,8 @@ int compare_outlines(unsigned seed, int rounds);
 int compare_projections(unsigned seed, int rounds);
 /// Where a row of fixed pitch could be cut.
 int compare_pitches(unsigned seed, int rounds);
+/// The box, length and start of a ring of steps.
+int compare_rings(unsigned seed, int rounds);
 /// Pages filled from seeds within a mask.
 int compare_seeds(unsigned seed, int rounds);
 int compare_stroke_widths(unsigned seed, int rounds);
