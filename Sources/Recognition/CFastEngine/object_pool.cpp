@@ -7,6 +7,7 @@
 #include "object_pool.h"
 
 #include <sys/mman.h>
+#include <sys/resource.h>
 
 #include <atomic>
 #include <cstddef>
@@ -24,6 +25,8 @@ namespace {
 constexpr size_t size_step = __STDCPP_DEFAULT_NEW_ALIGNMENT__, largest_object = 256, slab_size = 16 << 10;
 // Enough for a newspaper page. Only what has been used is resident, and it is not given back.
 constexpr size_t pool_size = 64 << 20;
+// All of it counts towards a limit on address space. Under a lower limit than this, images need it more.
+constexpr rlim_t least_address_space = 1 << 30;
 
 struct FreeObject {
     FreeObject *next;
@@ -165,7 +168,8 @@ bool detect(void *api, void *results) {
 
 PooledAllocation::PooledAllocation() : was_pooling_(is_pooling) {
     static std::atomic<bool> is_claimed{false};
-    if (!is_claimed.exchange(true)) {
+    rlimit limit;
+    if (!is_claimed.exchange(true) && getrlimit(RLIMIT_AS, &limit) == 0 && limit.rlim_cur >= least_address_space) {
         void *const start = mmap(nullptr, pool_size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
         is_owner = start != MAP_FAILED;
         if (is_owner) pool_start = reinterpret_cast<uintptr_t>(start);

@@ -24,14 +24,15 @@ int main(int argc, char **argv) {
     constexpr struct {
         const char *name;
         int (*compare)(unsigned, int);
-    } probes[] = {{"blending", compare_blending}, {"bricks", compare_bricks}, {"components", compare_components},
+    } probes[] = {{"pool", check_pool},
+        {"blending", compare_blending}, {"bricks", compare_bricks}, {"components", compare_components},
         {"counts", compare_counts}, {"edges", compare_edges}, {"enclosures", compare_enclosures}, {"grey", compare_grey},
         {"JPEG", compare_jpeg}, {"line images", compare_line_images}, {"local thresholds", compare_local_thresholds},
         {"moved starts", compare_moved_starts}, {"neighbours", compare_neighbours}, {"outlines", compare_outlines},
         {"pitches", compare_pitches}, {"projections", compare_projections}, {"scaling", compare_scaling},
         {"searches", compare_searches}, {"seeds", compare_seeds}, {"sharpening", compare_sharpening},
         {"stroke widths", compare_stroke_widths}, {"thresholds", compare_thresholds}, {"blurring", compare_blurring},
-        {"pool", check_pool}, {"rectangles", compare_rectangles}, {"rings", compare_rings}};
+        {"rectangles", compare_rectangles}, {"rings", compare_rings}};
     bool is_equal = true;
     const auto tell = [&](const char *name, int differences) {
         std::printf("%s %d\n", name, differences);

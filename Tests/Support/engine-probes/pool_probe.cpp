@@ -1,3 +1,7 @@
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -38,12 +42,24 @@ size_t room() {
     return count;
 }
 
+// Whether a process with little address space leaves all of it to images. To be asked before this one has a pool.
+bool has_no_pool_in_little_memory() {
+    const pid_t child = fork();
+    if (child == 0) {
+        const rlimit little = {900 << 20, 900 << 20};
+        _exit(setrlimit(RLIMIT_AS, &little) != 0 || room() != 0);
+    }
+    int status = -1;
+    return child > 0 && waitpid(child, &status, 0) == child && status == 0;
+}
+
 }  // namespace
 
 int check_pool(unsigned seed, int rounds) {
     std::mt19937 random(seed);
+    int faults = !has_no_pool_in_little_memory();
     const size_t room_before = room();
-    int faults = room_before == 0;
+    faults += room_before == 0;
     std::vector<Object> objects;
     for (int round = 0; round < rounds; round++) {
         {

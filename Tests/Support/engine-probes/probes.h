@@ -53,6 +53,7 @@ int compare_line_images(unsigned seed, int rounds);
 int compare_searches(unsigned seed, int rounds);
 
 /// Objects from the pool, deleted in any order and by any thread: how many overlap, are misaligned or are not reused.
+/// It must run before anything is recognised.
 int check_pool(unsigned seed, int rounds);
 
 /// Starts of functions, moved to another place: how many are not as expected. Always the same ones.
