@@ -133,8 +133,7 @@ void infer(const ocr_line_model &model, const uint8_t *grey, int width, LineFram
     }
     frames.count = static_cast<int>(shape[1]);
     frames.classes = static_cast<int>(shape[2]);
-    const float *probabilities = values_of(output);
-    frames.probabilities.assign(probabilities, probabilities + shape[1] * shape[2]);
+    frames.probabilities = {output, values_of(output)};
 }
 
 std::unique_ptr<ocr_line_model> create(const uint8_t *bytes, size_t byte_count, const char *characters) {
@@ -233,7 +232,8 @@ bool ocr_line_model_read(ocr_line_model *model, const uint8_t *grey, int width, 
     }
     std::string reading;
     ptrdiff_t previous = 0;
-    for (auto frame = frames.probabilities.begin(); frame != frames.probabilities.end(); frame += frames.classes) {
+    for (int index = 0; index < frames.count; index++) {
+        const float *frame = frames.frame(index);
         const ptrdiff_t likeliest = std::max_element(frame, frame + frames.classes) - frame;
         if (likeliest != previous) reading += model->characters[likeliest];
         previous = likeliest;

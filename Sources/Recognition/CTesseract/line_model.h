@@ -13,8 +13,10 @@
 struct LineFrames {
     int count = 0;
     int classes = 0;
-    // count × classes, frame by frame.
-    std::vector<float> probabilities;
+    // count × classes, frame by frame. They stay in the runtime's tensor, which has several megabytes for a long line.
+    std::shared_ptr<const float> probabilities;
+
+    const float *frame(int index) const { return probabilities.get() + static_cast<size_t>(index) * classes; }
 };
 
 struct ocr_line_model {

@@ -40,13 +40,14 @@ std::vector<float> LineNetwork::frames(Pix *grey, const Band &band, double pitch
     const double natural = ocr_line_model::height / band.height;
     const double scale = std::clamp(character_columns / pitch, 0.45 * natural, 1.2 * natural);
     const int width = frame_columns * std::clamp(static_cast<int>(std::lround(band.length * scale / frame_columns)), least_frames, frame_limit);
+    LineFrames output;
     if (!model.run(band.pixels(grey, width, ocr_line_model::height).data(), width, output)) {
         throw std::runtime_error("the line model failed: " + model.error);
     }
     std::vector<float> result;
     result.reserve(output.count * classes.size());
-    for (size_t frame = 0; frame < static_cast<size_t>(output.count); frame++) {
-        const float *all = &output.probabilities[frame * output.classes];
+    for (int frame = 0; frame < output.count; frame++) {
+        const float *all = output.frame(frame);
         float sum = 1e-20f;
         for (const int index : classes) sum += all[index];
         for (const int index : classes) result.push_back(all[index] / sum);

@@ -19,7 +19,6 @@ class LineNetwork {
 
   private:
     ocr_line_model &model;
-    LineFrames output;
     std::vector<int> classes;
     std::u32string characters;
 };
