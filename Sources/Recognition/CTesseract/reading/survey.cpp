@@ -27,6 +27,24 @@ void whiten(Pix *pix, const Rectangle &box) {
     pixRasterop(pix, box.left, box.top, box.width(), box.height(), pixGetDepth(pix) == 1 ? PIX_CLR : PIX_SET, nullptr, 0, 0);
 }
 
+// Whitens what is set in `mask`. For 8 bits, pixSetMasked would first expand the mask to the size of the image.
+void whiten(Pix *pix, Pix *mask) {
+    if (pixGetDepth(pix) == 1) {
+        pixSetMasked(pix, mask, 0);
+        return;
+    }
+    const int width = std::min(pixGetWidth(pix), pixGetWidth(mask)), height = std::min(pixGetHeight(pix), pixGetHeight(mask));
+    for (int y = 0; y < height; y++) {
+        const l_uint32 *bits = row_of(mask, y);
+        for (int first = 0; first < width; first += 32) {
+            for (l_uint32 left = bits[first / 32]; left != 0; left &= left - 1) {
+                const int x = first + 31 - __builtin_ctz(left);
+                if (x < width) SET_DATA_BYTE(row_of(pix, y), x, 255);
+            }
+        }
+    }
+}
+
 Rectangle grown(const Rectangle &box, int margin) { return {box.left - margin, box.top - margin, box.right + margin, box.bottom + margin}; }
 
 // Whitens a level area in narrow columns, each of which is nearly upright on the page.
@@ -231,7 +249,7 @@ int ocr_survey::read_tables(StripReader &reader) {
 
 void ocr_survey::read(const std::vector<Table> &found, StripReader &reader) {
     PixOwner bare = owned(pixCopy(nullptr, grey()));
-    if (ink.rule_pixels != nullptr) pixSetMasked(bare.get(), ink.rule_pixels.get(), 255);
+    if (ink.rule_pixels != nullptr) whiten(bare.get(), ink.rule_pixels.get());
     for (const Table &table : found) {
         for (const Piece &filler : table.fillers) whiten(bare.get(), grown(filler.box, 1));
     }
@@ -248,7 +266,7 @@ void ocr_survey::read(const std::vector<Table> &found, StripReader &reader) {
         table_areas.push_back(area);
     }
     if (rest == nullptr) return;
-    if (ink.rule_pixels != nullptr) pixSetMasked(rest.get(), ink.rule_pixels.get(), pixGetDepth(rest.get()) == 1 ? 0 : 255);
+    if (ink.rule_pixels != nullptr) whiten(rest.get(), ink.rule_pixels.get());
     cleaned = std::move(bare);
     // Tesseract finds the skew of a page by its many lines, and tears a few long ones apart.
     if (std::fabs(ink.along.y) < least_skew) return;
