@@ -40,6 +40,8 @@ TARGET = 1.15
 WORDS = ["the", "quick", "brown", "fox", "jumps", "over", "a", "lazy", "dog", "while", "seven", "wizards", "mix",
          "strong", "potions", "near", "quiet", "rivers"]
 FIRST_HEIGHT = 600
+# The PDFs have visible text, which would otherwise be extracted instead of recognised.
+RECOGNISE = ("--existing-text", "ignore")
 
 
 def pdf(pages: int, lines: int = 12) -> bytes:
@@ -157,13 +159,13 @@ def measure(settings: Settings, kind: str, content: bytes) -> tuple[float, float
             warm = cluster.folder / f"warm{number}.pdf"
             # Not the same file: the second node would take over the text of the first.
             warm.write_bytes(pdf(8, 3 + number))
-            cluster.command(number, "submit", str(warm), "--batch", f"warm{number}")
+            cluster.command(number, "submit", str(warm), "--batch", f"warm{number}", *RECOGNISE)
         for number in range(NODES):
             cluster.command(number, "wait", "--batch", f"warm{number}")
         path = cluster.folder / f"pages.{kind.lower()}"
         path.write_bytes(content)
         begin = time.monotonic()
-        cluster.command(0, "submit", str(path), "--batch", "pages")
+        cluster.command(0, "submit", str(path), "--batch", "pages", *RECOGNISE)
         cluster.command(0, "wait", "--batch", "pages")
         wall = time.monotonic() - begin
         out = cluster.command(0, "export", "--batch", "pages", "--format", "jsonl").out
