@@ -3,23 +3,28 @@
 import Synchronization
 
 /// Values in order, from one task to one other.
+///
+/// `send` and `next` are inlinable so that other modules specialise them: an export passes every row through them.
+@usableFromInline
 package final class Conduit<Element: Sendable>: Sendable {
-    private struct State {
-        var values: [Element] = []
-        var end: Result<Void, any Error>?
+    @usableFromInline
+    struct State {
+        @usableFromInline var values: [Element] = []
+        @usableFromInline var end: Result<Void, any Error>?
         /// The taker has gone.
-        var isClosed = false
-        var maker: CheckedContinuation<Void, Never>?
-        var taker: CheckedContinuation<Void, Never>?
+        @usableFromInline var isClosed = false
+        @usableFromInline var maker: CheckedContinuation<Void, Never>?
+        @usableFromInline var taker: CheckedContinuation<Void, Never>?
     }
 
-    private let limit: Int
-    private let state = Mutex(State())
+    @usableFromInline let limit: Int
+    @usableFromInline let state = Mutex(State())
 
     /// - Parameter limit: values that wait at most, 1 or more.
     package init(limit: Int) { self.limit = limit }
 
     /// Waits for room. Throws `CancellationError` when nobody takes any more.
+    @inlinable
     package func send(_ value: Element) async throws {
         await withCheckedContinuation { continuation in
             let (mayGoOn, taker) = state.withLock { state -> (Bool, CheckedContinuation<Void, Never>?) in
@@ -68,6 +73,7 @@ package final class Conduit<Element: Sendable>: Sendable {
     }
 
     /// The next value; nil at the end.
+    @inlinable
     package func next() async throws -> Element? {
         while true {
             let (value, end, maker) = state.withLock { state in
