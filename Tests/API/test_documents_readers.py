@@ -72,7 +72,13 @@ class ReaderTest(unittest.TestCase):
             def do_POST(self) -> None:
                 test.requests.append(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
                 choice = {"message": {"content": test.answer}, "finish_reason": "stop"}
-                body = json.dumps({"choices": [choice]}).encode()
+                self.reply({"choices": [choice]})
+
+            def do_GET(self) -> None:
+                self.reply({"data": [{"id": "m"}]})
+
+            def reply(self, value: dict[str, Any]) -> None:
+                body = json.dumps(value).encode()
                 self.send_response(200)
                 self.send_header("Content-Length", str(len(body)))
                 self.end_headers()
@@ -101,7 +107,7 @@ class ReaderTest(unittest.TestCase):
         deepseek = {"max_tokens": 7000, "temperature": 0, "skip_special_tokens": False, "vllm_xargs": guard}
         presets: dict[str, tuple[str, int, dict[str, Any]]] = {
             "": ("Transcribe", 2048, {"max_tokens": 8192, "temperature": 0}),
-            "olmOCR": ("Attached is one page", 1288, {"max_tokens": 8000, "temperature": 0.1}),
+            "olmOCR": ("Fill in this template", 1288, {"max_tokens": 8000, "temperature": 0.1}),
             "paddleocr-vl": ("OCR:", 1400, {"max_tokens": 4096, "temperature": 0}),
             "dots.ocr": ("<|img|>", 3360, {"max_completion_tokens": 16384, "temperature": 0.1, "top_p": 1}),
             "deepseek-ocr": ("Free OCR.", 1920, deepseek),
@@ -136,6 +142,31 @@ class ReaderTest(unittest.TestCase):
         fields = {"max_tokens": 500, "temperature": 0.7, "extra": {"stop": ['"', "a/b"], "on": True}}
         self.assertEqual(request, {"model": "m", "messages": request["messages"], **fields})
         self.assertEqual((parts(request)["text"], max(jpeg_size(image_of(request)))), ("Read.", 256))
+
+    def test_a_prompt_of_several_lines_is_sent_as_written(self) -> None:
+        prompt = "<|img|>List the page's \"blocks\":\n\n[one]\n    - ['a', 'b'] # \\n\nkey = {value}\n" * 20
+        self.read(f"{self.endpoint}prompt = '''\n{prompt}'''\npreset = 'dots.ocr'", DOUBTFUL)
+        self.assertEqual(parts(self.requests.pop())["text"], prompt)
+
+    def test_doctor_recommends_the_publishers_prompt_until_one_is_set(self) -> None:
+        readers = {
+            "olm": 'preset = "olmocr"',
+            "dots": 'preset = "dots.ocr"',
+            "own": 'preset = "olmocr"\nprompt = "Read."',
+            "general": 'preset = "openai"',
+        }
+        tables = (self.endpoint.replace("readers.r", f"readers.{name}") + keys for name, keys in readers.items())
+        (self.folder / "cluster.conf").write_text("\n".join(tables))
+        ran = command("doctor", "--json", "--data-dir", "data", cwd=self.folder)
+        findings = {finding["check"]: finding for finding in json.loads(ran.stdout)["findings"]}
+        self.assertEqual({findings[f"reader {name}"]["verdict"] for name in readers}, {"ok"})
+        self.assertEqual([check for check in findings if check.startswith("prompt")], ["prompt dots", "prompt olm"])
+        for name, repository in (("olm", "allenai/olmocr"), ("dots", "rednote-hilab/dots.ocr")):
+            advice = findings[f"prompt {name}"]
+            self.assertEqual(advice["verdict"], "warn")
+            self.assertIn("publisher's prompt", advice["message"])
+            self.assertIn(f"[readers.{name}], set prompt =", advice["cure"])
+            self.assertIn(repository, advice["cure"])
 
     def test_a_job_sends_the_image_of_the_test_and_keeps_a_table(self) -> None:
         cells = ("<tr>" + "".join(f"<td>{cell}</td>" for cell in row) + "</tr>" for row in ROWS)

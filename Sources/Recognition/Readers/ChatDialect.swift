@@ -1,6 +1,7 @@
 // How a model is asked for a page, and the presets for well-known models (docs/guides/fallback-engines.md#presets).
 //
-// OCR models are trained on fixed prompts, so those are quoted exactly (see NOTICE).
+// The prompts are our own, and ask for what `AnswerText` parses. Only task keywords, control tokens and field names are the
+// models'. A model that was trained on one long prompt does best with that one, so its preset says where to find it.
 
 /// The prompt, image size, request fields and answer format of one model or service.
 package struct ChatDialect: Hashable, Sendable {
@@ -13,6 +14,8 @@ package struct ChatDialect: Hashable, Sendable {
 
     /// "{language}" is replaced by the job's language.
     package var prompt = ChatDialect.standardPrompt
+    /// Where the model's publisher keeps a prompt that should replace `prompt`; nil if there is none, or the user chose one.
+    package var publisherPromptSource: String?
     /// Whether the prompt precedes the image in the message.
     package var isPromptFirst = false
     /// Longer side of the image in pixels. Smaller pages are not enlarged.
@@ -38,16 +41,21 @@ package struct ChatDialect: Hashable, Sendable {
     /// For a general vision model on vLLM, Ollama or llama.cpp.
     package static let standard = ChatDialect()
 
-    /// As `build_page_query` in allenai/olmocr, olmocr/pipeline.py.
-    package static let olmOCR = ChatDialect(
+    /// The request settings are those of `build_page_query` in allenai/olmocr, olmocr/pipeline.py.
+    package static let olmOCR: ChatDialect = ChatDialect(
         prompt: """
-            Attached is one page of a document that you must process. Just return the plain text representation of this \
-            document as if you were reading it naturally. Convert equations to LateX and tables to HTML.
-            If there are any figures or charts, label them with the following markdown syntax ![Alt text describing the \
-            contents of the figure](page_startx_starty_width_height.png)
-            Return your output as markdown, with a front matter section on top specifying values for the \
-            primary_language, is_rotation_valid, rotation_correction, is_table, and is_diagram parameters.
+            Fill in this template for the scan, replacing each part in parentheses:
+            ---
+            primary_language: (two-letter code, or null for a blank page)
+            is_rotation_valid: (True if the scan is upright, otherwise False)
+            rotation_correction: (clockwise degrees that make it upright: 0, 90, 180 or 270)
+            is_table: (True or False)
+            is_diagram: (True or False)
+            ---
+            (every printed or handwritten word, spelled as it stands, in Markdown with <table> markup and LaTeX where needed)
             """,
+        publisherPromptSource:
+            "build_no_anchoring_v4_yaml_prompt in olmocr/prompts/prompts.py of github.com/allenai/olmocr",
         isPromptFirst: true, imageSidePixels: 1_288, answerTokenCount: 8_000, fields: ["temperature": "0.1"],
         answerFormat: .markdown)
 
@@ -55,31 +63,19 @@ package struct ChatDialect: Hashable, Sendable {
     /// at about this size.
     package static let paddleOCRVL = ChatDialect(prompt: "OCR:", imageSidePixels: 1_400, answerTokenCount: 4_096)
 
-    /// As `DotsOCRParser` in rednote-hilab/dots.ocr. Its plain text prompt is not used, because it drops page headers and
-    /// footers. The model takes 3,360 × 3,360 pixels.
-    package static let dotsOCR = ChatDialect(
+    /// The request settings are those of `DotsOCRParser` in rednote-hilab/dots.ocr. It is asked for a layout, because its
+    /// plain text omits page headers and footers. The model takes 3,360 × 3,360 pixels, and its control tokens place the image.
+    package static let dotsOCR: ChatDialect = ChatDialect(
         prompt: """
-            <|img|><|imgpad|><|endofimg|>Please output the layout information from the PDF image, including each layout \
-            element's bbox, its category, and the corresponding text content within the bbox.
-
-            1. Bbox format: [x1, y1, x2, y2]
-
-            2. Layout Categories: The possible categories are ['Caption', 'Footnote', 'Formula', 'List-item', \
-            'Page-footer', 'Page-header', 'Picture', 'Section-header', 'Table', 'Text', 'Title'].
-
-            3. Text Extraction & Formatting Rules:
-                - Picture: For the 'Picture' category, the text field should be omitted.
-                - Formula: Format its text as LaTeX.
-                - Table: Format its text as HTML.
-                - All Others (Text, Title, etc.): Format their text as Markdown.
-
-            4. Constraints:
-                - The output text must be the original text from the image, with no translation.
-                - All layout elements must be sorted according to human reading order.
-
-            5. Final Output: The entire output must be a single JSON object.
-
+            <|img|><|imgpad|><|endofimg|>Transcribe this scan block by block, column by column, as a JSON array like this one:
+            [{"bbox": [90, 40, 610, 75], "category": "Title", "text": "# Markdown, with $LaTeX$ for mathematics"},
+             {"bbox": [90, 95, 610, 380], "category": "Table", "text": "<table><tr><td>A cell</td></tr></table>"},
+             {"bbox": [90, 400, 610, 720], "category": "Picture"}]
+            The numbers are a block's left, top, right and bottom edges in pixels. An ordinary paragraph is "Text".
+            Keep the spelling, and include running heads, page numbers and notes. For a blank page, answer [].
             """,
+        publisherPromptSource:
+            "<|img|><|imgpad|><|endofimg|> followed by prompt_layout_all_en in dots_ocr/utils/prompts.py of github.com/rednote-hilab/dots.ocr",
         imageSidePixels: 3_360, answerTokenCount: 16_384, answerTokenField: "max_completion_tokens",
         fields: ["temperature": "0.1", "top_p": "1.0"], answerFormat: .layout)
 

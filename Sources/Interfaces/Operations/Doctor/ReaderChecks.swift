@@ -20,7 +20,18 @@ enum ReaderChecks {
                             "pages wait for it or go to other nodes; test it: node readers test \(definition.name) PAGE.png"
                     ))
             }
+            if let advice = promptAdvice(for: definition) { findings.append(advice) }
         }
         return findings
+    }
+
+    /// A warning if a model that was trained on its publisher's prompt still gets the preset's.
+    private static func promptAdvice(for definition: ReaderDefinition) -> Finding? {
+        guard case .endpoint(let endpoint) = definition.access, let source = endpoint.dialect.publisherPromptSource
+        else { return nil }
+        return Finding(
+            "prompt \(definition.name)", .warn,
+            "\(endpoint.model) does best with its publisher's prompt, which the preset does not include",
+            cure: "under [readers.\(definition.name)], set prompt = '''TEXT''', where TEXT is \(source)")
     }
 }

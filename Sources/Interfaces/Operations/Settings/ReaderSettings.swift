@@ -81,7 +81,10 @@ package enum ReaderSettings {
             case .openAI: .openAI
             case .gemini: .gemini
             }
-        if !reader.prompt.isEmpty { dialect.prompt = reader.prompt }
+        if !reader.prompt.isEmpty {
+            dialect.prompt = reader.prompt
+            dialect.publisherPromptSource = nil
+        }
         if reader.answerTokenCount > 0 { dialect.answerTokenCount = reader.answerTokenCount }
         if reader.imageSidePixels > 0 { dialect.imageSidePixels = reader.imageSidePixels }
         switch reader.answerFormat {
