@@ -114,7 +114,7 @@ def load_rows(settings: Settings, images: list[Image], scratch: Path, tessdata: 
 def add_rows(settings: Settings, report: Report) -> None:
     try:
         tessdata = tessdata_folder()
-        _, everything = load_images(settings, installed_languages(tessdata))
+        _, everything = load_images(settings, installed_languages(tessdata), "api")
         chosen = [
             image
             for image in within_budget(everything, settings.corpus_cpu_seconds)

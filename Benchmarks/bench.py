@@ -4,7 +4,7 @@
 
 Parts: images, smallest, speed, exact, engine, cluster, submit, pages, s3, reuse, outputs, quality, tables, pdf, export,
 search, web, api, fleet.
-FOLDER holds the images (default ../shared/corpus, else Samples). Settings come from the environment, see
+FOLDER holds the images (default: those of fetch_pages.py, else Samples). Settings come from the environment, see
 Benchmarks/README.md.
 Exit codes: 0 all measured · 1 something could not be measured, or with BENCH_STRICT=1 a target is missed.
 """
@@ -49,6 +49,7 @@ from harness import (
     say,
 )
 from images import (
+    PAGE_NOTES,
     Image,
     copies,
     installed_languages,
@@ -171,7 +172,7 @@ def ratio_rows(label: str, measured: dict[str, list[Measured]], why: dict[str, s
 def add_image_rows(settings: Settings, report: Report, parts: list[str]) -> None:
     try:
         tessdata = tessdata_folder()
-        folder, everything = load_images(settings, installed_languages(tessdata))
+        folder, everything = load_images(settings, installed_languages(tessdata), ", ".join(parts))
     except (Unavailable, Failed) as error:
         say(str(error))
         for part in parts:
@@ -216,7 +217,7 @@ PARTS = ["images", "smallest", "speed", "exact", "engine", "cluster", "submit", 
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="Benchmarks/run.sh", description=__doc__.splitlines()[0])
-    parser.add_argument("folder", nargs="?", help="folder of images (default: ../shared/corpus, else Samples)")
+    parser.add_argument("folder", nargs="?", help="folder of images (default: those of fetch_pages.py, else Samples)")
     parser.add_argument("--only", default=os.environ.get("BENCH_ONLY", ""),
                         help="parts, with commas: " + ", ".join(PARTS))
     arguments = parser.parse_args()
@@ -267,6 +268,7 @@ def main() -> int:
         api_requests.add_rows(settings, report)
     if "fleet" in parts:
         fleet_jobs.add_rows(settings, report)
+    report.notes += PAGE_NOTES
     report.publish(facts, "bench.md")
     verdicts = [row.verdict for row in report.rows]
     missed = any("missed" in verdict for verdict in verdicts) and os.environ.get("BENCH_STRICT", "") not in ("", "0")

@@ -28,7 +28,7 @@ def add_rows(settings: Settings, report: Report) -> None:
     try:
         program = product_binary(settings, "compare-engine")
         tessdata = tessdata_folder()
-        folder, everything = load_images(settings, installed_languages(tessdata))
+        folder, everything = load_images(settings, installed_languages(tessdata), "exact")
         images = within_budget(everything, settings.corpus_cpu_seconds)
         warm_page_cache(images, tessdata)
         say(f"{folder}, {len(images)} images both ways")

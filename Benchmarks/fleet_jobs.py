@@ -13,7 +13,6 @@ from pathlib import Path
 
 from fleet_nodes import Fleet, ImageServer, until
 from harness import (
-    ROOT,
     Failed,
     Report,
     Row,
@@ -30,7 +29,8 @@ from harness import (
     system_tool,
 )
 
-RELEASE = "a85e940"
+#: The version that BENCH_FLEET_RELEASE is expected to name: the targets are relative to it.
+RELEASE = "0.1.0"
 IDLE_TARGET, JOB_TARGET, REMOVAL_TARGET = 1 / 5, 1 / 3, 3
 PSS_TARGET_BYTES = 40_000_000
 #: After a cluster has formed, its nodes still finish gossip and close connections for a while.
@@ -45,11 +45,13 @@ def size(settings: Settings, name: str, usual: int, quick: int) -> int:
     return int(environment_number(f"BENCH_FLEET_{name}", quick if settings.quick else usual))
 
 
-def released_binary(folder: Path) -> str:
-    """The binary of the earlier release, unpacked into the folder if it is compressed."""
-    path = Path(os.environ.get("BENCH_FLEET_RELEASE") or ROOT.parent / "shared" / "releases" / RELEASE / "node.zst")
+def released_binary(folder: Path) -> str | None:
+    """The binary of the earlier release, unpacked into the folder if it is compressed; None if none is named."""
+    if not (named := os.environ.get("BENCH_FLEET_RELEASE")):
+        return None
+    path = Path(named)
     if not path.is_file():
-        raise Unavailable(f"{path} does not exist: set BENCH_FLEET_RELEASE to a binary of commit {RELEASE}")
+        raise Unavailable(f"{path} does not exist: set BENCH_FLEET_RELEASE to a binary of version {RELEASE}")
     if path.suffix != ".zst":
         return str(path.absolute())
     binary = folder / "node"
@@ -101,28 +103,30 @@ def job_cost(settings: Settings, count: int, jobs: int, binary: str) -> float:
 
 
 def compared(settings: Settings, what: str, unit: str, target: float, measure: Callable[[str], float]) -> Row:
-    """Measures this build and the earlier release in turn."""
+    """Measures this build, and then the earlier release if one is named."""
     ours = measure(product_binary(settings, "node"))
     say(f"{what}: {ours:.2f} {unit}")
     try:
         with Scratch() as folder:
-            theirs = measure(released_binary(folder))
+            if not (release := released_binary(folder)):
+                return Row(what, f"{ours:.2f} {unit}", "–", is_comparison=False)
+            theirs = measure(release)
     except (Unavailable, Failed) as error:
         return Row(what, f"{ours:.2f} {unit}", "–", None, "≤", target, f"{RELEASE}: {error}")
-    return Row(what, f"{ours:.2f} {unit}", f"{theirs:.2f} {unit}", ours / theirs, "≤", target)
+    return Row(f"{what}, against {RELEASE}", f"{ours:.2f} {unit}", f"{theirs:.2f} {unit}", ours / theirs, "≤", target)
 
 
 def idle_row(settings: Settings) -> Row:
     """Idle CPU per node."""
     count = size(settings, "IDLE_NODES", 100, 10)
-    return compared(settings, f"idle CPU per node, {count} nodes, against {RELEASE}", "ms/s", IDLE_TARGET,
+    return compared(settings, f"idle CPU per node, {count} nodes", "ms/s", IDLE_TARGET,
                     partial(idle_cost, settings, count))
 
 
 def job_row(settings: Settings) -> Row:
     """Cluster CPU per job."""
     count, jobs = size(settings, "JOB_NODES", 25, 5), size(settings, "JOBS", 10_000, 1_000)
-    return compared(settings, f"cluster CPU per job, {count} nodes, against {RELEASE}", "ms", JOB_TARGET,
+    return compared(settings, f"cluster CPU per job, {count} nodes", "ms", JOB_TARGET,
                     partial(job_cost, settings, count, jobs))
 
 

@@ -386,11 +386,13 @@ class Row:
     bound: str = ""
     target: float | None = None
     note: str = ""
+    # False for a figure that stands alone, and so lacks a ratio although it was measured.
+    is_comparison: bool = True
 
     @property
     def verdict(self) -> str:
         if self.ratio is None:
-            return "not measured"
+            return "not measured" if self.is_comparison else "–"
         if self.target is None:
             return "–"
         met = self.ratio >= self.target if self.bound == "≥" else self.ratio <= self.target

@@ -12,6 +12,10 @@ from pathlib import Path
 from harness import ROOT, Settings, Unavailable, run, say, system_tool
 
 SUFFIXES = {".png", ".jpg", ".jpeg", ".tif", ".tiff", ".gif", ".bmp", ".webp", ".jp2", ".pbm", ".pgm", ".ppm", ".pnm"}
+# Where fetch_pages.py puts the sets of public scans.
+FETCHED = ROOT / ".build" / "pages"
+# Which pages each part of this run has loaded; the report ends with these lines.
+PAGE_NOTES: list[str] = []
 
 
 @dataclass(frozen=True)
@@ -77,14 +81,15 @@ def installed_languages(tessdata: str) -> set[str]:
     return {path.name.removesuffix(".traineddata") for path in Path(tessdata).glob("*.traineddata")}
 
 
-def load_images(settings: Settings, languages: set[str]) -> tuple[str, list[Image]]:
-    """The folder's name and its images, in order of their names. Languages come from its manifest.csv (columns
+def load_images(settings: Settings, languages: set[str], part: str, public_set: str = "corpus",
+                generated: str = "Samples") -> tuple[str, list[Image]]:
+    """The folder's name and its images, in order of their names. The folder is the one that the user named, else the
+    public set if it was fetched, else the repository's generated pages. Languages come from its manifest.csv (columns
     `path` and `language`), else from the name's beginning (`deu_page.png`), else English."""
-    candidates = [settings.corpus] if settings.corpus else [ROOT / ".." / "shared" / "corpus", ROOT / "Samples"]
-    folder = next((path.resolve() for path in candidates if path.is_dir()), None)
-    if folder is None:
-        raise Unavailable(f"no images: {', '.join(str(path) for path in candidates)} is not there; name a folder "
-                          "with BENCH_CORPUS=DIR")
+    is_fetched = (FETCHED / public_set / "manifest.csv").is_file()
+    folder = (settings.corpus or (FETCHED / public_set if is_fetched else ROOT / generated)).resolve()
+    if not folder.is_dir():
+        raise Unavailable(f"no images: {folder} is not a folder")
     known: dict[Path, dict[str, str]] = {}
     manifest = folder / "manifest.csv"
     if manifest.is_file():
@@ -113,6 +118,12 @@ def load_images(settings: Settings, languages: set[str]) -> tuple[str, list[Imag
         say(f"left out, model not installed or name with a tab or newline: {', '.join(left_out[:10])}")
     if not images:
         raise Unavailable(f"no image in {folder} whose language is installed")
+    counts = f"images: {len(images)}" + (f", left out: {len(left_out)}" if left_out else "")
+    note = f"{part}: pages from {folder} ({counts})"
+    if not settings.corpus and not is_fetched:
+        note += f", not those of the published results; run Benchmarks/fetch_pages.py {public_set}"
+    say(note)
+    PAGE_NOTES.append(note)
     return folder.name, images
 
 

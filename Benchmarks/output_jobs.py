@@ -37,7 +37,7 @@ def round_of(settings: Settings, tessdata: str, images: list[Image], scratch: Pa
 def add_rows(settings: Settings, report: Report) -> None:
     try:
         tessdata = tessdata_folder()
-        folder, everything = load_images(settings, installed_languages(tessdata))
+        folder, everything = load_images(settings, installed_languages(tessdata), "outputs")
         images = within_budget(everything, settings.corpus_cpu_seconds)
         warm_page_cache(images, tessdata)
         say(f"{folder}, {len(images)} images, {len(VARIANTS)} variants")

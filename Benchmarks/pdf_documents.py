@@ -112,7 +112,7 @@ def book_row(settings: Settings, page: Image, scratch: Path, tessdata: str) -> R
 def add_rows(settings: Settings, report: Report) -> None:
     try:
         tessdata = tessdata_folder()
-        _, everything = load_images(settings, installed_languages(tessdata))
+        _, everything = load_images(settings, installed_languages(tessdata), "pdf")
         scans = [image for image in everything if image.pages == 1 and image.path.suffix.lower() in (".jpg", ".tif")]
         photographs = [image for image in scans if image.path.suffix.lower() == ".jpg"]
         if not photographs:

@@ -41,7 +41,7 @@ def add_rows(settings: Settings, report: Report) -> None:
     what = "new images: reuse on against off"
     try:
         tessdata = tessdata_folder()
-        _, everything = load_images(settings, installed_languages(tessdata))
+        _, everything = load_images(settings, installed_languages(tessdata), "reuse")
         chosen = [image for image in within_budget(everything, settings.corpus_cpu_seconds)
                   if image.language == "eng" and image.path.suffix.lower() in SUFFIXES]
         if not chosen:

@@ -84,7 +84,7 @@ def add_rows(settings: Settings, report: Report) -> None:
     what = "busy share of slots"
     try:
         tessdata = tessdata_folder()
-        _, everything = load_images(settings, installed_languages(tessdata))
+        _, everything = load_images(settings, installed_languages(tessdata), "s3")
         chosen = [image for image in within_budget(everything, settings.corpus_cpu_seconds) if image.language == "eng"]
         if not chosen:
             raise Unavailable("no image in English")

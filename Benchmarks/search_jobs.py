@@ -1,8 +1,8 @@
 """`node search` over four nodes with a million synthetic texts, beside SQLite's own full text over an export of a
 tenth.
 
-Words are those of the corpus by their frequency there, and made-up ones behind them: a few words are in nearly every
-text and most are in a handful, as in natural ones.
+Words are those of BENCH_CORPUS, or else of the manual, by their frequency there, and made-up ones behind them: a few
+words are in nearly every text and most are in a handful, as in natural ones.
 """
 
 from __future__ import annotations
@@ -31,9 +31,8 @@ SHARE_OF_SMALL_BATCH = 10
 
 def vocabulary(settings: Settings) -> list[str]:
     """The most frequent word first."""
-    folders = [settings.corpus] if settings.corpus else [ROOT / ".." / "shared" / "corpus", ROOT]
-    texts = [path for folder in folders
-             for path in sorted(folder.rglob("*.txt")) + sorted(folder.glob("docs/*/*.md"))]
+    texts = sorted(settings.corpus.rglob("*.txt") if settings.corpus else ROOT.glob("docs/*/*.md"))
+    say(f"search: words from {settings.corpus or 'the manual'}")
     counts = Counter(word for path in texts
                      for word in re.findall(r"[^\W\d_]+", path.read_text(errors="ignore").lower()))
     words = [word for word, _ in counts.most_common(WORDS)]

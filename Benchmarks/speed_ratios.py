@@ -10,7 +10,6 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from harness import (
-    ROOT,
     Failed,
     Report,
     Row,
@@ -31,8 +30,6 @@ COMMAND, PLAIN, ROTATED, AUTOMATIC = "tesseract", "plain", "--rotate-pages", "--
 # (numerator, denominator, bound, target)
 RATIOS = [(COMMAND, PLAIN, "≥", 7.0), (ROTATED, PLAIN, "≤", 1.15), (AUTOMATIC, PLAIN, "≤", 1.5)]
 IMAGES_AT_ONCE = 3
-# The pages for which the targets were set.
-CORPUS = ROOT / ".." / "shared" / "corpus-more"
 
 
 @dataclass
@@ -77,11 +74,9 @@ def round_of(settings: Settings, tessdata: str, images: list[Image], scratch: Pa
 
 
 def add_rows(settings: Settings, report: Report) -> None:
-    if settings.corpus is None and CORPUS.is_dir():
-        settings = replace(settings, corpus=CORPUS)
     try:
         tessdata = tessdata_folder()
-        folder, everything = load_images(settings, installed_languages(tessdata))
+        folder, everything = load_images(settings, installed_languages(tessdata), "speed", "corpus-more")
         images = within_budget(everything, settings.corpus_cpu_seconds)
         warm_page_cache(images, tessdata)
         say(f"{folder}, {len(images)} images in four ways")

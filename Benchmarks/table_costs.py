@@ -1,5 +1,5 @@
-"""What finding and reading tables costs at `--quality better`: on pages without one, against the last release, and on
-registers, against a plain reading of as many words on ordinary pages."""
+"""What finding and reading tables costs at `--quality better`: on pages without one, against BENCH_FLEET_RELEASE if it
+is set, and on registers, against a plain reading of as many words on ordinary pages."""
 
 from __future__ import annotations
 
@@ -9,16 +9,15 @@ from contextlib import ExitStack
 from dataclasses import replace
 from pathlib import Path
 
-from fleet_jobs import released_binary
-from harness import ROOT, Failed, Report, Row, Scratch, Settings, Unavailable, say
+from fleet_jobs import RELEASE, released_binary
+from harness import Failed, Report, Row, Scratch, Settings, Unavailable, say
 from images import Image, installed_languages, load_images, tessdata_folder, warm_page_cache, within_budget
 from node_process import Node
 from recognisers import OurNode
 from speed_ratios import IMAGES_AT_ONCE, exported_texts
 
 BETTER = ("--quality", "better")
-REGISTERS = (ROOT / ".." / "shared" / "corpus-registers", ROOT / "Tests" / "Fixtures" / "tables")
-WITHOUT_TABLES = ("CPU of better on pages without a table, against the last release", "≤", 1.05)
+WITHOUT_TABLES = (f"CPU of better on pages without a table, against {RELEASE}", "≤", 1.05)
 PER_WORD = ("CPU per word of better on registers, against plain on ordinary pages", "≤", 3.0)
 
 
@@ -40,33 +39,33 @@ def measure(settings: Settings) -> tuple[dict[str, float], Counter[str]]:
     """CPU seconds and words of each way to read; the ways take turns on a few images at a time."""
     tessdata = tessdata_folder()
     languages, tool = installed_languages(tessdata), OurNode(settings, tessdata)
-    pages = within_budget(load_images(settings, languages)[1], settings.corpus_cpu_seconds)
-    folder = Path(os.environ.get("BENCH_REGISTERS") or next(path for path in REGISTERS if path.is_dir()))
-    registers = load_images(replace(settings, corpus=folder), languages)[1]
+    pages = within_budget(load_images(settings, languages, "tables", "corpus-archive")[1], settings.corpus_cpu_seconds)
+    named = os.environ.get("BENCH_REGISTERS")
+    folder, registers = load_images(replace(settings, corpus=Path(named) if named else None), languages,
+                                    "tables (registers)", "corpus-registers", "Tests/Fixtures/tables")
     warm_page_cache(pages + registers, tessdata)
     seconds: dict[str, float] = defaultdict(float)
     words: Counter[str] = Counter()
     with ExitStack() as stack:
         scratch = stack.enter_context(Scratch())
-        ours, release = Node(settings, 1, tessdata), Node(settings, 1, tessdata)
-        release.binary = released_binary(scratch)
-        for node in ours, release:
-            stack.enter_context(node)
+        ours = stack.enter_context(Node(settings, 1, tessdata))
         registers = tabular(tool, ours, registers, scratch, "registers")
         with_tables = tabular(tool, ours, pages, scratch, "pages")
         pages = [page for page in pages if page not in with_tables]
         if not pages or not registers:
             raise Unavailable(f"pages with and without tables are needed; {folder} has {len(registers)} with one")
-        # Our node has loaded its models by now.
-        read(tool, release, pages, scratch, "pages", *BETTER)
+        ways: list[tuple[str, Node, list[Image], tuple[str, ...]]] = [
+            ("plain", ours, pages, ()), ("registers", ours, registers, BETTER)]
+        if binary := released_binary(scratch):
+            release = Node(settings, 1, tessdata)
+            release.binary = binary
+            stack.enter_context(release)
+            # Our node has loaded its models by now.
+            read(tool, release, pages, scratch, "pages", *BETTER)
+            ways += [("better", ours, pages, BETTER), ("release", release, pages, BETTER)]
         turns = -(-len(pages) // IMAGES_AT_ONCE)
         for turn in range(turns):
-            for name, node, images, options in (
-                ("plain", ours, pages, ()),
-                ("better", ours, pages, BETTER),
-                ("release", release, pages, BETTER),
-                ("registers", ours, registers, BETTER),
-            ):
+            for name, node, images, options in ways:
                 if images[turn::turns]:
                     spent, found = read(tool, node, images[turn::turns], scratch, f"{name}-{turn}", *options)
                     seconds[name] += spent
@@ -76,7 +75,7 @@ def measure(settings: Settings) -> tuple[dict[str, float], Counter[str]]:
 
 
 def add_rows(settings: Settings, report: Report) -> None:
-    """Adds the two ratios, or why they could not be measured."""
+    """Adds the ratios, or why they could not be measured."""
     try:
         seconds, words = measure(settings)
     except (Unavailable, Failed, OSError, KeyError, ValueError) as error:
@@ -89,4 +88,5 @@ def add_rows(settings: Settings, report: Report) -> None:
         (WITHOUT_TABLES, (seconds["better"], seconds["release"]), "s"),
         (PER_WORD, per_word, "ms"),
     ):
-        report.rows.append(Row(what, f"{ours:.2f} {unit}", f"{other:.2f} {unit}", ours / other, bound, target))
+        if other:
+            report.rows.append(Row(what, f"{ours:.2f} {unit}", f"{other:.2f} {unit}", ours / other, bound, target))

@@ -113,7 +113,7 @@ def add_rows(settings: Settings, report: Report) -> None:
     what = "text quality, better against plain"
     try:
         tessdata = tessdata_folder()
-        folder, everything = load_images(settings, installed_languages(tessdata))
+        folder, everything = load_images(settings, installed_languages(tessdata), "quality", "corpus-archive")
         images = within_budget([image for image in everything if image.truth and image.pages == 1],
                                settings.corpus_cpu_seconds)
         if not images:
