@@ -1,5 +1,8 @@
 // ISO 639 codes and names of languages. Those with a Tesseract model have their names in English, German, French, Spanish,
 // Italian, Portuguese, Dutch and the language itself; the others only in English.
+//
+// The names are those of the Unicode Common Locale Data Repository (CLDR, see NOTICE), in lower case and with a few aliases.
+// The table stands in for `Locale.localizedString(forLanguageCode:)`, so that the program does not link ICU.
 
 import ClusterModel
 import SystemSupport
