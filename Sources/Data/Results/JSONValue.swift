@@ -59,12 +59,17 @@ package enum JSONValue: Sendable {
         output.append(UInt8(ascii: "\""))
         text.withUTF8 { bytes in
             // Most texts have long runs in which nothing needs another form.
-            var start = 0
-            for (index, byte) in bytes.enumerated()
-            where byte < 0x20 || byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "\\") || byte == 0x7F {
-                output.append(contentsOf: UnsafeBufferPointer(rebasing: bytes[start..<index]))
-                writeEscaped(byte, to: &output)
-                start = index + 1
+            // An iterator would be many times slower in the unoptimised build.
+            let count = bytes.count
+            var (start, index) = (0, 0)
+            while index < count {
+                let byte = bytes[index]
+                if byte < 0x20 || byte == 0x22 /* " */ || byte == 0x5C /* \ */ || byte == 0x7F {
+                    output.append(contentsOf: UnsafeBufferPointer(rebasing: bytes[start..<index]))
+                    writeEscaped(byte, to: &output)
+                    start = index + 1
+                }
+                index += 1
             }
             output.append(contentsOf: UnsafeBufferPointer(rebasing: bytes[start...]))
         }

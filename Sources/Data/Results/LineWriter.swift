@@ -1,6 +1,7 @@
 // Exports that are one stream of lines: JSON Lines, CSV, OpenSearch's `_bulk`, documents for training.
 
 import ClusterModel
+import Glibc
 
 /// How rows become text. The rows of a source come one after the other, in page order.
 package protocol LineFormat {
@@ -189,7 +190,8 @@ struct DolmaFormat: LineFormat {
         open?.unread += result.unreadPageCount
         var text: [UInt8] = []
         JSONValue.text(result.text).write(to: &text)
-        return bytes + text.dropFirst().dropLast()
+        bytes.append(contentsOf: text[1..<text.count - 1])
+        return bytes
     }
 
     mutating func endSource() -> [UInt8] {
@@ -240,10 +242,12 @@ package enum CSVText {
     }
 
     private static func field(_ text: String) -> [UInt8] {
-        let special: Set<UInt8> = [UInt8(ascii: ","), UInt8(ascii: "\""), 0x0A, 0x0D]
-        guard text.utf8.contains(where: special.contains) else { return Array(text.utf8) }
+        let bytes = Array(text.utf8)
+        func has(_ byte: UInt8) -> Bool { memchr(bytes, Int32(byte), bytes.count) != nil }
+        guard ",\"\n\r".utf8.contains(where: has) else { return bytes }
         var quoted: [UInt8] = [UInt8(ascii: "\"")]
-        for byte in text.utf8 {
+        guard has(UInt8(ascii: "\"")) else { return quoted + bytes + quoted }
+        for byte in bytes {
             if byte == UInt8(ascii: "\"") { quoted.append(byte) }
             quoted.append(byte)
         }

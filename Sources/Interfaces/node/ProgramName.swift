@@ -41,7 +41,7 @@ extension RootCommand {
     /// Runs what the command line asks for; help and errors have the program's present name.
     static func runNamed() async {
         do {
-            var command = try parseAsRoot()
+            var command = try await asyncParseAsRoot()
             if var command = command as? any AsyncParsableCommand {
                 try await command.run()
             } else {

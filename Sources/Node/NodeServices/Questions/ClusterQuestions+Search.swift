@@ -35,7 +35,8 @@ extension ClusterQuestions {
             try await response.write(progress)
         }
         // Each list has its best first; ranks of different nodes cannot be compared.
-        let ranked = (0..<(lists.map(\.count).max() ?? 0)).flatMap { position in
+        let longest = lists.map(\.count).max() ?? 0
+        let ranked = (0..<longest).flatMap { position in
             lists.compactMap { position < $0.count ? $0[position] : nil }
         }
         var pages: [Ocr_V1_SearchHit] = []
