@@ -1,64 +1,110 @@
 #!/usr/bin/env bash
-# Recognises the sample scans, or a folder of yours, with `node run` and shows the text: called by `make demo`.
+# `make demo`: three nodes on loopback share the sample scans, and one drains.
 #
 #   SCANS=DIR       a folder instead of the samples; LANGUAGE=eng (or deu+eng) is the language of its pages
-#   NODE_BIN=FILE   the binary (default .build/release/node)
-# The text stays in demo-data/text/; what the node keeps is in a temporary directory. On a terminal the node and its web
-# page stay until Enter is pressed.
+#   NODE_BIN=FILE   the binary (default .build/quick/debug/node)
+#   DEMO_DIR=DIR    where the folder `text` is replaced (default demo-data)
+#
+# Exits with status 1 if a file could not be read. On a terminal, the dashboard stays until Enter is pressed.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
-node=${NODE_BIN:-$root/.build/release/node}
-output=$root/demo-data
+binary=$(realpath -m "${NODE_BIN:-$root/.build/quick/debug/node}")
+text=$(realpath -m "${DEMO_DIR:-$root/demo-data}/text")
+dashboard=127.0.0.1:7480
+start_limit_seconds=120
+shown_file_count=20
 
-if [ ! -x "$node" ]; then
-    echo "demo: $node is not there: run make demo, which builds it" >&2
+fail() {
+    echo "demo: $*" >&2
     exit 1
-fi
+}
 
+[ -x "$binary" ] || fail "$binary does not exist: run make demo, which builds it"
 if [ -n "${SCANS:-}" ]; then
-    sources=("$(cd "$SCANS" && pwd)" --language "${LANGUAGE:-eng}")
+    [ -e "$SCANS" ] || fail "SCANS=$SCANS does not exist: name a folder of scans"
+    [[ $(realpath "$SCANS")/ != "$text"/* ]] || fail "the demo replaces $text: move the scans out of it"
+    # Desktops set LANGUAGE to a list of locales, such as en_GB:en.
+    if [[ ${MAKEFLAGS:-} != *LANGUAGE=* && ${LANGUAGE:-} =~ ^([a-z]{2}|C)([_:.]|$) ]]; then LANGUAGE=eng; fi
+    sources=("$(realpath "$SCANS")" --language "${LANGUAGE:-eng}")
 else
     cd "$root/Samples"
     sources=(--manifest manifest.csv)
 fi
-rm -rf "$output"
-mkdir -p "$output"
-# A node of its own: whatever runs on this machine, and its configuration, is left alone. A short path, since a Unix socket's
-# name has 107 bytes.
+
+# The machine's own node and its settings are left alone. The path is short, because that of a Unix socket has 107 bytes.
+unset "${!NODE_@}"
 data=$(mktemp -d /tmp/ocr-demo.XXXXXX)
-trap '"$node" drain --restart --deadline 10s --data-dir "$data/node" > /dev/null 2>&1 || true; rm -rf "$data"' EXIT
-: > "$data/cluster.conf"
-has_page=false
-if "$node" start --detach --http --listen 127.0.0.1:0 --config "$data/cluster.conf" --data-dir "$data/node"; then
-    has_page=true
-    echo "Open that address: progress, and every page beside its text."
-else
-    # Another node may serve its page at the usual port; `node run` starts one without a page.
-    echo "demo: it goes on without the web page" >&2
+stop_nodes() {
+    local nodes
+    mapfile -t nodes < <(jobs -pr)
+    # A signal would make each node drain to the others.
+    node 1 drain --cluster --deadline 1s || [ $? = 2 ] || kill -KILL "${nodes[@]}" || true
+    wait
+    rm -rf "$data"
+}
+trap 'stop_nodes >/dev/null 2>&1' EXIT
+printf '[cluster]\nreplicas = 2\n[cloud]\nprovider = "none"\n' >"$data/cluster.conf"
+
+# node NUMBER ARGUMENT…: runs a command on one of the nodes.
+node() { "$binary" "${@:2}" --data-dir "$data/$1" --config "$data/cluster.conf"; }
+
+# show NUMBER ARGUMENT…: prints the command, too.
+show() {
+    printf '\nscan-%s$ node %s\n' "$1" "${*:2}"
+    node "$@"
+}
+
+# start NUMBER FLAG…: starts a node, and waits until it answers. Returns 1 if it exits.
+start() {
+    local deadline=$((SECONDS + start_limit_seconds))
+    # In its own session, Ctrl-C does not reach it; it still dies with this script.
+    setsid setpriv --pdeathsig KILL "$binary" start --name "scan-$1" --listen 127.0.0.1:0 --key "$data/cluster.key" \
+        --workers $((($(nproc) + 2) / 3)) --data-dir "$data/$1" --config "$data/cluster.conf" "${@:2}" >"$data/$1.log" 2>&1 &
+    until [ -S "$data/$1/node.sock" ] && node "$1" status >/dev/null 2>&1; do
+        kill -0 $! 2>/dev/null || return 1
+        ((SECONDS < deadline)) || fail "scan-$1 did not start: $(cat "$data/$1.log")"
+        sleep 0.05
+    done
+}
+
+echo "Starting three nodes on this machine."
+"$binary" keygen "$data/cluster.key" >/dev/null
+if ! start 1 --http "$dashboard"; then
+    start 1 || fail "scan-1 did not start: $(cat "$data/1.log")"
+    echo "There is no dashboard, because $dashboard is not available."
+    dashboard=
 fi
-# The tables tell the web page where each word is.
-command=("$node" run "${sources[@]}" --format "text,tsv" --to "$output/text" --data-dir "$data/node")
-printf '== %s\n' "${command[*]}"
+[ -z "$dashboard" ] || echo "Dashboard: http://$dashboard"
+seed=$(node 1 status --json | sed -E 's/.*"address":"([^"]*)".*/\1/')
+for number in 2 3; do
+    start "$number" || fail "scan-$number did not start: $(cat "$data/$number.log")"
+    show "$number" join "$seed"
+done
+
+rm -rf "$text"
+mkdir -p "$text"
 status=0
-"${command[@]}" || status=$?
-# 1: some files could not be read; they are named above, and the text of the others is there.
+# TSV gives the dashboard the position of each word.
+show 1 run "${sources[@]}" --format text,tsv --to "$text" || status=$?
+# With status 1, `run` has named the files that it could not read, and written the others.
 [ "$status" -le 1 ] || exit "$status"
+show 2 status
+node 1 status --json | sed -nE 's/.*"engine_mode":"([^"]*)".*/engine \1/p'
+show 3 drain
 
-printf '\n== Text (the first lines of each file)\n'
-count=0
-while IFS= read -r -d '' file; do
-    count=$((count + 1))
-    if [ "$count" -gt 20 ]; then
-        echo "… and more"
-        break
-    fi
-    printf '\n--- %s\n' "${file#"$output/text/"}"
+mapfile -d '' -t files < <(find "$text" -type f -name '*.txt' -print0 | sort -z)
+for file in "${files[@]:0:shown_file_count}"; do
+    printf '\n--- %s\n' "${file#"$text/"}"
     LC_ALL=C awk '/[^[:space:]]/ && shown++ < 6; END { if (!shown) print "(blank page)" }' "$file"
-done < <(find "$output/text" -type f -name '*.txt' -print0 | sort -z)
+done
+((${#files[@]} <= shown_file_count)) || printf '\n… and %d more files\n' $((${#files[@]} - shown_file_count))
 
-printf '\n== Done: the text is in demo-data/text/\n'
+printf '\nThe whole text is in %s/.\n' "${text#"$root/"}"
+[ "$status" = 0 ] || echo "Some input could not be read: see the output of 'node run' above."
+echo "For large jobs, use the optimised binary from 'make build', 'make install' or 'make package'."
 
-if "$has_page" && [ -t 0 ] && [ -t 1 ]; then
-    printf 'Every page beside its text: http://127.0.0.1:7480/review?below=100\nPress Enter to end the demo. '
+if [ -n "$dashboard" ] && [ -t 0 ] && [ -t 1 ]; then
+    printf 'Every page beside its text: http://%s/review?below=100\nPress Enter to stop the nodes. ' "$dashboard"
     read -r || true
 fi
+exit "$status"
