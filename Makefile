@@ -9,81 +9,79 @@ SWIFT ?= $(or $(shell command -v swift 2>/dev/null),$(wildcard /opt/swift/usr/bi
 ifneq ($(SWIFT),)
 export PATH := $(PATH):$(patsubst %/,%,$(dir $(SWIFT)))
 endif
+export SWIFT
 
-# SwiftPM passes the traits of a package in the order of a set: in another order each time, it would build them again each time.
-# Swift 6.4 defaults to another build system, which builds no single test bundle and cannot link Foundation statically.
-# Line tables are all that a backtrace needs, and take much less time to compile and link than full debug information.
-BUILD = SWIFT_DETERMINISTIC_HASHING=1 $(SWIFT) build --build-system native -Xswiftc -gline-tables-only -Xcc -gline-tables-only
-# Optimising for size compiles faster; Package.swift keeps the targets that do much work per job at full optimisation. The
-# compiler's checks of its own output run in the debug build. SwiftPM puts a -g for C++ behind the flags of -Xcc.
-LEAN = -Xswiftc -Osize -Xswiftc -Xfrontend -Xswiftc -disable-llvm-verify -Xswiftc -Xfrontend -Xswiftc -sil-verify-none \
-    -Xcxx -gline-tables-only $$(scripts/standard-headers.sh '$(SWIFT)')
-# Products by name: without one Swift builds the tools of all packages as well, Google's protoc among them, twice the work.
-# The commit for --version enters at link time, so a new commit recompiles nothing.
-RELEASE = $(BUILD) -c release $(LEAN) -Xlinker "$$(scripts/commit-object.sh)" $(RELEASE_FLAGS)
-# Tests and checks share one debug build: the same command, so that nothing is built twice. Every program that a test
-# starts comes with it.
-DEBUG = $(BUILD) --product ocr-clusterPackageTests
+STAGE = scripts/stage.sh
+# The demo, the tests and the checks share the quick build. scripts/build.sh has the flags.
+QUICK = scripts/build.sh quick
+RELEASE = $(STAGE) 'Optimised build' scripts/build.sh release $(RELEASE_FLAGS)
+# Every program that a test starts comes with the test bundle.
+BUILD_TESTS = $(STAGE) 'Build of the tests' $(QUICK) --product ocr-clusterPackageTests
+PACKAGE_GROUPS = $(addprefix packages-,build check test test-system bench bench-membership package test-package samples)
 
-.PHONY: help demo samples test test-long fuzz check reference bench bench-membership build package test-package test-upgrade install clean toolchain \
-    packages-build packages-check packages-test packages-bench packages-bench-membership packages-package \
-    packages-test-package packages-samples
+.PHONY: help demo samples test test-system test-long fuzz check reference bench bench-membership build package test-package \
+    test-upgrade install clean toolchain $(PACKAGE_GROUPS)
+# Package managers and builds take locks, and use all cores themselves.
+.NOTPARALLEL:
 .DEFAULT_GOAL := help
 
 help: ## show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /  make \1\t/' | expand -t 26
 
-demo: toolchain packages-build ## recognise the sample scans (or SCANS=DIR LANGUAGE=eng) and show the text
-	@[ -x .build/release/node ] || echo "Building the release binary: some 20 minutes on two cores the first time."
-	$(RELEASE) --product node
-	@scripts/demo.sh
+demo: toolchain packages-build ## three local nodes recognise the sample scans (or SCANS=DIR LANGUAGE=eng)
+	@[ -x .build/quick/debug/node ] || echo "The first build takes up to 10 minutes on two cores; make test reuses it."
+	@$(STAGE) Build $(QUICK) --product node
+	@$(STAGE) Demo scripts/demo.sh
 
-test: toolchain packages-test ## build everything and run the tests, or the Swift tests that match FILTER=REGEX
-	$(DEBUG)
-	@scripts/run-tests.sh $(if $(FILTER),'$(FILTER)')
+test: toolchain packages-test ## unit, simulation, OCR, command and API tests, or those that match FILTER=REGEX
+	@$(BUILD_TESTS)
+	@$(STAGE) Tests scripts/run-tests.sh quick "$$FILTER"
 
-test-long: toolchain packages-test ## the tests with the whole corpus and more crashes and random operations
-	$(DEBUG)
-	@OCR_LONG=1 scripts/run-tests.sh $(if $(FILTER),'$(FILTER)')
+test-system: toolchain packages-test-system ## browser, namespaces, deployment, fleet, arm64, models and more seeds; needs root
+	@$(BUILD_TESTS)
+	@$(STAGE) 'System tests' scripts/run-tests.sh system "$$FILTER"
+
+test-long: toolchain packages-test-system ## both, with the whole corpus and more crashes and random operations
+	@$(BUILD_TESTS)
+	@$(STAGE) 'Long tests' scripts/run-tests.sh long "$$FILTER"
 
 fuzz: toolchain packages-build ## decoders of bytes from the network under libFuzzer for FUZZ_SECONDS=600
 	@scripts/fuzz.sh
 
 check: toolchain packages-build packages-check ## format, linters, warnings (errors in our own targets), links of the documents
-	$(SWIFT) format lint -s -r Sources Tools Tests Benchmarks Fuzz Package.swift
-	@scripts/check-languages.sh
-	$(DEBUG) --explicit-target-dependency-import-check error
-	$(BUILD) --product bench-engine
-	$(BUILD) --product ledger-bench
-	@scripts/check-docs.sh
-	@scripts/generate-reference.py --check
+	@$(STAGE) 'Swift lint' $(SWIFT) format lint -p -s -r Sources Tools Tests Benchmarks Fuzz Package.swift
+	@$(STAGE) 'Other linters' scripts/check-languages.sh
+	@$(STAGE) 'Links' scripts/check-docs.sh
+	@$(BUILD_TESTS) --explicit-target-dependency-import-check error
+	@for product in bench-engine ledger-bench; do $(STAGE) "Build of $$product" $(QUICK) --product $$product || exit 1; done
+	@$(STAGE) 'Generated references' scripts/generate-reference.py --check
 
 reference: toolchain packages-build packages-check ## regenerate the command and configuration references in docs/reference
-	$(BUILD) --product node
+	@$(QUICK) --product node
 	@scripts/generate-reference.py
 
 bench: toolchain packages-bench ## measure against other ways to do the same work
 	@[ -x .build/release/node ] || echo "Building for release: some 25 minutes on two cores the first time."
-	for product in node bare-loop compare-engine bench-engine bench-cluster; do $(RELEASE) --product $$product || exit 1; done
+	@for product in node bare-loop compare-engine bench-engine bench-cluster; do $(RELEASE) --product $$product || exit 1; done
 	@Benchmarks/run.sh
 
 bench-membership: toolchain packages-bench-membership ## measure crash detection, load and cost beside ten agents of serf
 	@[ -x .build/release/node ] || echo "Building for release: some 25 minutes on two cores the first time."
-	$(RELEASE) --product node
+	@$(RELEASE) --product node
 	@Benchmarks/run.sh --membership
 
 samples: packages-samples ## regenerate the sample scans and the test images
 	/usr/bin/python3 -B scripts/samples/generate.py
 
 build: toolchain packages-build ## the release binary, .build/release/node
-	$(RELEASE) --product node
+	@$(RELEASE) --product node
 
 # Packed relocations save 3 MB. They need glibc 2.36.
 PACKED = $(if $(shell getconf GNU_LIBC_VERSION | awk -F'[ .]' '$$2 > 2 || $$3 >= 36'),-Xlinker -z -Xlinker pack-relative-relocs)
 
 # With the runtime inside, Swift exports every symbol of the program: 9 MB of tables that nobody reads.
 package: toolchain packages-package ## packages for machines without Swift, in dist/
-	$(RELEASE) --static-swift-stdlib -Xlinker --no-export-dynamic $(PACKED) --product node
+	@$(RELEASE) --static-swift-stdlib -Xlinker --no-export-dynamic $(PACKED) --product node
 	@packaging/build-package.sh
 
 test-package: packages-test-package ## use the package of dist/ in a fresh Debian; needs root
@@ -92,8 +90,8 @@ test-package: packages-test-package ## use the package of dist/ in a fresh Debia
 
 test-upgrade: toolchain packages-build ## a rolling upgrade under load from the binary OLD=PATH to this tree
 	@[ -n "$(OLD)" ] || { echo "Name the binary to upgrade from: make test-upgrade OLD=/usr/bin/ocr-node" >&2; exit 64; }
-	$(DEBUG)
-	@scripts/test-upgrade.py '$(OLD)' .build/debug/node
+	@$(QUICK) --product node
+	@scripts/test-upgrade.py '$(OLD)' .build/quick/debug/node
 
 install: build ## install to PREFIX=/usr/local (DESTDIR is honoured)
 	packaging/install-files.sh .build/release/node '$(DESTDIR)$(PREFIX)'
@@ -110,6 +108,5 @@ toolchain:
 	    echo "Swift 6.2 or newer is needed and was neither found in PATH nor in /opt/swift/usr/bin." >&2; \
 	    echo "Get it from https://www.swift.org/install/linux/ and put its usr/bin into PATH." >&2; exit 1; }
 
-packages-build packages-check packages-test packages-bench packages-bench-membership packages-package packages-test-package \
-    packages-samples: packages-%:
-	@scripts/install-packages.sh $*
+$(PACKAGE_GROUPS): packages-%:
+	@$(STAGE) 'Packages for $*' scripts/install-packages.sh $*

@@ -9,13 +9,13 @@ let strict: [SwiftSetting] = [
     .treatAllWarnings(as: .error, .when(configuration: .debug)),
 ]
 
-/// Optimised in debug builds, too: what tests give much to do, and tests that do much themselves. They would take some ten
-/// times as long.
-let optimised = strict + [.unsafeFlags(["-O"], .when(configuration: .debug))]
+/// Optimised in debug builds, too: what the simulator runs, and loops over every byte of text. Their tests would take ten times
+/// as long. An optimised target takes five times as long to compile, so no other is.
+let optimised: [SwiftSetting] = [.unsafeFlags(["-Osize"], .when(configuration: .debug))]
 
-/// Targets whose own code bounds throughput. A release build optimises everything else for size (see the Makefile); only a
+/// Targets whose own code bounds throughput. A release build optimises everything else for size (see scripts/build.sh); only a
 /// frontend flag overrides that.
-let hot = optimised + [.unsafeFlags(["-Xfrontend", "-O"], .when(configuration: .release))]
+let hot = strict + [.unsafeFlags(["-Xfrontend", "-O"], .when(configuration: .release))]
 
 /// Leptonica 1.83 renamed its library from `lept`. Earlier versions install it under both names.
 let leptonica: LinkerSetting = .linkedLibrary("leptonica")
@@ -75,9 +75,16 @@ func program(_ path: String, uses: String) -> Target {
     )
 }
 
-func tests(_ path: String, uses: String, settings: [SwiftSetting] = strict, exclude: [String] = []) -> Target {
+/// scripts/build.sh turns indexing off, but SwiftPM needs an index of the tests to search for XCTest cases.
+let testIndex: [SwiftSetting] =
+    Context.environment["OCR_TEST_INDEX"].map {
+        [.unsafeFlags(["-index-store-path", $0, "-index-ignore-system-modules", "-index-ignore-clang-modules"])]
+    } ?? []
+
+func tests(_ path: String, uses: String, exclude: [String] = []) -> Target {
     .testTarget(
-        name: name(of: path), dependencies: dependencies(uses), path: path, exclude: exclude, swiftSettings: settings)
+        name: name(of: path), dependencies: dependencies(uses + " TestHarness"), path: path, exclude: exclude,
+        swiftSettings: strict + testIndex)
 }
 
 let package = Package(
@@ -104,10 +111,10 @@ let package = Package(
     ],
     targets: [
         // Core: the standard library only.
-        library("Sources/Core/ClusterModel", settings: hot),
-        library("Sources/Core/Membership", uses: "ClusterModel", settings: optimised),
-        library("Sources/Core/Coordination", uses: "ClusterModel", settings: hot),
-        library("Sources/Core/NodeCore", uses: "ClusterModel Coordination Membership", settings: hot),
+        library("Sources/Core/ClusterModel", settings: hot + optimised),
+        library("Sources/Core/Membership", uses: "ClusterModel", settings: strict + optimised),
+        library("Sources/Core/Coordination", uses: "ClusterModel", settings: hot + optimised),
+        library("Sources/Core/NodeCore", uses: "ClusterModel Coordination Membership", settings: hot + optimised),
 
         // Platform
         .target(name: "CShims", path: "Sources/Platform/CShims"),
@@ -123,15 +130,14 @@ let package = Package(
         .systemLibrary(name: "CSQLite", path: "Sources/Storage/CSQLite"),
         library(
             "Sources/Storage/SQLite", uses: "CSQLite ClusterModel SystemPackage SystemSupport", settings: hot),
-        library("Sources/Storage/SearchWords", uses: "CSQLite SystemSupport", settings: hot),
+        library("Sources/Storage/SearchWords", uses: "CSQLite SystemSupport", settings: hot + optimised),
         library(
             "Sources/Storage/Ledger",
             uses: "CSQLite ClusterModel Crypto SQLite SearchWords SystemPackage SystemSupport", settings: hot),
 
         // Network
         library(
-            "Sources/Network/Wire", uses: "CCompression ClusterModel Crypto GRPCCore GRPCProtobuf SwiftProtobuf",
-            settings: optimised),
+            "Sources/Network/Wire", uses: "CCompression ClusterModel Crypto GRPCCore GRPCProtobuf SwiftProtobuf"),
         library(
             "Sources/Network/Transport",
             uses:
@@ -171,11 +177,9 @@ let package = Package(
         .target(name: "CArchive", path: "Sources/Recognition/CArchive", linkerSettings: [.linkedLibrary("archive")]),
         .target(name: "CWorkerSandbox", path: "Sources/Recognition/CWorkerSandbox"),
         library(
-            "Sources/Recognition/OCR", uses: "CArchive CPoppler CTesseract ClusterModel Crypto",
-            settings: optimised),
+            "Sources/Recognition/OCR", uses: "CArchive CPoppler CTesseract ClusterModel Crypto"),
         library(
-            "Sources/Recognition/WorkerPool", uses: "CWorkerSandbox ClusterModel SystemPackage SystemSupport",
-            settings: optimised),
+            "Sources/Recognition/WorkerPool", uses: "CWorkerSandbox ClusterModel SystemPackage SystemSupport"),
         library("Sources/Recognition/WorkerMain", uses: "ClusterModel OCR Readers Wire WorkerPool"),
         // Resources are inside the binary, which is all that a machine needs.
         library(
@@ -194,15 +198,14 @@ let package = Package(
             "Sources/Data/Submission", uses: "CCompression CShims ClusterModel SystemPackage SystemSupport",
             settings: hot),
         library(
-            "Sources/Data/ImageSources", uses: "CShims ClusterModel Crypto SystemPackage SystemSupport",
-            settings: optimised),
+            "Sources/Data/ImageSources", uses: "CShims ClusterModel Crypto SystemPackage SystemSupport"),
         library(
             "Sources/Data/Results",
             uses:
                 """
                 CCompression CShims ClusterModel Crypto SQLite SearchWords SystemPackage SystemSupport Wire
                 """, settings: hot),
-        library("Sources/Data/Reports", uses: "ClusterModel Results Wire", settings: optimised),
+        library("Sources/Data/Reports", uses: "ClusterModel Results Wire"),
 
         // Node
         library("Sources/Node/ClusterConfiguration", uses: "CToml ClusterModel SystemPackage SystemSupport"),
@@ -280,7 +283,10 @@ let package = Package(
                 """),
 
         // Simulation and measurements
-        library("Tools/Simulator", uses: "ClusterModel Coordination Ledger Membership NodeCore", settings: hot),
+        library("Tools/MemoryLedger", uses: "ClusterModel", settings: hot + optimised),
+        library(
+            "Tools/Simulator", uses: "ClusterModel Coordination Membership MemoryLedger NodeCore",
+            settings: hot + optimised),
         program("Tools/simulate", uses: "ArgumentParser ClusterModel Coordination Membership Simulator"),
         program(
             "Benchmarks/bench-engine",
@@ -300,6 +306,8 @@ let package = Package(
             name: "bare-loop", path: "Benchmarks/bare-loop", linkerSettings: [.linkedLibrary("tesseract"), leptonica]),
 
         // What tests use and start
+        .target(name: "CTestProcess", path: "Tests/Support/CTestProcess"),
+        library("Tests/Support/TestHarness", uses: "CTestProcess"),
         .target(name: "CHostileProbe", path: "Tests/Support/CHostileProbe"),
         .executableTarget(
             name: "engine-faults", dependencies: ["CFastEngine"], path: "Tests/Support/engine-faults",
@@ -323,13 +331,13 @@ let package = Package(
         tests("Tests/ClusterConfigurationTests", uses: "ClusterConfiguration ClusterModel"),
         tests("Tests/ClusterModelTests", uses: "ClusterModel"),
         tests("Tests/ClusterTests", uses: "ClusterModel NodeObservation node"),
-        tests("Tests/CoordinationTests", uses: "ClusterModel Coordination Ledger", settings: optimised),
+        tests("Tests/CoordinationTests", uses: "ClusterModel Coordination MemoryLedger"),
         tests("Tests/DashboardTests", uses: "ClusterModel Dashboard HTTPTypes Hummingbird HummingbirdTesting NIOCore"),
-        tests("Tests/ImageSourcesTests", uses: "CShims ClusterModel ImageSources", settings: optimised),
+        tests("Tests/ExternalTests", uses: "node"),
+        tests("Tests/ImageSourcesTests", uses: "CShims ClusterModel ImageSources"),
         tests(
-            "Tests/LedgerTests", uses: "CSQLite ClusterModel Ledger LedgerWorkload SQLite ledger-crasher",
-            settings: optimised),
-        tests("Tests/MembershipTests", uses: "ClusterModel Membership", settings: optimised),
+            "Tests/LedgerTests", uses: "CSQLite ClusterModel Ledger LedgerWorkload MemoryLedger SQLite ledger-crasher"),
+        tests("Tests/MembershipTests", uses: "ClusterModel Membership"),
         tests(
             "Tests/NodeTests",
             uses:
@@ -349,19 +357,19 @@ let package = Package(
         tests("Tests/ObjectStorageCredentialsTests", uses: "CloudMetadata ClusterModel MetadataFixture ObjectStorage"),
         tests("Tests/ObjectStorageTests", uses: "ClusterModel Crypto MetadataFixture NIOHTTP1 ObjectStorage"),
         tests("Tests/ReadersTests", uses: "ClusterModel MetadataFixture ObjectStorage Readers"),
-        tests("Tests/ResultsTests", uses: "ClusterModel Reports Results SQLite Terminal Wire", settings: optimised),
+        tests("Tests/ResultsTests", uses: "ClusterModel Reports Results SQLite Terminal Wire"),
         tests("Tests/SearchWordsTests", uses: "CSQLite SearchWords"),
         tests(
             "Tests/SimulatorTests", uses: "ClusterModel Coordination Membership NodeCore Simulator simulate",
             exclude: ["Scenarios"]),
-        tests("Tests/SubmissionTests", uses: "ClusterModel Submission", settings: optimised),
+        tests("Tests/SubmissionTests", uses: "ClusterModel Submission"),
         tests("Tests/SystemSupportTests", uses: "SystemPackage SystemSupport"),
-        tests("Tests/TidyTests", uses: "ClusterModel", settings: optimised),
+        tests("Tests/TestHarnessTests", uses: "ClusterModel"),
+        tests("Tests/TidyTests", uses: "ClusterModel"),
         tests(
             "Tests/TransportTests", uses: "ClusterModel Crypto GRPCCore NIOCore NIOPosix SwiftASN1 Transport Wire X509"),
         tests(
-            "Tests/WireTests", uses: "ClusterModel Crypto GRPCCore SwiftProtobuf Wire WireDecoders", settings: optimised
-        ),
+            "Tests/WireTests", uses: "ClusterModel Crypto GRPCCore SwiftProtobuf Wire WireDecoders"),
         tests("Tests/WorkerPoolTests", uses: "ClusterModel WorkerPool worker-fixture"),
     ]
 )

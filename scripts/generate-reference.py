@@ -201,8 +201,8 @@ def configuration_page(example: str) -> str:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--check", action="store_true", help="write nothing; exit with status 1 if a page is outdated")
-    parser.add_argument("binary", nargs="?", type=Path, default=ROOT / ".build/debug/node",
-                        help="the node binary (default: .build/debug/node)")
+    parser.add_argument("binary", nargs="?", type=Path, default=ROOT / ".build/quick/debug/node",
+                        help="the node binary (default: .build/quick/debug/node)")
     options = parser.parse_args()
     if not options.binary.is_file():
         sys.exit(f"generate-reference: {options.binary} does not exist; run `make reference` to build it")

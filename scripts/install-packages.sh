@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the system packages of a group that are missing: scripts/install-packages.sh build|check|test|bench|bench-membership|package|test-package|samples
+# Installs the system packages of a group that are missing: scripts/install-packages.sh GROUP
 #
 # Debian and Ubuntu only; says what it installs. Where it may not install, it prints the command and exits with status 1.
 set -euo pipefail
@@ -12,9 +12,11 @@ build=(libtesseract-dev libleptonica-dev libsqlite3-dev libtiff-dev libjpeg-dev 
 case "${1:-}" in
 build) wanted=("${build[@]}") ;;
 check) wanted=(python3 python3-venv shellcheck) ;;
-test)
-    wanted=("${build[@]}" chromium curl g++-aarch64-linux-gnu gzip iproute2 jq libxml2-utils nftables poppler-utils python3
-        python3-venv python3-yaml qemu-user-static qpdf shellcheck sqlite3 systemd zstd)
+test | test-system)
+    wanted=("${build[@]}" curl gzip jq libxml2-utils poppler-utils procps python3 python3-venv qpdf sqlite3 zstd)
+    if [ "$1" = test-system ]; then
+        wanted+=(chromium g++-aarch64-linux-gnu iproute2 nftables python3-yaml qemu-user-static shellcheck systemd)
+    fi
     # The optional formats: their libraries come with the programs that write the tests' inputs.
     wanted+=(djvulibre-bin fonts-urw-base35 libavif-bin libheif-examples libjxl-tools tesseract-ocr)
     for language in spa frk ita nld lat heb ara hin jpn chi-sim por script-frak; do
@@ -31,7 +33,7 @@ samples)
         python3-pil)
     ;;
 *)
-    echo "usage: scripts/install-packages.sh build|check|test|bench|bench-membership|package|test-package|samples" >&2
+    echo "usage: scripts/install-packages.sh build|check|test|test-system|bench|bench-membership|package|test-package|samples" >&2
     exit 64
     ;;
 esac
@@ -62,27 +64,27 @@ unpack() {
 }
 
 # install_from_pypi NAME installs the versions pinned in scripts/requirements/NAME.txt into the virtual environment .build/NAME.
-# If that fails, `make check` fails and `make test` reports the tests that it had to skip.
 install_from_pypi() {
     local pins=$root/scripts/requirements/$1.txt target=$root/.build/$1
     if cmp -s "$pins" "$target/requirements.txt"; then return 0; fi
     echo "install-packages: installing $1 from PyPI into $target" >&2
-    if python3 -m venv --clear "$target" && "$target/bin/pip" install --quiet --disable-pip-version-check -r "$pins"; then
+    if python3 -m venv --clear "$target" && "$target/bin/pip" install --quiet --disable-pip-version-check --no-compile -r "$pins"; then
         cp "$pins" "$target/requirements.txt"
     else
         rm -rf "$target"
         echo "install-packages: cannot install $pins (pip's messages are above)" >&2
+        exit 1
     fi
 }
 group=$1
 finish() {
     if [ "$group" = check ]; then install_from_pypi linters; fi
     if [ "$group" = bench-membership ]; then unpack serf serf "its side is not measured"; fi
-    if [ "$group" = test ]; then
-        unpack prometheus promtool "the tests of metrics and alerts cannot run"
-        for tool in api moto hocr-tools parquet; do install_from_pypi "$tool"; done
-        "$root/.build/api/bin/python" "$root/scripts/get-test-models.py" ||
-            echo "install-packages: cannot get the line models; the tests of --quality best will fail" >&2
+    if [ "$group" = test ] || [ "$group" = test-system ]; then install_from_pypi test-tools; fi
+    if [ "$group" = test-system ]; then
+        unpack prometheus promtool "the tests of metrics and alerts will fail"
+        install_from_pypi moto
+        "$root/.build/test-tools/bin/python" "$root/scripts/get-test-models.py"
     fi
     exit 0
 }
@@ -123,7 +125,8 @@ command -v ld.gold >/dev/null || missing+=(binutils-gold)
 command=(apt-get install -y --no-install-recommends "${missing[@]}")
 as_root=()
 if [ "$(id -u)" -ne 0 ]; then
-    if command -v sudo >/dev/null && sudo -n true 2>/dev/null; then
+    if command -v sudo >/dev/null && { sudo -n true 2>/dev/null ||
+        { [ -t 0 ] && sudo -v -p "Password of %p, to install ${missing[*]}: "; }; }; then
         as_root=(sudo -n)
     else
         cat >&2 <<END
@@ -142,7 +145,8 @@ run() { if [ ${#as_root[@]} -gt 0 ]; then "${as_root[@]}" "$@"; else "$@"; fi; }
 if ! run apt-get update -qq >&2; then
     echo "install-packages: apt-get update failed; going on with the package lists that are there" >&2
 fi
-if ! run "${command[@]}" >&2; then
+if ! output=$(run "${command[@]}" 2>&1 </dev/null); then
+    echo "$output" >&2
     cat >&2 <<END
 install-packages: apt-get could not install them (its messages are above). Install them by hand, then try again:
   sudo apt-get update && sudo ${command[*]}

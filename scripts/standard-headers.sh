@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Precompiles the C++ standard headers for a release build and prints the flags that use them: scripts/standard-headers.sh SWIFT
+# Precompiles the C++ standard headers and prints the flags that use them: scripts/standard-headers.sh SWIFT
 #
 # The two copies of BoringSSL have over 500 small files, and each parses these headers. If they cannot be precompiled, this
 # prints nothing and the build only takes longer.

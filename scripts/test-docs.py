@@ -225,7 +225,7 @@ def run_page(page: Path, folder: Path, path: str, endpoint: str) -> None:
 
 def main() -> int:
     """Returns the exit status."""
-    binary = Path(sys.argv[1] if len(sys.argv) > 1 else ROOT / ".build/debug/node").resolve()
+    binary = Path(sys.argv[1] if len(sys.argv) > 1 else ROOT / ".build/quick/debug/node").resolve()
     if not binary.is_file():
         print(f"error: {binary} does not exist: run make test, which builds it", file=sys.stderr)
         return 1

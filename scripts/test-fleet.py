@@ -468,7 +468,7 @@ def main() -> int:
     """Runs the named scenarios, each with a fleet of its own."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("scenarios", nargs="+", choices=SCENARIOS)
-    parser.add_argument("--node", type=Path, default=ROOT / ".build/debug/node", help="the binary")
+    parser.add_argument("--node", type=Path, default=ROOT / ".build/quick/debug/node", help="the binary")
     parser.add_argument("--weed", type=Path, default=shutil.which("weed"), help="the SeaweedFS binary")
     parser.add_argument("--scans", type=Path, default=ROOT / "Samples", help="a folder with a manifest.csv")
     parser.add_argument("--copies", type=int, default=40, help="copies of the scans in the bucket")

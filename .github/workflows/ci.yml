@@ -33,7 +33,7 @@ jobs:
       - name: Check that the tag is the committed version
         if: github.ref_type == 'tag'
         run: test "$GITHUB_REF_NAME" = "v$(scripts/version.sh release)"
-      - run: apt-get update && apt-get install -y --no-install-recommends make procps
+      - run: apt-get update && apt-get install -y --no-install-recommends make
       - run: .ci/run
 
   # A package depends on the shared libraries of the system that built it, so each Debian release gets its own.

@@ -19,7 +19,7 @@ from typing import Any
 import requests
 
 ROOT = Path(__file__).resolve().parents[2]
-BINARY = os.environ.get("NODE_UNDER_TEST", str(ROOT / ".build/debug/node"))
+BINARY = os.environ.get("NODE_UNDER_TEST", str(ROOT / ".build/quick/debug/node"))
 # Two small scans with different texts, and a word of each.
 SCAN = (ROOT / "Tests/Fixtures/images/eng_simple.gif").read_bytes()
 SCAN_WORD = "Lighthouse"
@@ -95,6 +95,9 @@ class Node:
             self.tokens = {"read": "r" * 43, "operator": "o" * 43}
             (folder / "tokens").write_text("".join(f"{role} {token}\n" for role, token in self.tokens.items()))
             self.session.headers["Authorization"] = f"Bearer {self.tokens['operator']}"
+        if "[worker]" not in configuration:
+            # With the default niceness, workers would starve beside the other tests.
+            configuration += "\n[worker]\nnice = 0\n"
         (folder / "cluster.conf").write_text(configuration)
         with (folder / "log").open("w") as log:
             self.process = subprocess.Popen(

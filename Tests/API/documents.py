@@ -115,3 +115,9 @@ class DocumentTest(unittest.TestCase):
         self.ocr("submit", *arguments, *self.batch)
         self.ocr("wait", *self.batch, status=status)
         return [json.loads(line) for line in self.ocr("export", *self.batch, "--allow-failed").stdout.splitlines()]
+
+    def words_at(self, scan: Path, quality: str, formats: str = "words") -> list[Any]:
+        """Recognises a scan into a folder named after the quality level, and returns its words."""
+        self.ocr("run", scan, "--to", quality, "--quality", quality, "--format", formats, "--strip-extension")
+        [file] = (self.folder / quality).glob(f"{scan.stem}.*json*")
+        return list(json.loads(file.read_text()))

@@ -8,7 +8,7 @@ from api_nodes import ROOT
 
 MODELS = ROOT / ".build/test-models"
 if not (MODELS / "requirements.txt").exists():
-    raise AssertionError("the line models are missing: run scripts/get-test-models.py")
+    raise AssertionError("the line models are missing: run scripts/install-packages.sh test-system")
 
 TINY = MODELS / "tiny/lines"
 SMALL = MODELS / "small/lines"

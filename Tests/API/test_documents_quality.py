@@ -1,22 +1,16 @@
-"""`--quality better` and `best` from the scan to the files that users get."""
+"""`--quality better` from the scan to the files that users get."""
 
 from __future__ import annotations
 
 import csv
 import json
-import re
 from pathlib import Path
-from typing import Any
-from xml.etree import ElementTree
 
 from api_nodes import ROOT
 from documents import DocumentTest, pdf, tool
-from line_models import WITH_LINE_MODEL
 from test_documents_orientation import BODIES, page, prose
 
 TABLES = ROOT / "Tests/Fixtures/tables"
-# In grid.tif, where Tesseract takes its first digit for a letter.
-MISREAD = "151"
 GROUND = "0.1 g 0 0 360 340 re f 0.85 g"
 
 
@@ -25,36 +19,6 @@ def render(content: str) -> bytes:
 
 
 class QualityTest(DocumentTest):
-    configuration = WITH_LINE_MODEL
-
-    def words(self, scan: Path, quality: str, formats: str = "words") -> list[Any]:
-        self.ocr("run", scan, "--to", quality, "--quality", quality, "--format", formats, "--strip-extension")
-        [file] = (self.folder / quality).glob(f"{scan.stem}.*json*")
-        return list(json.loads(file.read_text()))
-
-    def test_a_word_that_only_the_line_model_reads_is_at_its_place_in_every_output(self) -> None:
-        scan = TABLES / "grid.tif"
-        self.assertIn(f"\t{MISREAD}\n", (TABLES / "grid.txt").read_text())
-        before = self.words(scan, "better")
-        self.assertNotIn(MISREAD, [word["text"] for word in before])
-        [word] = [word for word in self.words(scan, "best", "words,alto,hocr,pdf") if word["text"] == MISREAD]
-        [misread] = [other for other in before if (other.get("row"), other.get("column")) == (word["row"], 6)]
-        left, top, right, bottom = misread["box"]
-
-        alto = ElementTree.parse(next((self.folder / "best").glob("grid.*xml")))
-        [string] = alto.iterfind(f".//{{*}}String[@CONTENT='{MISREAD}']")
-        place = [int(string.attrib[name]) for name in ("HPOS", "VPOS", "WIDTH", "HEIGHT")]
-        self.assertEqual(place, [left, top, right - left, bottom - top])
-        hocr = (self.folder / "best/grid.hocr").read_text()
-        self.assertRegex(hocr, f"bbox {left} {top} {right} {bottom};[^>]*>{MISREAD}<")
-
-        layer = tool("pdftotext", "-bbox", self.folder / "best/grid.pdf", "-").decode()
-        [width] = re.findall(r'<page width="([\d.]+)"', layer)
-        [found] = re.findall(rf'xMin="(\S+)" yMin="(\S+)" xMax="(\S+)" yMax="(\S+)">{MISREAD}<', layer)
-        scale = int(alto.findall(".//{*}Page")[0].attrib["WIDTH"]) / float(width)
-        x0, y0, x1, y1 = (float(edge) * scale for edge in found)
-        self.assertTrue(left < (x0 + x1) / 2 < right and top < (y0 + y1) / 2 < bottom, (found, misread))
-
     def test_a_scanned_register_becomes_a_csv_file_and_search_shows_its_rows(self) -> None:
         self.rows(TABLES / "ruled_leaders.tif", "--quality", "better")
         self.ocr("export", *self.batch, "--format", "tables", "-o", "out")
@@ -78,7 +42,7 @@ class QualityTest(DocumentTest):
     def test_a_page_in_a_shadow_is_read_to_its_dark_edge(self) -> None:
         shadow = "".join(f"{1 - x / 520:.3f} g {x} 0 4 340 re f " for x in range(0, 360, 2))
         scan = self.write("shadow.png", render(f"{shadow} 0.05 g {prose()}"))
-        counts = [[word["text"] for word in self.words(scan, level)].count("owner") for level in ("plain", "better")]
+        counts = [sum(word["text"] == "owner" for word in self.words_at(scan, level)) for level in ("plain", "better")]
         self.assertLess(counts[0], 10)
         self.assertEqual(counts[1], 20)
 

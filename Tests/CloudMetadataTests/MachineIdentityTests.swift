@@ -2,9 +2,10 @@
 
 import CloudMetadata
 import Foundation
+import TestHarness
 import Testing
 
-@Suite struct MachineIdentityTests {
+@Suite(.waits) struct MachineIdentityTests {
     private final class Folder {
         let path = NSTemporaryDirectory() + "dmi-" + String(UInt64.random(in: 0 ..< .max), radix: 36)
 

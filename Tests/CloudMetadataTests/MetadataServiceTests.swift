@@ -4,9 +4,10 @@ import CloudMetadata
 import ClusterModel
 import MetadataFixture
 import Synchronization
+import TestHarness
 import Testing
 
-@Suite struct MetadataServiceTests {
+@Suite(.waits) struct MetadataServiceTests {
     private static func place(_ cloud: Cloud, _ fake: FakeService) -> CloudPlace {
         CloudPlace(cloud: cloud, endpoint: fake.endpoint, evidence: "test")
     }

@@ -2,6 +2,7 @@
 
 import CloudMetadata
 import ClusterModel
+import TestHarness
 import Testing
 
 /// A reader at 12:00:00 of some day, and an hour on its monotonic clock.
@@ -45,7 +46,7 @@ extension [NoticeChange] {
     }
 }
 
-@Suite struct EC2NoticeTests {
+@Suite(.computes) struct EC2NoticeTests {
     private static let action = #"{"action": "terminate", "time": "2023-11-15T12:02:00Z"}"#
 
     @Test func `with nothing announced nothing happens, and all three pages are asked for each time`() {
@@ -179,7 +180,7 @@ extension [NoticeChange] {
     }
 }
 
-@Suite struct GCPNoticeTests {
+@Suite(.computes) struct GCPNoticeTests {
     private static let quiet: [MetadataQuestion: MetadataAnswer] = [
         .preempted: ok("FALSE"), .maintenanceEvent: ok("NONE"),
     ]
@@ -220,7 +221,7 @@ extension [NoticeChange] {
     }
 }
 
-@Suite struct AzureNoticeTests {
+@Suite(.computes) struct AzureNoticeTests {
     private static func events(_ events: String...) -> MetadataAnswer {
         ok(#"{"DocumentIncarnation": 2, "Events": [\#(events.joined(separator: ","))]}"#)
     }
@@ -283,7 +284,7 @@ extension [NoticeChange] {
     }
 }
 
-@Suite struct PaceTests {
+@Suite(.computes) struct PaceTests {
     @Test func `looks are as far apart as configured, and after failures up to 30 s, not all at the same moment`() {
         var pace = PollPace(interval: .seconds(5), seed: 1)
         #expect(pace.wait(afterFailure: false) == .seconds(5))

@@ -1,9 +1,10 @@
 // Times as services write them.
 
 import CloudMetadata
+import TestHarness
 import Testing
 
-@Suite struct WallTimeTests {
+@Suite(.computes) struct WallTimeTests {
     @Test(arguments: [
         ("1970-01-01T00:00:00Z", Int64(0)), ("2017-09-18T08:22:00Z", 1_505_722_920),
         ("2024-02-29T23:59:59Z", 1_709_251_199), ("2012-04-27T22:39:16.123456Z", 1_335_566_356),

@@ -2,9 +2,10 @@
 
 import ClusterModel
 import ClusterConfiguration
+import TestHarness
 import Testing
 
-@Suite struct ClusterKeysTests {
+@Suite(.computes) struct ClusterKeysTests {
     private func parsed(_ text: String) throws -> NodeConfiguration {
         try NodeConfiguration.parse(bytes: Array(text.utf8), path: "cluster.conf")
     }

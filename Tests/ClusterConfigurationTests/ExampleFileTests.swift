@@ -2,9 +2,10 @@
 
 import ClusterConfiguration
 import Foundation
+import TestHarness
 import Testing
 
-@Suite struct ExampleFileTests {
+@Suite(.computes) struct ExampleFileTests {
     private static let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
         .deletingLastPathComponent()
 

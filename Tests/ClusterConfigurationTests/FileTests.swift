@@ -3,9 +3,10 @@
 import ClusterModel
 import ClusterConfiguration
 import Foundation
+import TestHarness
 import Testing
 
-@Suite struct FileTests {
+@Suite(.computes) struct FileTests {
     private static func withDirectory(_ body: (URL) throws -> Void) throws {
         let directory = FileManager.default.temporaryDirectory.appending(path: "configuration-\(UUID().uuidString)")
         try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)

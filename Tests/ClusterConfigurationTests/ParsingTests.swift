@@ -1,5 +1,6 @@
 import ClusterModel
 import ClusterConfiguration
+import TestHarness
 import Testing
 
 /// The error of a file named cluster.conf with this text; nil when it is accepted.
@@ -16,7 +17,7 @@ private func parsed(_ text: String) throws -> NodeConfiguration {
     try NodeConfiguration.parse(bytes: Array(text.utf8), path: "cluster.conf")
 }
 
-@Suite struct ParsingTests {
+@Suite(.computes) struct ParsingTests {
     @Test func `takes a cloud and the address of its metadata service, and nothing that only looks like one`() throws {
         let cloud = try parsed(
             """

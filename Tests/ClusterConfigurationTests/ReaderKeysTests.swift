@@ -2,9 +2,10 @@
 
 import ClusterConfiguration
 import Foundation
+import TestHarness
 import Testing
 
-@Suite struct ReaderKeysTests {
+@Suite(.computes) struct ReaderKeysTests {
     private static let endpoint = "[readers.a]\nurl = \"http://h/v1\"\nmodel = \"m\"\n"
 
     private static func parse(_ text: String) throws(ConfigurationError) -> NodeConfiguration {

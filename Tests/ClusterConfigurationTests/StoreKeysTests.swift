@@ -1,9 +1,10 @@
 // The keys of [s3] and [http].
 
 import ClusterConfiguration
+import TestHarness
 import Testing
 
-@Suite struct StoreKeysTests {
+@Suite(.computes) struct StoreKeysTests {
     private func parsed(_ text: String) throws -> NodeConfiguration {
         try NodeConfiguration.parse(bytes: Array(text.utf8), path: "cluster.conf")
     }

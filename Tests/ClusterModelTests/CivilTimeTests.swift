@@ -1,9 +1,10 @@
 // Times without a calendar library.
 
 import ClusterModel
+import TestHarness
 import Testing
 
-@Suite struct CivilTimeTests {
+@Suite(.computes) struct CivilTimeTests {
     @Test(arguments: [
         (Int64(0), "1970-01-01T00:00:00"), (-1, "1969-12-31T23:59:59"), (951_782_400, "2000-02-29T00:00:00"),
         (1_709_251_199, "2024-02-29T23:59:59"), (4_107_542_399, "2100-02-28T23:59:59"),

@@ -1,7 +1,8 @@
 import ClusterModel
+import TestHarness
 import Testing
 
-@Suite("Digests")
+@Suite("Digests", .computes)
 struct DigestTests {
     private let full = Record(
         key: JobKey(Bits128(high: 1, low: 2)),
@@ -134,7 +135,7 @@ struct DigestTests {
     }
 }
 
-@Suite("Sets of shards")
+@Suite("Sets of shards", .computes)
 struct ShardSetTests {
     @Test("hold what a set of numbers holds", arguments: [0, 4, 6, 7, 10, 16])
     func model(exponent: Int) {
@@ -182,7 +183,7 @@ struct ShardSetTests {
     }
 }
 
-@Suite("The order of exports")
+@Suite("The order of exports", .computes)
 struct ExportPositionTests {
     @Test("is by source, then pages with the whole file first, then key")
     func order() {

@@ -1,7 +1,8 @@
 import ClusterModel
+import TestHarness
 import Testing
 
-@Suite("Identities")
+@Suite("Identities", .computes)
 struct IdentityTests {
     @Test("a source's text turns back into the same bytes, whatever the bytes are")
     func sourceText() {

@@ -1,9 +1,10 @@
 // One rule for what a folder's files are and for what is decoded.
 
 import ClusterModel
+import TestHarness
 import Testing
 
-@Suite("The format of a file")
+@Suite("The format of a file", .computes)
 struct ImageFormatTests {
     private func format(_ text: String) -> ImageFormat? {
         Array(text.utf8).withUnsafeBytes(ImageFormat.sniff)

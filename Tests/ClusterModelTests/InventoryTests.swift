@@ -1,9 +1,10 @@
 // Marks prove that no accepted job is missing, and recognise lost jobs that were submitted again.
 
 import ClusterModel
+import TestHarness
 import Testing
 
-@Suite struct InventoryTests {
+@Suite(.computes) struct InventoryTests {
     private static let layout = ShardLayout(exponent: 0)
     private static let cell = InventoryCell(rawValue: 0)
     private static let owner = NodeID(Bits128(high: 1, low: 2))

@@ -1,4 +1,5 @@
 import ClusterModel
+import TestHarness
 import Testing
 
 /// Values from domains so small that ties are common.
@@ -49,7 +50,7 @@ struct Draw {
     }
 }
 
-@Suite("Merging")
+@Suite("Merging", .computes)
 struct MergeTests {
     @Test("records is commutative, associative, idempotent, and never loses what one of them knew")
     func records() {

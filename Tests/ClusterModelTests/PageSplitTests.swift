@@ -1,7 +1,8 @@
 import ClusterModel
+import TestHarness
 import Testing
 
-@Suite struct PageSplitTests {
+@Suite(.computes) struct PageSplitTests {
     @Test("every page is in one part, the first part first", arguments: [9, 10, 12, 13, 200, 2_000, 4_001, 100_000])
     func covers(pageCount: Int) {
         let parts = [PageSplit.firstPart(pageCount: pageCount)] + PageSplit.furtherParts(pageCount: pageCount)

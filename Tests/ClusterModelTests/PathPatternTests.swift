@@ -2,9 +2,10 @@
 
 import ClusterModel
 import Glibc
+import TestHarness
 import Testing
 
-@Suite("A pattern for paths")
+@Suite("A pattern for paths", .computes)
 struct PathPatternTests {
     private func matches(_ pattern: String, _ text: String, _ brackets: PathPattern.Brackets) -> Bool {
         PathPattern(Array(pattern.utf8), brackets: brackets).matches(Array(text.utf8))

@@ -1,9 +1,10 @@
 // The table of options is how a profile reaches a worker: one that it lacks would be ignored in silence.
 
 import ClusterModel
+import TestHarness
 import Testing
 
-@Suite struct ProfileTests {
+@Suite(.computes) struct ProfileTests {
     private let unusual = Profile(
         pageSegmentationMode: 6, dpi: 300, outputs: [.text, .pdf, .hocr], models: .best, rotatesPages: true,
         deskews: true, quality: .better, shrinks: true, reader: "paddle")

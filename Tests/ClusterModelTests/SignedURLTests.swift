@@ -1,7 +1,8 @@
 import ClusterModel
+import TestHarness
 import Testing
 
-@Suite struct SignedURLTests {
+@Suite(.computes) struct SignedURLTests {
     @Test(arguments: [
         ("https://user:p@ss@host/a.tif", "https://host/a.tif"),
         ("https://host/a@b.tif?page=2", "https://host/a@b.tif?page=2"),

@@ -1,9 +1,10 @@
 // Numbers in names stand in the order of their values.
 
 import ClusterModel
+import TestHarness
 import Testing
 
-@Suite struct SourceOrderTests {
+@Suite(.computes) struct SourceOrderTests {
     @Test(arguments: [
         ["/a/1.tif", "/a/2.tif", "/a/010.tif", "/a/10.tif", "/a/100.tif", "/b/1.tif"],
         ["", "0", "00", "007", "07", "7", "8", "a", "a1", "a1b", "a1b2", "a1b10", "a2"],

@@ -1,9 +1,10 @@
 // Watches as values.
 
 import ClusterModel
+import TestHarness
 import Testing
 
-@Suite struct WatchValueTests {
+@Suite(.computes) struct WatchValueTests {
     private func watch(version: UInt64 = 1, writer: UInt64 = 1, state: Watch.State = .running) -> Watch {
         Watch(
             id: WatchID(Bits128(high: 1, low: 2)), batch: BatchID(name: "letters", generation: 3),

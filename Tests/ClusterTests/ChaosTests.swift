@@ -3,23 +3,25 @@
 // nothing else.
 
 import Foundation
+import TestHarness
 import Testing
 
 @Suite(
     .serialized,
+    .runsAlone, .systemTier,
     .enabled(if: NetworkLab.isPossible, "needs root, ip and nft; the reason stands in the output"),
-    .timeLimit(.minutes(Places.isLong ? 60 : 10)))
+    .timeLimit(.minutes(Tier.isLong ? 60 : 10)))
 struct ChaosTests {
     /// The short round always has the same faults, so that a change fails because of what is in it. Long runs explore.
     private static let seed: UInt64 =
         ProcessInfo.processInfo.environment["OCR_CHAOS_SEED"].flatMap { UInt64($0) }
-        ?? (Places.isLong ? UInt64.random(in: 0..<1 << 32) : 1)
+        ?? (Tier.isLong ? UInt64.random(in: 0..<1 << 32) : 1)
 
     @Test func `nothing is lost and every text is right, whatever is killed, cut off, stopped, full and drained`()
         async throws
     {
         print("OCR_CHAOS_SEED=\(Self.seed)")
-        let scale = Places.isLong ? ChaosScale.long : .short
+        let scale = Tier.isLong ? ChaosScale.long : .short
         let plan = ChaosPlan(seed: Self.seed, scale)
         let pages = try LabImages.corpus(maximumSeconds: scale.pageSeconds)
         #expect(pages.count > 20)
@@ -44,7 +46,7 @@ struct ChaosTests {
             let first = try cluster[chaos.remaining[0]]
             try await work.wait(at: first, seconds: scale.patience)
             let seconds = (ContinuousClock.now - calm) / .seconds(1)
-            let observers = Places.isLong ? chaos.remaining : Array(chaos.remaining.suffix(1))
+            let observers = Tier.isLong ? chaos.remaining : Array(chaos.remaining.suffix(1))
             for observer in observers {
                 print(try await work.check(at: cluster[observer], expected: expected), terminator: "")
             }

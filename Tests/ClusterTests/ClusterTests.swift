@@ -5,11 +5,12 @@
 
 import Foundation
 import Glibc
+import TestHarness
 import Testing
 
 /// Suites run side by side, since their nodes mostly wait; the tests of each one after the other.
 @Suite(
-    .enabled(if: NetworkLab.isPossible, "needs root, ip and nft; the reason stands in the output"),
+    .waits, .systemTier, .enabled(if: NetworkLab.isPossible, "needs root, ip and nft; the reason stands in the output"),
     .timeLimit(.minutes(10)))
 struct ClusterTests {
     /// Nodes that are gone, or seem to be.
@@ -115,11 +116,10 @@ struct ClusterTests {
         }
     }
 
-    /// Alone on its machine (`scripts/run-tests.sh`): it leaves nobody else any time.
-    @Suite struct BusyMachines {
+    @Suite(.runsAlone) struct BusyMachines {
         @Test func `with all cores busy nobody is declared dead`() async throws {
             let cluster = try await LabCluster(nodes: 5)
-            let seconds = Places.isLong ? 300 : 45
+            let seconds = Tier.isLong ? 300 : 45
             let cores = ProcessInfo.processInfo.activeProcessorCount
             let loops = try BusyLoops(4 * cores, seconds: seconds + 60, in: cluster.lab)
             try await cluster.nobodyDies(forSeconds: Double(seconds))

@@ -4,20 +4,22 @@
 
 import Foundation
 import Glibc
+import TestHarness
 import Testing
 
 @Suite(
     .serialized,
+    .runsAlone, .systemTier,
     .enabled(if: NetworkLab.isPossible, "needs root, ip and nft; the reason stands in the output"),
-    .timeLimit(.minutes(Places.isLong ? 60 : 10)))
+    .timeLimit(.minutes(Tier.isLong ? 60 : 10)))
 struct DrainTests {
     /// The data of drained machines is gone the moment that the command says so. What takes time is what runs, not what
     /// is held.
     @Test func `drained machines can be destroyed at once, one alone and half of all together`() async throws {
         // Of seven nodes each holds three sevenths: more than 100,000.
-        let finished = Places.isLong ? 240_000 : 2_000
+        let finished = Tier.isLong ? 240_000 : 2_000
         let pages = try LabImages.corpus(maximumSeconds: 0.3)
-        let cluster = try await LabCluster(nodes: Places.isLong ? 7 : 5, configuration: LabRun.configuration)
+        let cluster = try await LabCluster(nodes: Tier.isLong ? 7 : 5, configuration: LabRun.configuration)
         let expected = try await LabRun.expectation(of: pages, emptyFile: true, for: cluster.lab)
         let work = LabRun(in: cluster.lab)
         let directory = cluster.lab.directory
@@ -25,23 +27,23 @@ struct DrainTests {
             LabImages(empty: finished, in: directory + "/none"), as: "finished", at: cluster[1], copies: 3)
         try await work.wait(at: cluster[1], seconds: 3_000, allowsFailures: true)
         try await work.submit(
-            LabImages(pages, copies: 0..<(Places.isLong ? 20 : 4), in: directory + "/pages"), as: "working",
+            LabImages(pages, copies: 0..<(Tier.isLong ? 20 : 4), in: directory + "/pages"), as: "working",
             at: cluster[1], copies: 3)
 
         let last = try cluster[cluster.nodes.count]
         let held = try await Self.held(by: last)
         // Three of all the nodes hold each record.
         #expect(held > finished * 3 / cluster.nodes.count * 3 / 4)
-        if Places.isLong {
+        if Tier.isLong {
             let seconds = try await drain([last])
             print("drain of a node with \(held) records: \(seconds) s")
             #expect(seconds <= 10 + Self.pageSeconds)
         }
-        let half = try (Places.isLong ? [4, 5, 6] : [4, 5]).map { try cluster[$0] }
+        let half = try (Tier.isLong ? [4, 5, 6] : [4, 5]).map { try cluster[$0] }
         let seconds = try await drain(half)
         print("drain of \(half.count) nodes at once, with \(held) records each: \(seconds) s")
         // Only a long run has the machine to itself.
-        if Places.isLong { #expect(seconds <= 10 + Self.pageSeconds) }
+        if Tier.isLong { #expect(seconds <= 10 + Self.pageSeconds) }
         try await work.wait(at: cluster[2], seconds: 1_200, allowsFailures: true)
         for observer in [1, 2, 3] {
             print(try await work.check(at: cluster[observer], expected: expected), terminator: "")

@@ -3,6 +3,7 @@
 import Foundation
 import Glibc
 import NodeObservation
+import TestHarness
 import Testing
 
 /// What the node's log says of members. The words are those of the log lines; the names are the nodes' own.
@@ -141,17 +142,8 @@ final class LabNode {
 }
 
 enum Places {
-    private static let repository = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-        .deletingLastPathComponent().deletingLastPathComponent().path
-
-    /// The product beside the test bundle, or the one that NODE_UNDER_TEST names.
-    static let binary: String = {
-        if let named = ProcessInfo.processInfo.environment["NODE_UNDER_TEST"] { return named }
-        let bundle = Bundle.allBundles.map(\.bundlePath).first { $0.hasSuffix(".xctest") } ?? CommandLine.arguments[0]
-        let besideBundle = URL(fileURLWithPath: bundle).deletingLastPathComponent().path + "/node"
-        return FileManager.default.isExecutableFile(atPath: besideBundle)
-            ? besideBundle : repository + "/.build/debug/node"
-    }()
+    private static let repository = Checkout.root
+    static let binary = Checkout.node
 
     /// The checker that decides over exports.
     static let checker = repository + "/scripts/check-export.py"
@@ -159,11 +151,5 @@ enum Places {
     static let fixtures = repository + "/Tests/Fixtures"
 
     /// The generated pages; in long runs real ones, where they are present. OCR_CORPUS names their directory.
-    static let corpus: String = {
-        let named = ProcessInfo.processInfo.environment["OCR_CORPUS"] ?? repository + "/../shared/corpus"
-        let path = URL(fileURLWithPath: named).standardizedFileURL.path
-        return isLong && FileManager.default.fileExists(atPath: path + "/manifest.csv") ? path : fixtures + "/corpus"
-    }()
-
-    static var isLong: Bool { ProcessInfo.processInfo.environment["OCR_LONG"] != nil }
+    static let corpus = (Tier.isLong ? Checkout.corpus("OCR_CORPUS") : nil) ?? fixtures + "/corpus"
 }

@@ -1,10 +1,12 @@
 // The lab itself, with plain sockets: a cluster that survives a cut proves nothing if the cut lets through.
 
 import Foundation
+import TestHarness
 import Testing
 
 @Suite(
-    .serialized, .enabled(if: NetworkLab.isPossible, "needs root, ip and nft; the reason stands in the output"),
+    .serialized, .waits, .systemTier,
+    .enabled(if: NetworkLab.isPossible, "needs root, ip and nft; the reason stands in the output"),
     .timeLimit(.minutes(2)))
 struct LabTests {
     private static let port: UInt16 = 7400

@@ -211,7 +211,7 @@ final class NetworkLab {
         let script = """
             set -e
             for tool in ip nft; do
-                command -v $tool >/dev/null || { echo "$tool is not installed: scripts/install-packages.sh test" >&2; exit 1; }
+                command -v $tool >/dev/null || { echo "$tool is not installed: scripts/install-packages.sh test-system" >&2; exit 1; }
             done
             ip netns add \(name)
             trap 'ip netns delete \(name)' EXIT

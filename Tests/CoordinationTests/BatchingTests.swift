@@ -2,10 +2,11 @@
 
 import ClusterModel
 import Coordination
-import Ledger
+import MemoryLedger
+import TestHarness
 import Testing
 
-@Suite("Batched replication")
+@Suite("Batched replication", .computes)
 struct BatchingTests {
     /// Three nodes with one slot each. The first is primary of `count` jobs, and nobody steals them.
     private func busyCluster(jobs count: Int) throws -> (cluster: MiniCluster, busy: MiniCluster.Member) {
@@ -97,7 +98,7 @@ struct BatchingTests {
     }
 }
 
-@Suite("Traffic of a large cluster")
+@Suite("Traffic of a large cluster", .computes)
 struct LargeClusterTrafficTests {
     @Test func `a newcomer gets the catalogue without meeting every member`() throws {
         let cluster = try MiniCluster(40)
@@ -197,6 +198,8 @@ struct LargeClusterTrafficTests {
         try cluster.advance(.seconds(600))
         let offers = cluster.sent.filter { if case .digests = $0.message { true } else { false } }
         #expect(offers.count < 20 * 600 / 15, "about one per node every 20 seconds")
-        #expect(Set(offers.map { [$0.from, $0.to] }).count == 20 * 19 / 2, "every pair still compares")
+        let pairs = Set(offers.map { [$0.from, $0.to] })
+        let pairCount: Int = 20 * 19 / 2
+        #expect(pairs.count == pairCount, "every pair still compares")
     }
 }

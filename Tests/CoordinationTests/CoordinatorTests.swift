@@ -1,8 +1,9 @@
 import ClusterModel
 import Coordination
+import TestHarness
 import Testing
 
-@Suite("One node's coordination")
+@Suite("One node's coordination", .computes)
 struct CoordinatorTests {
     @Test("works off everything that was submitted, each job once")
     func worksOff() throws {

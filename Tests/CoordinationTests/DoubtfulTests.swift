@@ -2,10 +2,11 @@
 
 import ClusterModel
 import Coordination
-import Ledger
+import MemoryLedger
+import TestHarness
 import Testing
 
-@Suite("A doubtful page") struct DoubtfulTests {
+@Suite("A doubtful page", .computes) struct DoubtfulTests {
     private static let pass = BatchID(name: "books.redo-paddle")
     private static let profile = Profile(reader: "paddle")
 

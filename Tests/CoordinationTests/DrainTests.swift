@@ -3,10 +3,11 @@
 
 import ClusterModel
 import Coordination
-import Ledger
+import MemoryLedger
+import TestHarness
 import Testing
 
-@Suite("Drain")
+@Suite("Drain", .computes)
 struct DrainTests {
     private func filled(_ count: Int = 5, replicas: Int = 3) throws -> MiniCluster {
         let cluster = try MiniCluster(count, replicas: replicas)
@@ -282,7 +283,7 @@ struct DrainTests {
     }
 }
 
-@Suite("Catalogue and operations")
+@Suite("Catalogue and operations", .computes)
 struct CatalogueTests {
     @Test("A batch, its removal and the cluster's pause reach every node, also one that was away")
     func spreads() throws {
@@ -351,7 +352,7 @@ struct CatalogueTests {
     }
 }
 
-@Suite("A ledger that cannot be written")
+@Suite("A ledger that cannot be written", .computes)
 struct ReadOnlyTests {
     @Test("The node takes nothing in, confirms nothing, and what only it holds reaches the others")
     func handsOver() throws {

@@ -2,10 +2,11 @@
 
 import ClusterModel
 import Coordination
-import Ledger
+import MemoryLedger
+import TestHarness
 import Testing
 
-@Suite struct EntrustedRecordTests {
+@Suite(.computes) struct EntrustedRecordTests {
     @Test func `a node keeps what a draining node sent it before it heard of the drain`() throws {
         let cluster = try MiniCluster(2, replicas: 1)
         let (leaving, staying) = (cluster.members[0], cluster.members[1])

@@ -2,10 +2,11 @@
 
 import ClusterModel
 import Coordination
-import Ledger
+import MemoryLedger
+import TestHarness
 import Testing
 
-@Suite struct FetchingTests {
+@Suite(.computes) struct FetchingTests {
     private static func submission(_ number: Int, _ source: String, language: String = "eng") -> Submission {
         Submission(
             key: World.key(number),
@@ -180,7 +181,7 @@ import Testing
 
 }
 
-@Suite struct LedgerRecoveryTests {
+@Suite(.computes) struct LedgerRecoveryTests {
     @Test func `a node comes back after growing pauses while its disk fills at once`() {
         var recovery = LedgerRecovery()
         var now = Instant.origin
@@ -197,7 +198,7 @@ import Testing
     }
 }
 
-@Suite struct AbsenceTests {
+@Suite(.computes) struct AbsenceTests {
     @Test func `where no node can write, those that can read answer for their shards`() throws {
         var world = try World { $0.isAlone = false }
         let other = ClusterMember(id: NodeID(Bits128(high: 9, low: 9)), boot: Boot(1))

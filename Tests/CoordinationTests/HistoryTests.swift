@@ -2,10 +2,11 @@
 
 import ClusterModel
 import Coordination
-import Ledger
+import MemoryLedger
+import TestHarness
 import Testing
 
-@Suite struct HistoryTests {
+@Suite(.computes) struct HistoryTests {
     /// Members 0 and 1 are a cluster, and member 2 is alone until `tellMembers`.
     private func apart() throws -> (cluster: MiniCluster, stranger: MiniCluster.Member) {
         let cluster = try MiniCluster(2)

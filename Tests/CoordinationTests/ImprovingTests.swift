@@ -2,10 +2,11 @@
 
 import ClusterModel
 import Coordination
-import Ledger
+import MemoryLedger
+import TestHarness
 import Testing
 
-@Suite("A second pass") struct ImprovingTests {
+@Suite("A second pass", .computes) struct ImprovingTests {
     private static let second = BatchID(name: "books.redo")
 
     /// A job under the key that the core makes for it.

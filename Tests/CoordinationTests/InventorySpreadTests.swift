@@ -2,10 +2,11 @@
 
 import ClusterModel
 import Coordination
-import Ledger
+import MemoryLedger
+import TestHarness
 import Testing
 
-@Suite struct InventorySpreadTests {
+@Suite(.computes) struct InventorySpreadTests {
     private func weights(_ cluster: MiniCluster) throws -> [Int] {
         try cluster.members.map { member in
             try member.ledger.inventory(of: MiniCluster.batch).cells.values.reduce(0) { $0 + $1.weight }

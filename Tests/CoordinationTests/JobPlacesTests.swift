@@ -2,9 +2,10 @@
 
 import ClusterModel
 @testable import Coordination
+import TestHarness
 import Testing
 
-@Suite("Places of a job")
+@Suite("Places of a job", .computes)
 struct JobPlacesTests {
     private let key = World.key(1)
     private let other = NodeID(Bits128(high: 2, low: 2))

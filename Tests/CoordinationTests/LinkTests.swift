@@ -2,9 +2,10 @@
 
 import ClusterModel
 import Coordination
+import TestHarness
 import Testing
 
-@Suite struct LinkTests {
+@Suite(.computes) struct LinkTests {
     private func run(_ cluster: MiniCluster, seconds: Int) throws {
         for _ in 0..<seconds { try cluster.advance(.seconds(1)) }
     }

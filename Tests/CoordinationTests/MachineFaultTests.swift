@@ -2,10 +2,11 @@
 
 import ClusterModel
 import Coordination
-import Ledger
+import MemoryLedger
+import TestHarness
 import Testing
 
-@Suite struct MachineFaultTests {
+@Suite(.computes) struct MachineFaultTests {
 
     @Test func `a slot whose worker cannot start gets no jobs until it can`() throws {
         var world = try World { $0.abilities.closedSlots = [SlotIndex(0)] }

@@ -3,7 +3,7 @@
 
 import ClusterModel
 import Coordination
-import Ledger
+import MemoryLedger
 import Testing
 
 final class MiniCluster {

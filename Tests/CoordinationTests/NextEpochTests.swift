@@ -1,9 +1,10 @@
 // Two sides of a cut change one job: which change stays.
 
 import Coordination
+import TestHarness
 import Testing
 
-@Suite("The later epoch") struct NextEpochTests {
+@Suite("The later epoch", .computes) struct NextEpochTests {
     private func better(_ quality: Int, _ language: String = "eng", after epoch: UInt32 = 0) -> UInt32 {
         NextEpoch.betterResult(quality: quality, in: language, after: epoch)
     }

@@ -2,9 +2,10 @@
 
 import ClusterModel
 @testable import Coordination
+import TestHarness
 import Testing
 
-@Suite("States of peers")
+@Suite("States of peers", .computes)
 struct PeerStatesTests {
     private let now = Instant.origin + .seconds(10)
     private let first = NodeID(Bits128(high: 1, low: 1))

@@ -1,8 +1,9 @@
 import ClusterModel
 import Coordination
+import TestHarness
 import Testing
 
-@Suite("Placement")
+@Suite("Placement", .computes)
 struct PlacementTests {
     private func placement(_ members: [NodeID], alive: Set<NodeID>? = nil, _ replicas: Int, zones: [String] = [])
         -> Placement

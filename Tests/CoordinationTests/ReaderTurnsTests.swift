@@ -2,10 +2,11 @@
 
 import ClusterModel
 import Coordination
-import Ledger
+import MemoryLedger
+import TestHarness
 import Testing
 
-@Suite("Turns at a second reader") struct ReaderTurnsTests {
+@Suite("Turns at a second reader", .computes) struct ReaderTurnsTests {
     private static let pass = BatchID(name: "books.redo-paddle")
     private static let broken = WorkOutcome.failed(Failure(.undecodable, "cut off"))
 

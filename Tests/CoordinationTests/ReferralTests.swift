@@ -2,10 +2,11 @@
 
 import ClusterModel
 import Coordination
-import Ledger
+import MemoryLedger
+import TestHarness
 import Testing
 
-@Suite struct ReferralTests {
+@Suite(.computes) struct ReferralTests {
     private static let codes: [Failure.Code] = [.workerCrashed, .timeout, .sourceUnreadable, .outOfMemory]
 
     /// Nodes that never steal, like nodes with enough work of their own.

@@ -2,10 +2,11 @@
 
 import ClusterModel
 import Coordination
-import Ledger
+import MemoryLedger
+import TestHarness
 import Testing
 
-@Suite("Replication")
+@Suite("Replication", .computes)
 struct ReplicationTests {
     @Test("A renewed signature reaches all replicas of the same job")
     func renewal() throws {

@@ -2,10 +2,11 @@
 
 import ClusterModel
 import Coordination
-import Ledger
+import MemoryLedger
+import TestHarness
 import Testing
 
-@Suite("Sinks")
+@Suite("Sinks", .computes)
 struct SinkTests {
     private static let numbers = 0..<24
 

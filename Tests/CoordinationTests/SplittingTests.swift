@@ -2,10 +2,11 @@
 
 import ClusterModel
 import Coordination
-import Ledger
+import MemoryLedger
+import TestHarness
 import Testing
 
-@Suite("A file of many pages")
+@Suite("A file of many pages", .computes)
 struct SplittingTests {
     private static let pageCount = 20
     private static let parts = PageSplit.furtherParts(pageCount: pageCount)

@@ -3,10 +3,11 @@
 
 import ClusterModel
 import Coordination
-import Ledger
+import MemoryLedger
+import TestHarness
 import Testing
 
-@Suite("Stealing")
+@Suite("Stealing", .computes)
 struct StealingTests {
     /// Two nodes; everything is the first one's to run, and the second hears of it.
     private func uneven(_ jobs: Int, slots: Int = 2) throws -> (

@@ -2,9 +2,10 @@
 
 import ClusterModel
 import Coordination
+import TestHarness
 import Testing
 
-@Suite struct SubmissionWindowTests {
+@Suite(.computes) struct SubmissionWindowTests {
     /// 1,000 chunks through a cluster that takes them one after the other, and is 100 ms away.
     private func submit(each: Duration, nodeCount: Int = 3) -> (longest: Duration, total: Duration, most: Int) {
         var window = SubmissionWindow()

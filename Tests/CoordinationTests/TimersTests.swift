@@ -2,9 +2,10 @@
 
 import ClusterModel
 @testable import Coordination
+import TestHarness
 import Testing
 
-@Suite("Timers")
+@Suite("Timers", .computes)
 struct TimersTests {
     private let now = Instant.origin + .seconds(10)
 

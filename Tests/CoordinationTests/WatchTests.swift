@@ -2,10 +2,11 @@
 
 import ClusterModel
 import Coordination
-import Ledger
+import MemoryLedger
+import TestHarness
 import Testing
 
-@Suite("Watches")
+@Suite("Watches", .computes)
 struct WatchTests {
     private static let nodes = (1...5).map { NodeID(Bits128(high: UInt64($0) &* 0x9E37_79B9_7F4A_7C15, low: 7)) }
         .sorted()

@@ -2,7 +2,7 @@
 
 import ClusterModel
 import Coordination
-import Ledger
+import MemoryLedger
 import Testing
 
 /// Drives a coordinator as the step loop does: one transaction a step, effects after the commit.

@@ -1,9 +1,10 @@
 import ClusterModel
+import TestHarness
 import Testing
 
 @testable import Dashboard
 
-@Suite struct AccessTests {
+@Suite(.computes) struct AccessTests {
     private static let tokens = AccessTokens()
 
     private static func visit(

@@ -1,10 +1,11 @@
 import ClusterModel
 import Foundation
+import TestHarness
 import Testing
 
 @testable import Dashboard
 
-@Suite struct AnswerTests {
+@Suite(.computes) struct AnswerTests {
     @Test func `keys are those of the commands, and what is not known is null`() throws {
         let data = try JSONText.data(WorkRow(jobs: JobCounts(done: 3, total: 4)))
         let value = try #require(try JSONSerialization.jsonObject(with: data) as? [String: Any])

@@ -1,12 +1,13 @@
 import Hummingbird
 import HummingbirdTesting
 import NIOCore
+import TestHarness
 import Testing
 
 @testable import Dashboard
 
 /// All requests go to a server of the test itself, on loopback.
-@Suite struct DeliveryTests {
+@Suite(.waits) struct DeliveryTests {
     /// Makes pieces without end, and tells when nobody holds it any more.
     private final class Maker: Sendable {
         private let onEnd: @Sendable () -> Void

@@ -1,8 +1,9 @@
+import TestHarness
 import Testing
 
 @testable import Dashboard
 
-@Suite struct MetricTests {
+@Suite(.computes) struct MetricTests {
     private static var figures: NodeFigures {
         var figures = NodeFigures(version: "1", engine: "a \"b\" \\ c\nd")
         figures.ended = [("done", 3), ("failed", 1)]

@@ -1,10 +1,11 @@
 import NIOCore
 import Synchronization
+import TestHarness
 import Testing
 
 @testable import Dashboard
 
-@Suite struct OverviewFeedTests {
+@Suite(.waits) struct OverviewFeedTests {
     private final class Counter: Sendable {
         private let count = Mutex(0)
         var value: Int { count.withLock { $0 } }

@@ -1,9 +1,10 @@
 import Foundation
+import TestHarness
 import Testing
 
 @testable import Dashboard
 
-@Suite struct RateHistoryTests {
+@Suite(.computes) struct RateHistoryTests {
     private let start: Int64 = 1_800_000_000
 
     @Test func `the curve has the pace between looks, and a bounded number of points`() {

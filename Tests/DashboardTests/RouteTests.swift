@@ -4,6 +4,7 @@ import HTTPTypes
 import Hummingbird
 import HummingbirdTesting
 import NIOCore
+import TestHarness
 import Testing
 
 @testable import Dashboard
@@ -56,7 +57,7 @@ struct FixedAnswers: Answers {
 }
 
 /// All requests go to a server of the test itself, on loopback.
-@Suite struct RouteTests {
+@Suite(.computes) struct RouteTests {
     private static func with(
         _ rules: AccessRules = AccessRules(tokens: nil, isLoopback: true, names: []),
         _ test: @escaping @Sendable (any TestClientProtocol) async throws -> Void

@@ -20,7 +20,7 @@ import yaml
 
 from mock_aws import ROOT, STACK, TEMPLATE, MockAWS, as_list, template
 
-NODE = Path(os.environ.get("NODE_UNDER_TEST", ROOT / ".build/debug/node")).resolve()
+NODE = Path(os.environ.get("NODE_UNDER_TEST", ROOT / ".build/quick/debug/node")).resolve()
 TOOLS = Path(sys.executable).parent
 PARAMETERS = {"Source": "s3://scans/box 1/", "Sink": "s3://texts/results", "Package": "s3://scans/ocr-cluster.deb"}
 SCANS = ["box 1/a.webp", "box 1/b.webp", "box 1/deeper/c.webp"]

@@ -3,11 +3,12 @@
 import ClusterModel
 import Foundation
 import Glibc
+import TestHarness
 import Testing
 
 @testable import ImageSources
 
-@Suite struct FileTests {
+@Suite(.computes) struct FileTests {
     private let place: Place
 
     init() throws { place = try Place() }

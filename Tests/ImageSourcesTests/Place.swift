@@ -63,7 +63,10 @@ func assignment(_ number: UInt64, _ specification: JobSpecification, epoch: UInt
 }
 
 func pattern(_ count: Int, seed: UInt8 = 1) -> [UInt8] {
-    (0..<count).map { UInt8(truncatingIfNeeded: $0 &* 31 &+ $0 >> 8) &+ seed }
+    // The sequence repeats after 65,536 bytes, and copying is much faster in an unoptimised build.
+    var bytes = (0..<min(count, 1 << 16)).map { UInt8(truncatingIfNeeded: $0 &* 31 &+ $0 >> 8) &+ seed }
+    while bytes.count < count { bytes += bytes.prefix(count - bytes.count) }
+    return bytes
 }
 
 /// All bytes of a descriptor, as a worker reads them.

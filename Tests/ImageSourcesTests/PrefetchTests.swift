@@ -3,11 +3,12 @@
 import ClusterModel
 import Foundation
 import Synchronization
+import TestHarness
 import Testing
 
 @testable import ImageSources
 
-@Suite struct PrefetchTests {
+@Suite(.waits) struct PrefetchTests {
     private let place: Place
     private let network = FakeNetwork()
     private let clock = Clock()

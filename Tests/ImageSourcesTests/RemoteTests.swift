@@ -2,11 +2,12 @@
 
 import CShims
 import ClusterModel
+import TestHarness
 import Testing
 
 @testable import ImageSources
 
-@Suite struct RemoteTests {
+@Suite(.computes) struct RemoteTests {
     private let store = FakeStore()
     private let network = FakeNetwork()
 

@@ -4,11 +4,12 @@ import CShims
 import ClusterModel
 import Foundation
 import Glibc
+import TestHarness
 import Testing
 
 @testable import ImageSources
 
-@Suite struct ResolverTests {
+@Suite(.computes) struct ResolverTests {
     private let place: Place
     private let network = FakeNetwork()
 

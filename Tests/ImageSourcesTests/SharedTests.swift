@@ -3,11 +3,12 @@
 import ClusterModel
 import Foundation
 import Glibc
+import TestHarness
 import Testing
 
 @testable import ImageSources
 
-@Suite struct SharedTests {
+@Suite(.computes) struct SharedTests {
     private let place: Place
     private let network = FakeNetwork()
 

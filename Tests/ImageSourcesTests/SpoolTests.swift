@@ -3,11 +3,12 @@
 import ClusterModel
 import Foundation
 import Glibc
+import TestHarness
 import Testing
 
 @testable import ImageSources
 
-@Suite struct SpoolTests {
+@Suite(.computes) struct SpoolTests {
     private let place: Place
     private let fingerprint = SourceFingerprint(byteCount: 100, modifiedNanoseconds: -5)
 
@@ -176,7 +177,8 @@ import Testing
         #expect(spool.usage == (0, 0))
     }
 
-    @Test(.enabled(if: geteuid() == 0, "mounting needs root")) func `a full disk refuses and leaves nothing`() throws {
+    @Test(.systemTier, .enabled(if: geteuid() == 0, "mounting needs root"))
+    func `a full disk refuses and leaves nothing`() throws {
         let disk = try place.directory("disk")
         try #require(mount("tmpfs", disk, "tmpfs", 0, "size=1048576") == 0)
         defer { umount2(disk, CInt(MNT_DETACH)) }

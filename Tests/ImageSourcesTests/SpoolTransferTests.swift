@@ -4,11 +4,12 @@ import ClusterModel
 import Dispatch
 import Foundation
 import Glibc
+import TestHarness
 import Testing
 
 @testable import ImageSources
 
-@Suite struct SpoolTransferTests {
+@Suite(.computes) struct SpoolTransferTests {
     private let place: Place
     private let network = FakeNetwork()
 

@@ -2,11 +2,12 @@
 
 import ClusterModel
 import Foundation
+import TestHarness
 import Testing
 
 @testable import ImageSources
 
-@Suite struct VanishedFolderTests {
+@Suite(.computes) struct VanishedFolderTests {
     private func failures(below folder: String) -> [Failure] {
         let files = VanishedFolders()
         return (0..<8).compactMap { number in

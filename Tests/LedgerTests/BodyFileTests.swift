@@ -1,12 +1,13 @@
 import ClusterModel
 import Glibc
 import LedgerWorkload
+import TestHarness
 import Testing
 
 @testable import Ledger
 @testable import SQLite
 
-@Suite("Bodies in files")
+@Suite("Bodies in files", .computes)
 struct BodyFileTests {
     let directory = TemporaryDirectory()
     var path: String { directory.path }

@@ -3,11 +3,13 @@
 import ClusterModel
 import Foundation
 import LedgerWorkload
+import MemoryLedger
+import TestHarness
 import Testing
 
 @testable import Ledger
 
-@Suite("Bulk removal") struct BulkRemovalTests {
+@Suite("Bulk removal", .computes) struct BulkRemovalTests {
     private let directory = TemporaryDirectory()
     private let layout = ShardLayout(exponent: 4)
 

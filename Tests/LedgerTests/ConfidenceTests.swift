@@ -3,12 +3,13 @@
 import ClusterModel
 import Glibc
 import LedgerWorkload
+import TestHarness
 import Testing
 
 @testable import Ledger
 @testable import SQLite
 
-@Suite struct ConfidenceTests {
+@Suite(.computes) struct ConfidenceTests {
     private let directory = TemporaryDirectory()
 
     /// Stores a result whose bytes are the confidence of its pages; nil: the job is to be done again.

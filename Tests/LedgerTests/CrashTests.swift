@@ -3,16 +3,19 @@ import Glibc
 import CSQLite
 import Ledger
 import LedgerWorkload
+import MemoryLedger
+import TestHarness
 import Testing
 
-@Suite("A killed ledger")
+@Suite("A killed ledger", .computes)
 struct CrashTests {
     @Test(
-        "keeps every acknowledged transaction whole, and at most the one in flight besides",
+        "keeps every acknowledged transaction whole, and at most the one in flight besides", .bothTiers,
         arguments: [
             ("beforeCommit", 40), ("afterCommit", 40), ("beforeCheckpoint", 40), ("afterCheckpoint", 40), ("never", 60),
         ])
     func survives(point: String, kills: Int) throws {
+        let kills = Tier.size(kills / 5, system: kills)
         let directory = TemporaryDirectory()
         let model = InMemoryLedger(node: Workload.node)
         let seed = UInt64(point.utf8.reduce(0) { $0 + Int($1) })

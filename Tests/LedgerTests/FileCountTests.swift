@@ -2,12 +2,13 @@
 
 import ClusterModel
 import LedgerWorkload
+import TestHarness
 import Testing
 
 @testable import Ledger
 @testable import SQLite
 
-@Suite struct FileCountTests {
+@Suite(.computes) struct FileCountTests {
     private let directory = TemporaryDirectory()
     private let batch = Workload.batchIDs[0]
 

@@ -1,12 +1,14 @@
 import ClusterModel
 import Glibc
 import LedgerWorkload
+import MemoryLedger
+import TestHarness
 import Testing
 
 @testable import Ledger
 @testable import SQLite
 
-@Suite("A full disk")
+@Suite("A full disk", .computes)
 struct FullDiskTests {
     private static let canMount: Bool = {
         let directory = TemporaryDirectory()
@@ -15,7 +17,7 @@ struct FullDiskTests {
 
     @Test(
         "is named as such, and takes nothing back that was committed",
-        .enabled(if: canMount, "needs root and the permission to mount a file system"))
+        .systemTier, .enabled(if: canMount, "needs root and the permission to mount a file system"))
     func fullDisk() throws {
         let directory = TemporaryDirectory()
         try #require(mount("tmpfs", directory.path, "tmpfs", 0, "size=3m") == 0)

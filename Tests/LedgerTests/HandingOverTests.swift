@@ -1,12 +1,14 @@
 import ClusterModel
 import LedgerWorkload
+import MemoryLedger
+import TestHarness
 import Testing
 
 @testable import Ledger
 @testable import SQLite
 
 /// The rules of dropping and of origins, for both ledgers alike.
-@Suite("Handing over records")
+@Suite("Handing over records", .computes)
 struct HandingOverTests {
     let directory = TemporaryDirectory()
     private let layout = ShardLayout(exponent: 4)

@@ -1,11 +1,12 @@
 import ClusterModel
 import LedgerWorkload
+import TestHarness
 import Testing
 
 @testable import Ledger
 @testable import SQLite
 
-@Suite("A ledger of an earlier schema version")
+@Suite("A ledger of an earlier schema version", .computes)
 struct MigrationTests {
     let directory = TemporaryDirectory()
     private let layout = ShardLayout(exponent: 4)

@@ -1,11 +1,15 @@
 import ClusterModel
 import Ledger
 import LedgerWorkload
+import MemoryLedger
+import TestHarness
 import Testing
 
-@Suite("SQLite ledger against its model")
+@Suite("SQLite ledger against its model", .computes)
 struct ModelTests {
-    @Test("answers every question as the in-memory ledger does, through rollbacks and restarts", arguments: 0..<10)
+    @Test(
+        "answers every question as the in-memory ledger does, through rollbacks and restarts", .bothTiers,
+        arguments: 0..<Tier.size(UInt64(1), system: 10))
     func equalsModel(group: UInt64) throws {
         for seed in group * 10..<group * 10 + 10 { try run(seed: seed) }
     }

@@ -1,12 +1,14 @@
 import ClusterModel
 import Glibc
 import LedgerWorkload
+import MemoryLedger
+import TestHarness
 import Testing
 
 @testable import Ledger
 @testable import SQLite
 
-@Suite("Opening a ledger")
+@Suite("Opening a ledger", .computes)
 struct OpeningTests {
     let directory = TemporaryDirectory()
     var path: String { directory.path + "/data" }

@@ -1,11 +1,12 @@
 import ClusterModel
 import Glibc
 import LedgerWorkload
+import TestHarness
 import Testing
 
 @testable import Ledger
 
-@Suite("Setting a ledger aside")
+@Suite("Setting a ledger aside", .computes)
 struct QuarantineTests {
     let directory = TemporaryDirectory()
     var path: String { directory.path }

@@ -2,12 +2,13 @@ import ClusterModel
 import Glibc
 import LedgerWorkload
 import Synchronization
+import TestHarness
 import Testing
 
 @testable import Ledger
 @testable import SQLite
 
-@Suite("Reading a ledger beside its writer")
+@Suite("Reading a ledger beside its writer", .computes)
 struct ReaderTests {
     let directory = TemporaryDirectory()
 

@@ -1,9 +1,10 @@
 // What a search hit in a table shows.
 
 @testable import Ledger
+import TestHarness
 import Testing
 
-@Suite struct RowSnippetTests {
+@Suite(.computes) struct RowSnippetTests {
     /// With square brackets as the marks.
     private func rows(_ page: String) -> String? {
         RowSnippet.rows(of: page.replacing("[", with: "\u{2}").replacing("]", with: "\u{3}"))?

@@ -1,12 +1,13 @@
 // The ranking of searches against that of SQLite.
 
 import ClusterModel
+import TestHarness
 import Testing
 
 @testable import Ledger
 @testable import SQLite
 
-@Suite("Sampled ranking")
+@Suite("Sampled ranking", .computes)
 struct SampledRankingTests {
     private static let words = ["the", "fox", "hunts", "an", "old", "hare"]
 

@@ -1,12 +1,13 @@
 import ClusterModel
 import Glibc
 import LedgerWorkload
+import TestHarness
 import Testing
 
 @testable import Ledger
 @testable import SQLite
 
-@Suite("Searching results")
+@Suite("Searching results", .computes)
 struct SearchTests {
     let directory = TemporaryDirectory()
 

@@ -1,10 +1,11 @@
 import ClusterModel
 import LedgerWorkload
+import TestHarness
 import Testing
 
 @testable import Ledger
 
-@Suite("Reading some shards of a ledger")
+@Suite("Reading some shards of a ledger", .computes)
 struct ShardReaderTests {
     let directory = TemporaryDirectory()
     private let layout = ShardLayout(exponent: 6)

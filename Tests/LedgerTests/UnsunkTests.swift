@@ -2,11 +2,13 @@
 
 import ClusterModel
 import LedgerWorkload
+import MemoryLedger
+import TestHarness
 import Testing
 
 @testable import Ledger
 
-@Suite("Unsunk records")
+@Suite("Unsunk records", .computes)
 struct UnsunkTests {
     @Test("An equal result of a later epoch is stored whole again: of the older one only a remainder was left")
     func laterEpoch() throws {

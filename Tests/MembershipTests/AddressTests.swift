@@ -1,11 +1,12 @@
 // A member whose address changes while it runs.
 
 import ClusterModel
+import TestHarness
 import Testing
 
 @testable import Membership
 
-@Suite struct AddressTests {
+@Suite(.computes) struct AddressTests {
     private let newAddress: Endpoint = Make.endpoint(99)
 
     @Test func `a node announces a new address at once, in an alive update with a raised incarnation`() throws {

@@ -2,11 +2,12 @@
 // (docs/internals/membership.md#differences-from-the-papers).
 
 import ClusterModel
+import TestHarness
 import Testing
 
 @testable import Membership
 
-@Suite struct ConvictionTests {
+@Suite(.computes) struct ConvictionTests {
     private func isDeath(_ event: MembershipEvent) -> Bool { if case .died = event { true } else { false } }
 
     @Test func `a conviction needs an own probe that failed under the suspicion`() throws {

@@ -1,11 +1,12 @@
 // A node that goes is gone the moment that its process ends: somebody has confirmed by then that it has left.
 
 import ClusterModel
+import TestHarness
 import Testing
 
 @testable import Membership
 
-@Suite struct FarewellTests {
+@Suite(.computes) struct FarewellTests {
     @Test(arguments: [MembershipInput.leave, .leaveForRestart])
     func `is confirmed over TCP before the end when no datagram arrives`(input: MembershipInput) {
         var world = World(count: 5)

@@ -1,11 +1,12 @@
 // Whatever arrives produces an error at most, never a trap and never more memory than the limits allow.
 
 import ClusterModel
+import TestHarness
 import Testing
 
 @testable import Membership
 
-@Suite struct HostileTests {
+@Suite(.computes) struct HostileTests {
     private func inconsistent() -> [MemberUpdate] {
         let long = String(repeating: "n", count: Limits.memberLabelByteCount + 1)
         var updates = [

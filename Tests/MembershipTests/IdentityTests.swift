@@ -1,11 +1,12 @@
 // Restarts, clones and restored disks: identity is (node id, boot); docs/internals/membership.md#duplicate-node-ids.
 
 import ClusterModel
+import TestHarness
 import Testing
 
 @testable import Membership
 
-@Suite struct IdentityTests {
+@Suite(.computes) struct IdentityTests {
     private func refusals(_ world: World) -> [(node: Int, why: DuplicateIdentity)] {
         world.effects.compactMap { effect in
             if case .refuseToRun(let why) = effect.effect { (effect.node, why) } else { nil }

@@ -1,11 +1,12 @@
 // Finding a cluster, being refused by one, comparing views, going and being forgotten.
 
 import ClusterModel
+import TestHarness
 import Testing
 
 @testable import Membership
 
-@Suite struct JoinTests {
+@Suite(.computes) struct JoinTests {
     private func exchanges(_ driver: Driver) -> [(at: Instant, stream: StreamID, to: Endpoint, state: StateExchange)] {
         driver.done.compactMap {
             if case .exchange(let stream, let state, let to, _, _) = $0.effect {

@@ -1,11 +1,12 @@
 // Loads travel with every probe and its answer, and no burst of updates starves them.
 
 import ClusterModel
+import TestHarness
 import Testing
 
 @testable import Membership
 
-@Suite struct LoadTests {
+@Suite(.computes) struct LoadTests {
     private func kept(_ number: Int, _ driver: Driver) -> LoadRecord? { driver.core.view(of: Make.id(number))?.load }
 
     @Test func `every ping, ack, request and nack carries the own load first`() throws {

@@ -1,11 +1,12 @@
 // Which clusters merge, and which must stay apart although they share a key and a name.
 
 import ClusterModel
+import TestHarness
 import Testing
 
 @testable import Membership
 
-@Suite struct MergeTests {
+@Suite(.computes) struct MergeTests {
     /// A new machine with a new id at the address of `former`.
     private func successor(_ number: Int, of former: Int, in world: World) -> Membership {
         var facts = Make.facts(number)

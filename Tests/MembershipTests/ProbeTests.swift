@@ -1,11 +1,12 @@
 // Failure detection: who is probed, when, and by whom (SWIM §3.1 and §4.3).
 
 import ClusterModel
+import TestHarness
 import Testing
 
 @testable import Membership
 
-@Suite struct ProbeTests {
+@Suite(.computes) struct ProbeTests {
     /// SWIM §3.1: "a random member ... is selected, and a ping message sent to it. M_i then waits for a replying ack
     /// from M_j. If this is not received within the prespecified time-out, M_i indirectly probes M_j": k members are asked.
     @Test func `probes directly first and asks k others and TCP after the timeout`() throws {
@@ -131,7 +132,8 @@ import Testing
         }
         let mean = periods.reduce(0, +) / Double(seeds)
         let expected = (0..<9).reduce(0.0) { sum, t in
-            sum + (0..<9).reduce(1.0) { product, _ in product * (1 - Double(t) / 9) }
+            let missed: Double = 1 - Double(t) / 9
+            return sum + repeatElement(missed, count: 9).reduce(1.0, *)
         }
         #expect(abs(expected - 1.48) < 0.01)
         #expect(abs(mean - expected) < 0.2, "mean \(mean)")
@@ -148,9 +150,10 @@ import Testing
         var driver = Driver(among: others + 1)
         driver.respond = { MembershipEffect.answers(to: $0, silent: []) }
         driver.run(for: .seconds(60 * Int64(others)))
+        let pings = driver.pings
         for target in 2...(others + 1) {
-            let turns = driver.pings.indices.filter { driver.pings[$0].target == Make.id(target) }
-            #expect(turns.count == driver.pings.count / others || turns.count == driver.pings.count / others + 1)
+            let turns = pings.indices.filter { pings[$0].target == Make.id(target) }
+            #expect(turns.count == pings.count / others || turns.count == pings.count / others + 1)
             for (one, next) in zip(turns, turns.dropFirst()) {
                 #expect(next - one <= 2 * others - 1)
             }

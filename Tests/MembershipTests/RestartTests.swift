@@ -1,11 +1,12 @@
 // A node that ends and says that it will come back: dead by its own word (its work moves, its data stays).
 
 import ClusterModel
+import TestHarness
 import Testing
 
 @testable import Membership
 
-@Suite struct RestartTests {
+@Suite(.computes) struct RestartTests {
     private func ownVerdict(_ number: Int, incarnation: UInt32 = 0, session: UInt64? = nil) -> MemberUpdate {
         Make.update(number, .dead, incarnation: incarnation, by: number, session: session)
     }

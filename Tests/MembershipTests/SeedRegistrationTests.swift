@@ -1,11 +1,12 @@
 // Who stays registered at a seed registry, how often it is asked, and who cleans it up.
 
 import ClusterModel
+import TestHarness
 import Testing
 
 @testable import Membership
 
-@Suite struct SeedRegistrationTests {
+@Suite(.computes) struct SeedRegistrationTests {
     /// Nodes that know each other, and the registry that they share.
     private struct Fleet {
         var nodes: [Int: SeedRegistration] = [:]

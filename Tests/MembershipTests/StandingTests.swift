@@ -1,11 +1,12 @@
 // What a member says of itself: that it drains, that it serves again, that it ends and will come back.
 
 import ClusterModel
+import TestHarness
 import Testing
 
 @testable import Membership
 
-@Suite struct StandingTests {
+@Suite(.computes) struct StandingTests {
     /// An update as an honest node tells it: facts are left out only of one that serves and is not alive.
     private func update(
         _ number: Int, _ status: MemberStatus, _ standing: MemberStanding, incarnation: UInt32 = 0, boot: UInt64 = 1,

@@ -1,11 +1,12 @@
 // A node that is short of CPU does not add to the overload of a large cluster.
 
 import ClusterModel
+import TestHarness
 import Testing
 
 @testable import Membership
 
-@Suite struct StarvationTests {
+@Suite(.computes) struct StarvationTests {
     /// Runs for two minutes with every timer late, among members that answer pings after `answerTime`.
     private func drive(among count: Int, lateness: Duration, answerTime: Duration) -> Driver {
         var driver = Driver(among: count)

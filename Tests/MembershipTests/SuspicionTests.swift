@@ -1,11 +1,12 @@
 // Lifeguard: how long a suspect has (§IV-B), how far a node doubts itself (§IV-A), and who is told first (§IV-C).
 
 import ClusterModel
+import TestHarness
 import Testing
 
 @testable import Membership
 
-@Suite struct SuspicionTests {
+@Suite(.computes) struct SuspicionTests {
     // MARK: LHA-Suspicion
 
     /// "SuspicionTimeout = max(Min, Max - (Max - Min) * log(C+1) / log(K+1))" with Min = alpha * log10(n) * interval.

@@ -1,11 +1,12 @@
 // What is believed, and how it spreads (SWIM §4.1, §4.2).
 
 import ClusterModel
+import TestHarness
 import Testing
 
 @testable import Membership
 
-@Suite struct UpdateTests {
+@Suite(.computes) struct UpdateTests {
     // MARK: Order
 
     /// SWIM §4.2: "Alive overrides {Suspect i, Alive i} of lower incarnation; Suspect i overrides Alive j for i >= j;

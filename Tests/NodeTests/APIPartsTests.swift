@@ -3,11 +3,12 @@
 import ClusterModel
 import NIOCore
 import Operations
+import TestHarness
 import Testing
 
 @testable import NodeWeb
 
-@Suite struct APIPartsTests {
+@Suite(.computes) struct APIPartsTests {
     private typealias Part = (field: String, fileName: String?, bytes: [UInt8])
 
     /// The bytes in pieces of random sizes.

@@ -2,10 +2,11 @@
 
 import ClusterModel
 import NodeCore
+import TestHarness
 import Testing
 import Transport
 
-@Suite struct AddressChoiceTests {
+@Suite(.computes) struct AddressChoiceTests {
     private static func host(_ text: String) -> Endpoint { HostAddress.numeric(text) ?? Endpoint(ipv4: 0, port: 0) }
     private static func node(_ text: String) -> Endpoint { host(text).with(port: 7_400) }
 

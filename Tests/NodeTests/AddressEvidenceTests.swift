@@ -2,9 +2,10 @@
 
 @testable import NodeCluster
 import NodeCore
+import TestHarness
 import Testing
 
-@Suite struct AddressEvidenceTests {
+@Suite(.computes) struct AddressEvidenceTests {
     private let timeout = AddressTrouble(tcp: "nobody answers there", udp: nil)
 
     private func evidence(_ outcomes: [CallBackOutcome]) -> AddressEvidence {

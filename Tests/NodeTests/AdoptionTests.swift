@@ -4,10 +4,11 @@ import ClusterModel
 import Coordination
 @testable import NodeServices
 import Results
+import TestHarness
 import Testing
 import Wire
 
-@Suite struct AdoptionTests {
+@Suite(.computes) struct AdoptionTests {
     private static let source = SourceReference(path: "/scans/book.pdf")
     private static let batch = BatchID(name: "b")
     private static let pageCount = 20

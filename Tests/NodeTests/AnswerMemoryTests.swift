@@ -1,9 +1,10 @@
 // What open pages share.
 
 @testable import NodeWeb
+import TestHarness
 import Testing
 
-@Suite struct AnswerMemoryTests {
+@Suite(.computes) struct AnswerMemoryTests {
     private let start = ContinuousClock.now
 
     @Test func `an answer lasts while its count stays, and for a moment when it moves`() {

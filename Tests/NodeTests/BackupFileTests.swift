@@ -4,10 +4,11 @@ import ClusterModel
 import Foundation
 @testable import Operations
 import Results
+import TestHarness
 import Testing
 import Wire
 
-@Suite struct BackupFileTests {
+@Suite(.computes) struct BackupFileTests {
     private static let pageCount = 20
     private static let parts = PageSplit.furtherParts(pageCount: pageCount)
 

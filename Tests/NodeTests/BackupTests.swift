@@ -3,9 +3,10 @@
 import Foundation
 import Glibc
 import PageFiles
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms) struct BackupTests {
+@Suite(.waits) struct BackupTests {
     /// Two nodes that each hold only their own half.
     private func halves(_ names: [String]) throws -> RunningCluster {
         let cluster = try RunningCluster()
@@ -37,8 +38,8 @@ import Testing
             + node.command("jobs", "--json").output.split(separator: "\n").map { String($0) }.sorted()
     }
 
-    @Test func `an empty cluster becomes what the backup was taken of, and an incomplete backup never succeeds`() throws
-    {
+    @Test(.systemTier)
+    func `an empty cluster becomes what the backup was taken of, and an incomplete backup never succeeds`() throws {
         let old = try halves(["a", "b"])
         let (a, scans, file) = (old.nodes[0], try old.blankPages(0), old.directory + "/ocr.backup")
         try write(pages: 9, to: scans + "/book.tif")

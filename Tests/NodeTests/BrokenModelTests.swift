@@ -1,9 +1,10 @@
 // A model that does not load fails no job.
 
 import Foundation
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct BrokenModelTests {
     @Test func `a truncated model is named, and its jobs run once it is replaced`() async throws {
         let places: [String] = [

@@ -32,7 +32,7 @@ final class Browser {
         let places = ["/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/lib/chromium/chromium"]
         guard let program = places.first(where: { access($0, X_OK) == 0 }) else {
             throw BrowserFailure(
-                description: "Chromium is not installed. `scripts/install-packages.sh test` installs it, "
+                description: "Chromium is not installed. `scripts/install-packages.sh test-system` installs it, "
                     + "or: apt-get install chromium")
         }
         directory = NSTemporaryDirectory() + "browser-" + String(UInt64.random(in: 0 ..< .max), radix: 36)

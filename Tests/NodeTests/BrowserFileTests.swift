@@ -2,9 +2,10 @@
 
 import Foundation
 import PageFiles
+import TestHarness
 import Testing
 
-@Suite(.serialized, .waitsForPrograms)
+@Suite(.serialized, .waits, .systemTier)
 struct BrowserFileTests {
     private static func start() throws -> (node: RunningNode, browser: Browser, site: String) {
         let port = try LoopbackPort.free()

@@ -2,9 +2,10 @@
 
 import Foundation
 import Glibc
+import TestHarness
 import Testing
 
-@Suite(.serialized, .waitsForPrograms)
+@Suite(.serialized, .waits, .systemTier)
 struct BrowserTests {
     private static let samples = Places.repository + "/Samples"
 

@@ -5,6 +5,7 @@ import ClusterConfiguration
 import Foundation
 import Glibc
 @testable import Operations
+import TestHarness
 import Testing
 import Wire
 
@@ -27,7 +28,7 @@ private struct ScriptedSeeds: SeedProbe {
     func stream(to endpoint: Endpoint) async -> ProbeAnswer { streams[endpoint.port] ?? .silent }
 }
 
-@Suite struct ClusterChecksTests {
+@Suite(.computes) struct ClusterChecksTests {
     private func withDirectory(_ body: (String) throws -> Void) throws {
         let directory = NSTemporaryDirectory() + "doctor-" + String(UInt64.random(in: 0 ..< .max), radix: 36)
         try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)

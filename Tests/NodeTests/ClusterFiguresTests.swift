@@ -3,10 +3,11 @@
 import Dashboard
 @testable import NodeEngine
 @testable import NodeWeb
+import TestHarness
 import Testing
 import Wire
 
-@Suite struct ClusterFiguresTests {
+@Suite(.computes) struct ClusterFiguresTests {
     private let start = ContinuousClock.now
 
     @Test func `the cluster's cost includes machines that have left`() {

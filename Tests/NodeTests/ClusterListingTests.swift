@@ -4,6 +4,7 @@ import Foundation
 import Glibc
 import MetadataFixture
 import Synchronization
+import TestHarness
 import Testing
 
 /// A bucket of `count` objects in pages of ten. It can withhold the pages from some key on.
@@ -36,7 +37,7 @@ private final class PagedBucket: Sendable {
     }
 }
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct ClusterListingTests {
     private static let credentials: [String: String] = ["AWS_ACCESS_KEY_ID": "key", "AWS_SECRET_ACCESS_KEY": "hush"]
 
@@ -48,7 +49,8 @@ struct ClusterListingTests {
         node.command("submit", "s3://scans/", "--batch", "b", "--config", node.directory + "/test.conf")
     }
 
-    @Test func `a listing outlives its command and its node, and resumes at its cursor`() async throws {
+    @Test(.systemTier)
+    func `a listing outlives its command and its node, and resumes at its cursor`() async throws {
         let bucket = PagedBucket()
         bucket.firstWithheld.withLock { $0 = 20 }
         let service = try await FakeService { bucket.answer($0) }

@@ -6,10 +6,11 @@ import Coordination
 @testable import NodeEngine
 @testable import NodeServices
 @testable import NodeSupport
+import TestHarness
 import Testing
 import Wire
 
-@Suite struct ShardChoiceTests {
+@Suite(.computes) struct ShardChoiceTests {
     private let layout = ShardLayout(exponent: 6)
     private let nodes = (1...3).map { NodeID(Bits128(high: UInt64($0), low: UInt64($0))) }
 
@@ -106,7 +107,7 @@ import Wire
     }
 }
 
-@Suite struct StreamTests {
+@Suite(.computes) struct StreamTests {
     @Test func `a conduit keeps the order, makes a fast maker wait, and hands its error over at the end`() async throws
     {
         let conduit = Conduit<Int>(limit: 2)
@@ -181,7 +182,7 @@ import Wire
     }
 }
 
-@Suite struct PeerPostTests {
+@Suite(.computes) struct PeerPostTests {
     private let peer = NodeID(Bits128(high: 1, low: 1))
 
     /// Answers deliveries when the test says so.
@@ -238,7 +239,7 @@ import Wire
     }
 }
 
-@Suite struct NodeNameTests {
+@Suite(.computes) struct NodeNameTests {
     private let nodes = [
         NamedNode(name: "scan-1", id: "ab000000"), NamedNode(name: "scan-2", id: "ab100000"),
         NamedNode(name: "scan-2", id: "cd000000"),
@@ -257,7 +258,7 @@ import Wire
     }
 }
 
-@Suite struct InboxTests {
+@Suite(.computes) struct InboxTests {
     @Test func `messages of peers are bounded, a node's own inputs are not`() {
         let inbox = Inbox()
         let peer = NodeID(Bits128(high: 1, low: 1))

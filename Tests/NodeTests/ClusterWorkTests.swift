@@ -2,9 +2,10 @@
 
 import Foundation
 import Glibc
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct ClusterWorkTests {
     private static let twoCopies = "[cluster]\nreplicas = 2\n"
 
@@ -142,7 +143,8 @@ struct ClusterWorkTests {
         try a.wait("a has it all") { Self.export(a, "d").output == before }
     }
 
-    @Test func `a drain that cannot end in time says what is left, goes on, and ends when it can`() throws {
+    @Test(.systemTier)
+    func `a drain that cannot end in time says what is left, goes on, and ends when it can`() throws {
         let cluster = try RunningCluster()
         for name in ["a", "b"] {
             try cluster.add(name, configuration: "[cluster]\nreplicas = 1\n" + RunningCluster.patience)

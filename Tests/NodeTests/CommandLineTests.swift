@@ -5,12 +5,13 @@ import ClusterConfiguration
 import ClusterModel
 import Foundation
 @testable import Results
+import TestHarness
 import Testing
 import Wire
 
 @testable import node
 
-@Suite struct CommandLineTests {
+@Suite(.computes) struct CommandLineTests {
     private static let directory = "/data"
 
     private func place(
@@ -136,7 +137,7 @@ import Wire
     }
 }
 
-@Suite struct KeysReportTests {
+@Suite(.computes) struct KeysReportTests {
     private func response(changed: UInt64, failures: [String] = []) -> Ocr_V1_KeysResponse {
         var response = Ocr_V1_KeysResponse()
         response.members = 3

@@ -2,9 +2,10 @@
 
 import Foundation
 import Glibc
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct CompletenessTests {
     /// A list of distinct blank pages, for `submit -`.
     private func list(_ numbers: Range<Int>, in directory: String) throws -> String {
@@ -33,7 +34,8 @@ struct CompletenessTests {
         try node.start()
     }
 
-    @Test func `a loss is reported until the lost jobs are submitted again, and other jobs do not hide it`() throws {
+    @Test(.systemTier)
+    func `a loss is reported until the lost jobs are submitted again, and other jobs do not hide it`() throws {
         let node = try RunningNode(workers: 1)
         let first = try list(0..<12, in: node.directory)
         #expect(node.command("pause").exitCode == 0)
@@ -65,7 +67,8 @@ struct CompletenessTests {
         #expect(node.rows("b").count == 32)
     }
 
-    @Test func `a machine that removed a batch of the same name joins without deleting the cluster's`() throws {
+    @Test(.systemTier)
+    func `a machine that removed a batch of the same name joins without deleting the cluster's`() throws {
         let cluster = try RunningCluster()
         let (member, stranger) = (try cluster.add("member"), try cluster.add("stranger", seeds: []))
         let pages = try list(0..<5, in: cluster.directory)

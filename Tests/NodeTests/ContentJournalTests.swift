@@ -2,11 +2,12 @@
 
 import ClusterModel
 import Foundation
+import TestHarness
 import Testing
 
 @testable import NodeEngine
 
-@Suite struct ContentJournalTests {
+@Suite(.computes) struct ContentJournalTests {
     @Test func `keeps the latest notes in order, within its limit and after a torn write`() throws {
         let directory = NSTemporaryDirectory() + "journal-" + String(UInt64.random(in: 0 ..< .max), radix: 36)
         try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)

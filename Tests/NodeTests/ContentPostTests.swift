@@ -6,10 +6,11 @@ import ImageSources
 @testable import NodeEngine
 import Synchronization
 import SystemSupport
+import TestHarness
 import Testing
 import Wire
 
-@Suite struct ContentPostTests {
+@Suite(.waits) struct ContentPostTests {
     private static let peer = NodeID(Bits128(high: 0xA, low: 2))
 
     private static func content(_ number: UInt64) -> ContentKey { ContentKey(Bits128(high: 0xC, low: number)) }

@@ -1,4 +1,6 @@
+import ClusterModel
 import Foundation
+import TestHarness
 import Testing
 
 /// Rows of a manifest by column. The corpora's manifests quote with double quotes only.
@@ -21,13 +23,13 @@ private func manifest(_ path: String) throws -> [[String: String]] {
     return rows.filter { $0.count == header.count }.map { Dictionary(uniqueKeysWithValues: zip(header, $0)) }
 }
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct CorpusTests {
     /// Pages of the corpus with their languages: all with OCR_LONG, else those that take little time.
     private static func pages() throws -> [(path: String, language: String)] {
-        try Places.corpora("corpus", beside: "corpus", "OCR_CORPUS").flatMap { corpus in
+        try Places.corpora("corpus", "OCR_CORPUS").flatMap { corpus in
             // Generated pages are all quick and state no time.
-            try manifest(corpus).filter { Places.isLong || (Double($0["cpu_seconds"] ?? "0") ?? 99) <= 0.4 }
+            try manifest(corpus).filter { Tier.isLong || (Double($0["cpu_seconds"] ?? "0") ?? 99) <= 0.4 }
                 .map { (path: "\(corpus)/\($0["path"] ?? "")", language: $0["language"] ?? "") }
         }
     }
@@ -56,12 +58,13 @@ struct CorpusTests {
             })
     }
 
-    @Test(arguments: [1, 4])
+    @Test(.systemTier, arguments: [1, 4])
     func `the node's text is that of the plain loop, whatever the order and the number of slots`(slots: Int) throws {
         let pages = try Self.pages()
         #expect(pages.count > 20)
         let node = try RunningNode(workers: slots)
-        let lines = pages.shuffled().map { "\($0.path),\($0.language)" }
+        var random = SeededGenerator(seed: UInt64(slots))
+        let lines = pages.shuffled(using: &random).map { "\($0.path),\($0.language)" }
         try (["source,language"] + lines).joined(separator: "\n").write(
             toFile: node.directory + "/manifest.csv", atomically: true, encoding: .utf8)
         #expect(node.command("submit", "--manifest", node.directory + "/manifest.csv", "--batch", "c").exitCode == 0)
@@ -73,7 +76,7 @@ struct CorpusTests {
         for page in pages { #expect(texts[page.path] == plain[page.path], "\(page.path)") }
     }
 
-    @Test(arguments: Places.corpora("hostile", beside: "corpus-bad", "OCR_CORPUS_BAD"))
+    @Test(arguments: Places.corpora("hostile", "OCR_CORPUS_BAD"))
     func `every hostile file ends as its manifest says, and the node goes on`(corpus: String) throws {
         let expected = try manifest(corpus)
         let node = try RunningNode(configuration: "[limits]\npage_timeout = \"20s\"\n[work]\nmax_attempts = 1\n")

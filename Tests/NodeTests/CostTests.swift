@@ -3,9 +3,10 @@
 import ClusterModel
 import Foundation
 @testable import NodeCluster
+import TestHarness
 import Testing
 
-@Suite struct CostBookTests {
+@Suite(.computes) struct CostBookTests {
     private let start = ContinuousClock.now
     private let node = NodeID(Bits128(high: 1, low: 1))
     private let other = NodeID(Bits128(high: 2, low: 2))
@@ -62,8 +63,9 @@ import Testing
     }
 }
 
-@Suite(.waitsForPrograms) struct CostTests {
-    @Test func `a cluster knows what it costs, and what a machine that is gone has cost`() throws {
+@Suite(.waits) struct CostTests {
+    @Test(.systemTier)
+    func `a cluster knows what it costs, and what a machine that is gone has cost`() throws {
         let cluster = try RunningCluster()
         // Two dollars a second together.
         let a = try cluster.add("a", configuration: "cost_per_hour = 3600.0\n")
@@ -103,7 +105,7 @@ import Testing
     }
 
     @Test func `a node without a price says that costs are not known`() throws {
-        let node = try IdleNode.shared
+        let node = try SharedNode.idle
         let work = try #require(node.command("status", "--json").json["work"] as? [String: Any])
         for key in ["images_per_dollar", "cost_per_hour", "cost_so_far", "cost_to_finish"] {
             #expect(work[key] is NSNull, "\(key)")

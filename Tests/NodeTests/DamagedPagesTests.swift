@@ -1,9 +1,10 @@
 // What people hear of a page that was read although a little of it is lost.
 
 import Foundation
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct DamagedPagesTests {
     @Test func `a job whose page is damaged says so in every list`() throws {
         let node = try RunningNode(workers: 1)

@@ -2,9 +2,10 @@
 
 import Foundation
 import Glibc
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms) struct DatabaseLockTests {
+@Suite(.waits) struct DatabaseLockTests {
     private static let sample = Places.repository + "/Samples/eng_notice.webp"
     private static let lockedFiles = ["ledger", "search", "confidence"].flatMap {
         ["\($0).sqlite", "\($0).sqlite-shm"]

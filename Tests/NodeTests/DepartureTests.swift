@@ -1,12 +1,13 @@
 // When a node may go, without a cluster: what the core, the files and the members say decides.
 
 import ClusterModel
+import TestHarness
 import Testing
 
 @testable import Coordination
 @testable import NodeSupport
 
-@Suite struct DepartureTests {
+@Suite(.computes) struct DepartureTests {
     private static func core(_ phase: DrainPhase, jobsLeft: Int = 0) -> DrainProgress {
         DrainProgress(
             phase: phase, mode: .leave, deadline: .origin, running: 0, jobsLeft: jobsLeft, resultsLeft: 0,

@@ -5,11 +5,12 @@ import Foundation
 import Glibc
 @testable import NodeEngine
 import Synchronization
+import TestHarness
 import Testing
 
 import WorkerPool
 
-@Suite(.waitsForPrograms) struct EngineModeTests {
+@Suite(.waits) struct EngineModeTests {
     /// What the status says once the first worker is ready.
     private static func mode(of node: RunningNode) throws -> String {
         var mode: String?
@@ -22,7 +23,7 @@ import WorkerPool
     }
 
     @Test func `a node recognises with the fast engine, and says so`() throws {
-        let node = try RunningNode()
+        let node = try SharedNode.idle
         #expect(try Self.mode(of: node).hasPrefix("fast"))
         #expect(node.command("status").output.contains("engine fast"))
         #expect(node.command("doctor").output.contains("fast ("))
@@ -37,6 +38,7 @@ import WorkerPool
             var workers = WorkerPoolConfiguration(
                 executable: Places.binary, arguments: ["worker", Bits128(high: 0, low: 1).hex], slots: 1,
                 tessdata: tessdata)
+            workers.niceness = 0
             workers.comparedJobInterval = interval
             let outcomes = Mutex<[WorkOutcome]>([])
             let differences = Mutex(0)

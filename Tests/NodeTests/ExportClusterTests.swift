@@ -4,6 +4,7 @@
 import Foundation
 import Glibc
 import NodeObservation
+import TestHarness
 import Testing
 
 /// Three nodes with a finished batch of synthetic results.
@@ -104,11 +105,12 @@ private final class SyntheticCluster {
     var peaks: [Int] { processes.map { Self.peak($0.processIdentifier) } }
 }
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct ExportClusterTests {
-    @Test func `an export has the same bytes from every node, also where it was killed on its way`() throws {
-        let jobs = Places.isLong ? 100_000 : 1_000
-        let cluster = try SyntheticCluster(jobs: jobs, resultBytes: Places.isLong ? 2_000 : 12_000)
+    @Test(.systemTier)
+    func `an export has the same bytes from every node, also where it was killed on its way`() throws {
+        let jobs = Tier.isLong ? 100_000 : 1_000
+        let cluster = try SyntheticCluster(jobs: jobs, resultBytes: Tier.isLong ? 2_000 : 12_000)
         let before = cluster.peaks
         var clientPeak = 0
         func finished(_ number: Int, _ name: String, _ options: [String]) throws -> Double {

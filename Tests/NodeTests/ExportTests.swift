@@ -1,9 +1,10 @@
 // `node export` as a user has it, and to a store.
 
 import Foundation
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct ExportTests {
     private static let images = Places.repository + "/Tests/Fixtures/images"
 
@@ -111,7 +112,7 @@ struct ExportTests {
         #expect(node.command("export", "--batch", "b", "--index", "x").exitCode == 64)
     }
 
-    @Test(.enabled(if: MotoServer.isInstalled, "moto_server and aws are not installed"))
+    @Test(.systemTier)
     func `an export to a store is what it is to a path`() throws {
         let moto = try MotoServer(checksSignatures: true)
         try moto.aws("s3", "mb", "s3://out")

@@ -3,9 +3,10 @@
 import Foundation
 import MetadataFixture
 import Synchronization
+import TestHarness
 import Testing
 
-@Suite("An object store that fails", .waitsForPrograms)
+@Suite("An object store that fails", .waits)
 struct FaultyStoreTests {
     private static let image: [UInt8] = {
         let path = Places.repository + "/Tests/Fixtures/images/eng_simple.gif"

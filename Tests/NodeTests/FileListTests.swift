@@ -2,13 +2,14 @@
 
 import Foundation
 import PageFiles
+import TestHarness
 import Testing
 import Wire
 
 @testable import NodeEngine
 @testable import NodeServices
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct FileListTests {
     @Test func `a split file is one file with all its pages, on whichever nodes its parts are`() async throws {
         let port = try LoopbackPort.free()

@@ -1,9 +1,10 @@
 // Mistakes of the first hour: each is named, and leaves nothing that misleads the next command.
 
 import Foundation
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms) struct FirstStartTests {
+@Suite(.waits) struct FirstStartTests {
     @Test(arguments: [[], ["--detach"]]) func `a start that fails leaves no data directory`(_ flags: [String]) throws {
         let cluster = try RunningCluster()
         let taken = try cluster.address(of: try cluster.add("a"))

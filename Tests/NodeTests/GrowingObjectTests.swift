@@ -2,12 +2,13 @@
 
 import Foundation
 import ObjectStorage
+import TestHarness
 import Testing
 
 @testable import node
 
-@Suite(.waitsForPrograms) struct GrowingObjectTests {
-    @Test(.enabled(if: MotoServer.isInstalled, "moto_server and aws are not installed"))
+@Suite(.waits) struct GrowingObjectTests {
+    @Test(.systemTier)
     func `an object that grows is sent in parts, and leaves none when it is given up`() async throws {
         let moto = try MotoServer(checksSignatures: true)
         try moto.aws("s3", "mb", "s3://out")

@@ -1,9 +1,10 @@
 // What a new user sees in `--help`.
 
 import Foundation
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms) struct HelpTests {
+@Suite(.waits) struct HelpTests {
     private func help(_ command: String...) throws -> String {
         let folder = NSTemporaryDirectory() + "help-" + String(UInt64.random(in: 0 ..< .max), radix: 36)
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)

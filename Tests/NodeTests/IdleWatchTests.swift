@@ -2,9 +2,10 @@
 
 import ClusterModel
 import NodeCore
+import TestHarness
 import Testing
 
-@Suite struct IdleWatchTests {
+@Suite(.computes) struct IdleWatchTests {
     private static let policy = IdlePolicy(idleTime: .seconds(600))
 
     private static func id(_ number: Int) -> NodeID { NodeID(Bits128(high: 0, low: UInt64(number))) }

@@ -2,9 +2,10 @@
 
 import Foundation
 import Glibc
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct JobListTests {
     @Test func `every job is listed once, within its limit, also where they come in several pages`() throws {
         let node = try RunningNode(workers: 1)

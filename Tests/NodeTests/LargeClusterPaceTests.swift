@@ -6,9 +6,10 @@ import Membership
 import NodeCore
 @testable import NodeEngine
 @testable import NodeServices
+import TestHarness
 import Testing
 
-@Suite struct LargeClusterPaceTests {
+@Suite(.computes) struct LargeClusterPaceTests {
     @Test(arguments: [25, 200, 1_000])
     func `far from the end, wait makes ten requests a second`(nodeCount: Int) {
         for remaining: Duration? in [nil, .seconds(7_200)] {

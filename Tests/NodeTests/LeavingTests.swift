@@ -3,9 +3,10 @@
 
 import Foundation
 import Glibc
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct LeavingTests {
     /// Nodes that see each other and agree about who holds what; each job has one copy.
     private func cluster(_ names: [String]) throws -> RunningCluster {
@@ -29,7 +30,8 @@ struct LeavingTests {
         #expect(node.command("submit", try cluster.blankPages(count), "--batch", "s").exitCode == 0)
     }
 
-    @Test func `a drain is begun, called off and followed through another node`() throws {
+    @Test(.systemTier)
+    func `a drain is begun, called off and followed through another node`() throws {
         let cluster = try cluster(["a", "b", "c"])
         let (a, b, c) = (cluster.nodes[0], cluster.nodes[1], cluster.nodes[2])
         // So many that some of what b holds falls to a, wherever the nodes' random ids put them.
@@ -55,7 +57,8 @@ struct LeavingTests {
         try c.wait("b has left") { RunningCluster.states(c)["b"] == "left" }
     }
 
-    @Test func `a machine that is gone the moment its drain has ended has left, and is dead for nobody`() throws {
+    @Test(.systemTier)
+    func `a machine that is gone the moment its drain has ended has left, and is dead for nobody`() throws {
         let cluster = try cluster(["a", "b", "c"])
         let (a, b, c) = (cluster.nodes[0], cluster.nodes[1], cluster.nodes[2])
         try submit(20, at: a, of: cluster)
@@ -73,7 +76,8 @@ struct LeavingTests {
         #expect(!a.log.contains("is dead") && !b.log.contains("is dead"))
     }
 
-    @Test func `a second SIGTERM ends the node at once, and its data stays`() throws {
+    @Test(.systemTier)
+    func `a second SIGTERM ends the node at once, and its data stays`() throws {
         let cluster = try cluster(["a", "b"])
         let (a, b) = (cluster.nodes[0], cluster.nodes[1])
         // So many that b holds some, which a would have to take.

@@ -2,11 +2,12 @@
 
 import ClusterModel
 @testable import NodeCluster
+import TestHarness
 import Testing
 import Transport
 import Wire
 
-@Suite struct ListenAddressTests {
+@Suite(.computes) struct ListenAddressTests {
     /// Binds on loopback while other sockets take the first `takenCount` ports for UDP. Returns the ports that were tried.
     private func bind(port: UInt16, mayChoosePort: Bool = false, takenCount: Int) async throws -> [UInt16] {
         let address = ListenAddress(endpoint: Endpoint(ipv4: 0x7F00_0001, port: port), mayChoosePort: mayChoosePort)

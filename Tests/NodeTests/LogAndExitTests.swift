@@ -3,9 +3,10 @@
 import Foundation
 import Glibc
 @testable import NodeSupport
+import TestHarness
 import Testing
 
-@Suite struct LogBufferTests {
+@Suite(.computes) struct LogBufferTests {
     @Test func `lines that do not fit are counted where they are missing, and the last words are always kept`() {
         var buffer = LogBuffer(byteLimit: 6)
         let kept = ["one", "too long", "too long", "two", "six"].map { buffer.append($0) }
@@ -18,7 +19,7 @@ import Testing
     }
 }
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct LogAndExitTests {
     /// Makes the node log one line: a job fails.
     private func failJob(_ name: String, at node: RunningNode) throws {
@@ -49,7 +50,8 @@ struct LogAndExitTests {
         #expect(lines.contains { $0["level"] == "critical" && $0["error"] == "refused" })
     }
 
-    @Test func `a node whose log is a full pipe works, and exits on SIGTERM`() throws {
+    @Test(.systemTier)
+    func `a node whose log is a full pipe works, and exits on SIGTERM`() throws {
         let cluster = try RunningCluster()
         let path = cluster.directory + "/log.fifo"
         try #require(mkfifo(path, 0o600) == 0)
@@ -78,7 +80,8 @@ struct LogAndExitTests {
         #expect(text(path).contains("has stopped") && !text(path + ".1").contains("renamed.png"))
     }
 
-    @Test func `a shutdown that hangs on the disk ends after its deadline, and the status says so`() throws {
+    @Test(.systemTier)
+    func `a shutdown that hangs on the disk ends after its deadline, and the status says so`() throws {
         let cluster = try RunningCluster()
         // Opening a FIFO without a reader blocks, as a write to a disk that hangs does.
         let configuration = "[work]\nstop_deadline = \"1s\"\n"

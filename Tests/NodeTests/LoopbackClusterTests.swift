@@ -2,6 +2,7 @@
 
 import Foundation
 import Glibc
+import TestHarness
 import Testing
 
 /// Nodes with one key, on ports of their own.
@@ -85,9 +86,10 @@ final class RunningCluster {
     }
 }
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct LoopbackClusterTests {
-    @Test func `three nodes join through a seed, and each of them shows all`() throws {
+    @Test(.systemTier)
+    func `three nodes join through a seed, and each of them shows all`() throws {
         let cluster = try RunningCluster()
         for name in ["a", "b", "c"] { try cluster.add(name) }
         for node in cluster.nodes {
@@ -113,7 +115,8 @@ struct LoopbackClusterTests {
         #expect(cluster.nodes[0].command("status", "nobody", "--json").exitCode == 1)
     }
 
-    @Test func `one that dies is dead for the others, one that ends has left, and both come back without a seed`()
+    @Test(.systemTier)
+    func `one that dies is dead for the others, one that ends has left, and both come back without a seed`()
         throws
     {
         let cluster = try RunningCluster()
@@ -190,7 +193,8 @@ struct LoopbackClusterTests {
         }
     }
 
-    @Test func `the key is exchanged while the cluster runs`() throws {
+    @Test(.systemTier)
+    func `the key is exchanged while the cluster runs`() throws {
         let cluster = try RunningCluster()
         for name in ["a", "b", "c"] { try cluster.add(name) }
         let (a, b, c) = (cluster.nodes[0], cluster.nodes[1], cluster.nodes[2])
@@ -246,7 +250,8 @@ struct LoopbackClusterTests {
         try a.wait("b is alive") { RunningCluster.states(a)["b"] == "alive" }
     }
 
-    @Test func `the doctor asks a seed over UDP and TCP apart`() throws {
+    @Test(.systemTier)
+    func `the doctor asks a seed over UDP and TCP apart`() throws {
         let cluster = try RunningCluster()
         let a = try cluster.add("a")
         let address = try cluster.address(of: a)

@@ -3,10 +3,11 @@
 import ClusterModel
 import Foundation
 @testable import NodeServices
+import TestHarness
 import Testing
 import Wire
 
-@Suite struct LostJobsTests {
+@Suite(.computes) struct LostJobsTests {
     private let layout: ShardLayout = ShardLayout(exponent: 0)
 
     private func candidate(_ number: Int, isLikely: Bool) -> LostJobs.Candidate {

@@ -1,9 +1,10 @@
 // Pages that are turned, and languages that nobody named, through a whole node.
 
 import Foundation
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct LyingPagesTests {
     private static let onItsSide = Places.repository + "/Tests/Fixtures/images/eng_sideways.png"
     private static let french = Places.repository + "/Samples/fra_typescript.jpg"

@@ -5,12 +5,13 @@ import Foundation
 @testable import NodeSupport
 @testable import Operations
 import SystemSupport
+import TestHarness
 import Testing
 import WorkerPool
 
 @testable import node
 
-@Suite struct MachineShareTests {
+@Suite(.computes) struct MachineShareTests {
     private final class Machine {
         let root = NSTemporaryDirectory() + "machine-" + String(UInt64.random(in: 0 ..< .max), radix: 36)
         let allowed: Int?

@@ -2,9 +2,10 @@
 
 import Foundation
 import SystemSupport
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms) struct MonotonicConditionTests {
+@Suite(.waits) struct MonotonicConditionTests {
     @Test(arguments: [Duration.seconds(-1), .milliseconds(20)])
     func `a wait without a signal ends at its deadline, not before`(duration: Duration) {
         let condition = MonotonicCondition()

@@ -1,4 +1,4 @@
-// A real implementation of the S3 API on loopback: moto's server (scripts/install-packages.sh test), filled by the `aws`
+// A real implementation of the S3 API on loopback: moto's server (scripts/install-packages.sh test-system), filled by the `aws`
 // command as an operator fills it, or by plain requests where it matters only what is there: the command needs a second for
 // each. Nothing here asks any other host.
 
@@ -15,9 +15,6 @@ final class MotoServer {
     private(set) var environment: [String: String]
 
     var address: String { "http://127.0.0.1:\(port)" }
-
-    /// Whether the programs are there; tests that need them are skipped, and say so, where they are not.
-    static let isInstalled = ["moto_server", "aws", "curl"].allSatisfy { find($0) != nil }
 
     private static func find(_ program: String) -> String? {
         let paths = (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":").map(String.init)

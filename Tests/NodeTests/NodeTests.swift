@@ -2,9 +2,10 @@ import ClusterModel
 import Foundation
 import Glibc
 import ImageSources
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct NodeTests {
     private var samples: String { Places.repository + "/Samples" }
 
@@ -37,7 +38,7 @@ struct NodeTests {
     }
 
     @Test func `names of files are bytes and survive to the export`() throws {
-        let node = try RunningNode()
+        let node = try SharedNode.working
         let folder = node.directory + "/scans"
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         let image = try #require(
@@ -65,7 +66,7 @@ struct NodeTests {
     }
 
     @Test func `a language without a model is refused at submit, with the package that has it`() throws {
-        let node = try IdleNode.shared
+        let node = try SharedNode.idle
         let refused = node.command("submit", samples, "--batch", "x", "--language", "tlh")
         #expect(refused.exitCode == 3)
         #expect(refused.errors.contains("tesseract-ocr-tlh"))
@@ -99,29 +100,37 @@ struct NodeTests {
     @Test func `after kill -9 at any moment nothing that was acknowledged is lost, and nothing done is done again`()
         throws
     {
-        let node = try RunningNode(configuration: "[work]\nmax_interruptions = 1000\n")
-        _ = node.command("submit", "--manifest", samples + "/manifest.csv", "--batch", "s")
+        let node = try RunningNode(workers: 2, configuration: "[work]\nmax_interruptions = 1000\n")
+        #expect(node.command("submit", "--manifest", samples + "/manifest.csv", "--batch", "s").exitCode == 0)
         var done: [String: Int] = [:]
-        var generator = SystemRandomNumberGenerator()
-        for _ in 0..<(Places.isLong ? 60 : 8) {
-            let pause = Int32.random(in: 0...900, using: &generator)
-            poll(nil, 0, pause)
-            for row in node.rows("s") where row["outcome"] as? String == "done" {
-                guard let job = row["job"] as? String, let attempts = row["attempts"] as? Int else { continue }
-                if let before = done[job] { #expect(before == attempts, "done again") }
-                done[job] = attempts
+        func checkedRows() throws -> [[String: Any]] {
+            let rows = node.rows("s")
+            var attempts: [String: Int] = [:]
+            for row in rows where row["outcome"] as? String == "done" {
+                attempts[try #require(row["job"] as? String)] = row["attempts"] as? Int
             }
+            #expect(attempts.filter { done[$0.key] != nil } == done, "lost or done again")
+            done = attempts
+            return rows
+        }
+        // Progress decides when the node is killed: at every count of finished jobs, whatever the machine's speed.
+        let rounds = Tier.isLong ? 60 : 8
+        for round in 0..<rounds {
+            let count = 8 * round / rounds
+            try node.wait("\(count) jobs are done") {
+                (node.status()["work"] as? [String: Any])?["done"] as? Int ?? 0 >= count
+            }
+            _ = try checkedRows()
             node.kill(SIGKILL)
             try node.start()
         }
         #expect(node.command("wait", "--batch", "s").exitCode == 0)
-        let rows = node.rows("s")
-        #expect(rows.count == 7)
-        #expect(rows.allSatisfy { $0["outcome"] as? String == "done" })
+        #expect(try checkedRows().count == 7)
+        #expect(done.count == 7)
     }
 
     @Test func `two nodes do not share a data directory`() throws {
-        let node = try IdleNode.shared
+        let node = try SharedNode.idle
         let second = node.command("start")
         #expect(second.exitCode == 3)
         #expect(second.errors.contains("\(node.processID)"))
@@ -140,7 +149,7 @@ struct NodeTests {
     }
 
     @Test func `the admin socket is for its owner alone`() throws {
-        let node = try IdleNode.shared
+        let node = try SharedNode.idle
         // A moment after it is there.
         try waitUntil("the others are shut out", log: "") {
             let facts = try FileManager.default.attributesOfItem(atPath: node.dataDirectory + "/node.sock")
@@ -203,7 +212,7 @@ struct NodeTests {
     }
 
     @Test func `doctor says what is in force, and fails with the cure where a model is missing`() throws {
-        let node = try IdleNode.shared
+        let node = try SharedNode.idle
         let healthy = node.command("doctor", "--json")
         #expect(healthy.exitCode == 0, "\(healthy.output)")
         let findings = healthy.json["findings"] as? [[String: Any]] ?? []
@@ -217,7 +226,7 @@ struct NodeTests {
     }
 
     @Test func `keygen writes a secret file once`() throws {
-        let node = try IdleNode.shared
+        let node = try SharedNode.idle
         let path = node.directory + "/cluster.key"
         func keygen() throws -> Int32 {
             let process = Process()

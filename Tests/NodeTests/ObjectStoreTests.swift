@@ -2,11 +2,12 @@
 
 import Foundation
 import Glibc
+import TestHarness
 import Testing
 
 @Suite(
-    "Images in an object store", .waitsForPrograms,
-    .enabled(if: MotoServer.isInstalled, "moto_server and aws are not installed"))
+    "Images in an object store", .waits,
+    .systemTier)
 struct ObjectStoreTests {
     private static let images = Places.repository + "/Tests/Fixtures/images"
 
@@ -244,7 +245,7 @@ struct ObjectStoreTests {
 
     @Test("that are many are listed page by page and submitted, each once")
     func many() throws {
-        let count = Places.isLong ? 100_000 : 1_200
+        let count = Tier.isLong ? 100_000 : 1_200
         let moto = try MotoServer(checksSignatures: false)
         try moto.makeBucket("scans")
         let folder = moto.directory + "/many"

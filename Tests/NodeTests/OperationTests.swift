@@ -5,6 +5,7 @@ import Foundation
 import Results
 import Submission
 import Synchronization
+import TestHarness
 import Testing
 import Wire
 
@@ -19,7 +20,7 @@ extension RunningNode {
     }
 }
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct OperationTests {
     private static let scan = Places.repository + "/Tests/Fixtures/images/deu_sign.png"
 

@@ -4,9 +4,10 @@
 import Foundation
 import Glibc
 import NodeObservation
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct OperatorTests {
     private static let samples = Places.repository + "/Samples"
 
@@ -39,7 +40,8 @@ struct OperatorTests {
 
     // MARK: Copied and moved
 
-    @Test func `a copy of a running node becomes a node of its own, and the original keeps all`() throws {
+    @Test(.systemTier)
+    func `a copy of a running node becomes a node of its own, and the original keeps all`() throws {
         let cluster = try RunningCluster()
         let original = try cluster.add("original")
         #expect(original.command("submit", Self.samples, "--batch", "first").exitCode == 0)
@@ -57,7 +59,8 @@ struct OperatorTests {
         #expect(original.command("export", "--batch", "first", "--format", "jsonl").output == before)
     }
 
-    @Test func `a copy that was started while nobody answered gives way when it meets the original`() throws {
+    @Test(.systemTier)
+    func `a copy that was started while nobody answered gives way when it meets the original`() throws {
         let cluster = try RunningCluster()
         let original = try cluster.add("original")
         let identity = try #require(id(original))
@@ -84,7 +87,8 @@ struct OperatorTests {
         #expect(original.command("export", "--batch", "alone", "--format", "jsonl").output.contains("Harbour"))
     }
 
-    @Test func `a disk that was moved makes the same node`() throws {
+    @Test(.systemTier)
+    func `a disk that was moved makes the same node`() throws {
         let cluster = try RunningCluster()
         let old = try cluster.add("a")
         #expect(old.command("submit", Self.samples, "--batch", "first").exitCode == 0)
@@ -152,7 +156,8 @@ struct OperatorTests {
         return path
     }
 
-    @Test func `a node without a language leaves its pages to those that have it`() throws {
+    @Test(.systemTier)
+    func `a node without a language leaves its pages to those that have it`() throws {
         let cluster = try RunningCluster()
         let (poor, rich) = (
             try models(["eng"], in: cluster.directory), try models(["eng", "fra"], in: cluster.directory)
@@ -187,7 +192,8 @@ struct OperatorTests {
 
     // MARK: Going
 
-    @Test func `a dry run says what exists only here, by what others say now`() throws {
+    @Test(.systemTier)
+    func `a dry run says what exists only here, by what others say now`() throws {
         let cluster = try RunningCluster()
         for name in ["a", "b", "c"] { try cluster.add(name, configuration: "[cluster]\nreplicas = 2\n") }
         let (a, b, c) = (cluster.nodes[0], cluster.nodes[1], cluster.nodes[2])
@@ -213,7 +219,8 @@ struct OperatorTests {
         #expect(alone.exitCode == 3 && alone.output.contains("NOT safe to terminate"), "\(alone.output)")
     }
 
-    @Test func `a node whose ledger was damaged while it ran still listens to SIGTERM`() throws {
+    @Test(.systemTier)
+    func `a node whose ledger was damaged while it ran still listens to SIGTERM`() throws {
         let cluster = try RunningCluster()
         for name in ["a", "b"] { try cluster.add(name, configuration: "[cluster]\nreplicas = 2\n") }
         let (a, b) = (cluster.nodes[0], cluster.nodes[1])
@@ -255,7 +262,8 @@ struct OperatorTests {
         #expect(process.terminationStatus == 78 && text.contains("the open file limit is 64"), "\(text)")
     }
 
-    @Test func `a node that was off while the key was changed takes part with its old one`() throws {
+    @Test(.systemTier)
+    func `a node that was off while the key was changed takes part with its old one`() throws {
         let cluster = try RunningCluster()
         for name in ["a", "b", "c"] { try cluster.add(name, configuration: "[cluster]\nreplicas = 2\n") }
         let (a, c) = (cluster.nodes[0], cluster.nodes[2])
@@ -287,7 +295,8 @@ struct OperatorTests {
         try a.wait("it is back") { RunningCluster.states(a)["c"] == "alive" && work(a)["complete"] as? Bool == true }
     }
 
-    @Test func `a join that fails says so, and so do the status and the doctor`() throws {
+    @Test(.systemTier)
+    func `a join that fails says so, and so do the status and the doctor`() throws {
         let cluster = try RunningCluster()
         let a = try cluster.add("a")
         let data = cluster.directory + "/wrong"

@@ -1,8 +1,9 @@
 import Foundation
+import TestHarness
 import Testing
 
 /// Outputs through worker processes with their sandbox, the ledger, and what `node show` says of them.
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct OutputsTests {
     private var samples: String { Places.repository + "/Samples" }
 
@@ -15,7 +16,7 @@ struct OutputsTests {
     }
 
     @Test func `every output comes out of the sandbox, of grey, colour and two-valued scans`() throws {
-        let node = try RunningNode()
+        let node = try SharedNode.working
         let scans = [
             "eng_letter.png", "eng_two_pages.tif", "deu_directory.tif", "zxx_blank.tif", "eng_notice.webp",
             "fra_typescript.jpg",
@@ -25,7 +26,7 @@ struct OutputsTests {
         #expect(submitted.exitCode == 0, "\(submitted.errors)")
         #expect(node.command("wait", "--batch", "o").exitCode == 0)
         for scan in scans {
-            let shown = node.command("show", scan, "--json")
+            let shown = node.command("show", scan, "--batch", "o", "--json")
             #expect(shown.json["outcome"] as? String == "done", "\(scan): \(shown.output)")
             let sizes = sizes(shown)
             #expect(Set(sizes.keys) == ["hocr", "alto", "tsv", "words", "pdf"], "\(scan)")
@@ -47,10 +48,10 @@ struct OutputsTests {
     }
 
     @Test func `a result that has none has no sizes`() throws {
-        let node = try RunningNode()
+        let node = try SharedNode.working
         let scan = samples + "/eng_letter.png"
         #expect(node.command("submit", "--batch", "t", scan).exitCode == 0)
         #expect(node.command("wait", "--batch", "t").exitCode == 0)
-        #expect(sizes(node.command("show", scan, "--json")).isEmpty)
+        #expect(sizes(node.command("show", scan, "--batch", "t", "--json")).isEmpty)
     }
 }

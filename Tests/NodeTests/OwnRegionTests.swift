@@ -4,13 +4,14 @@ import ClusterConfiguration
 import ClusterModel
 import Foundation
 import MetadataFixture
+import TestHarness
 import Testing
 
 @testable import ObjectStorage
 @testable import Operations
 @testable import node
 
-@Suite struct OwnRegionTests {
+@Suite(.computes) struct OwnRegionTests {
     private static let document = "/latest/dynamic/instance-identity/document"
 
     /// Stores of a node on an instance whose metadata service is `service`.

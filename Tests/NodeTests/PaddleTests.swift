@@ -3,23 +3,12 @@
 import Foundation
 import MetadataFixture
 import Synchronization
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms)
+@Suite(.waits, .systemTier)
 struct PaddleTests {
-    /// Whether Python can make virtual environments here.
-    private static let hasPython: Bool = {
-        let process = Process()
-        process.executableURL = URL(filePath: "/usr/bin/env")
-        process.arguments = ["python3", "-c", "import sys, venv, ensurepip; sys.exit(sys.version_info < (3, 11))"]
-        process.standardError = FileHandle.nullDevice
-        guard (try? process.run()) != nil else { return false }
-        process.waitUntilExit()
-        return process.terminationStatus == 0
-    }()
-
-    @Test(.enabled(if: hasPython, "needs Python 3.11 with venv"))
-    func `is installed, reads a page, and betters a batch, and its text passes a server with faults`()
+    @Test func `is installed, reads a page, and betters a batch, and its text passes a server with faults`()
         async throws
     {
         let node = try RunningNode()

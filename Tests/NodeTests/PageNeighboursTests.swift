@@ -4,10 +4,11 @@ import ClusterModel
 import Dashboard
 import Foundation
 @testable import NodeWeb
+import TestHarness
 import Testing
 import Wire
 
-@Suite struct PageNeighboursTests {
+@Suite(.computes) struct PageNeighboursTests {
     private static let batch = BatchID(name: "b", generation: 1)
     private static let source = SourceReference(path: "/scans/ten.pdf")
 

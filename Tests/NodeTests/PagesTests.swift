@@ -3,9 +3,10 @@
 import ClusterModel
 import Foundation
 import PageFiles
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct PagesTests {
     /// Starts three nodes with one worker each and waits until they know each other.
     private func threeNodes() throws -> RunningCluster {
@@ -40,7 +41,8 @@ struct PagesTests {
         }
     }
 
-    @Test func `a file of many pages is worked at by other nodes and comes out in page order`() throws {
+    @Test(.systemTier)
+    func `a file of many pages is worked at by other nodes and comes out in page order`() throws {
         let cluster = try threeNodes()
         let node = cluster.nodes[1]
         #expect(node.command("pause").exitCode == 0)

@@ -1,11 +1,13 @@
 // A real node that gossips, but that no other node can call.
 
 import Foundation
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct PassOverTests {
-    @Test func `a node that cannot be called is passed over and named, and the others do all the work`() async throws {
+    @Test(.systemTier)
+    func `a node that cannot be called is passed over and named, and the others do all the work`() async throws {
         let cluster = try RunningCluster()
         let port = try LoopbackPort.free()
         let asked = try cluster.add("a", configuration: RunningCluster.patience, flags: ["--http", "\(port)"])

@@ -3,11 +3,12 @@
 import ClusterModel
 import Foundation
 @testable import Operations
+import TestHarness
 import Testing
 
 @testable import node
 
-@Suite struct PlanForecastTests {
+@Suite(.computes) struct PlanForecastTests {
     @Test func `a sample is the same for the same stream, in its order, and each element is as likely`() {
         var first = PlanSample<Int>(limit: 10)
         var second = PlanSample<Int>(limit: 10)
@@ -84,12 +85,13 @@ import Testing
     }
 }
 
-@Suite(.waitsForPrograms) struct PlanCommandTests {
+@Suite(.waits) struct PlanCommandTests {
     private let directory = NSTemporaryDirectory() + "plan-" + String(UInt64.random(in: 0 ..< .max), radix: 36)
 
     private func plan(_ arguments: String..., configuration: String = "") throws -> CommandResult {
         try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
-        try configuration.write(toFile: directory + "/plan.conf", atomically: true, encoding: .utf8)
+        try (configuration + RunningNode.fullPriority).write(
+            toFile: directory + "/plan.conf", atomically: true, encoding: .utf8)
         return CommandResult.run(["plan"] + arguments + ["--config", directory + "/plan.conf"], files: directory)
     }
 

@@ -1,9 +1,10 @@
 // Pages that were read poorly are told at the end of each command that tells of the work, and can be listed.
 
 import Foundation
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct PoorPagesTests {
     private static let samples = Places.repository + "/Samples"
 

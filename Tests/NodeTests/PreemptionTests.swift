@@ -8,6 +8,7 @@ import Glibc
 import MetadataFixture
 @testable import NodeSupport
 @testable import Operations
+import TestHarness
 import Testing
 
 @testable import node
@@ -63,7 +64,7 @@ private final class Announcer: Sendable {
     var seconds: Double { cloud == .ec2 ? 120 : 30 }
 }
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct PreemptionTests {
     private static func own(_ node: RunningNode) -> [String: Any] {
         RunningCluster.members(node).first {
@@ -71,10 +72,11 @@ struct PreemptionTests {
         } ?? [:]
     }
 
-    @Test func `three of five machines are taken at once, the seed included: all is done, nothing fails`()
+    @Test(.systemTier)
+    func `three of five machines are taken at once, the seed included: all is done, nothing fails`()
         async throws
     {
-        let pages = Places.isLong ? 3_000 : 150
+        let pages = Tier.isLong ? 3_000 : 150
         let cluster = try RunningCluster()
         let announcers = try await [Announcer(.ec2), Announcer(.gcp), Announcer(.azure)]
         for (index, name) in ["a", "b", "c", "d", "e"].enumerated() {
@@ -128,7 +130,8 @@ struct PreemptionTests {
         #expect(lines.allSatisfy { $0["outcome"] as? String == "done" })
     }
 
-    @Test func `a recommendation stops stealing and is shown; an end is shown everywhere with its deadline and reason`()
+    @Test(.systemTier)
+    func `a recommendation stops stealing and is shown; an end is shown everywhere with its deadline and reason`()
         async throws
     {
         let cluster = try RunningCluster()
@@ -230,7 +233,7 @@ struct PreemptionTests {
     }
 }
 
-@Suite struct CloudOptionTests {
+@Suite(.computes) struct CloudOptionTests {
     private static let nowhere = MachineIdentity(directory: "/nonexistent/dmi", hypervisor: "/nonexistent/uuid")
 
     private func settings(_ text: String) throws -> NodeConfiguration.CloudService {

@@ -1,10 +1,11 @@
 // `node submit --watch s3://…` against a real S3 and a real SQS (moto), filled by the `aws` command while it runs.
 
 import Foundation
+import TestHarness
 import Testing
 
 @Suite(
-    "Watched prefixes", .waitsForPrograms, .enabled(if: MotoServer.isInstalled, "moto_server and aws are not installed")
+    "Watched prefixes", .waits, .systemTier
 )
 struct PrefixWatchCommandTests {
     private static let image = Places.repository + "/Tests/Fixtures/images/eng_simple.gif"
@@ -49,7 +50,7 @@ struct PrefixWatchCommandTests {
 
     /// Image files of the corpus with OCR_LONG, where it is here; else the fixtures.
     private static var uploads: [String] {
-        let corpus = Places.isLong ? Places.corpus("corpus", "OCR_CORPUS") : nil
+        let corpus = Tier.isLong ? Checkout.corpus("OCR_CORPUS") : nil
         let folder = corpus.map { $0 + "/images" } ?? Places.repository + "/Tests/Fixtures/images"
         let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
         return names.filter { !$0.hasSuffix(".md") }.sorted().map { "\(folder)/\($0)" }

@@ -5,6 +5,7 @@ import Foundation
 @testable import NodeServices
 import ObjectStorage
 import Synchronization
+import TestHarness
 import Testing
 import Wire
 
@@ -156,7 +157,7 @@ private final class ScriptedQueue: EventQueue {
     var receiveCount: Int { state.withLock { $0.receiveCount } }
 }
 
-@Suite struct PrefixWatchTests {
+@Suite(.waits) struct PrefixWatchTests {
     private static let node = NodeID(Bits128(high: 1, low: 1))
 
     private func watch() -> Watch {

@@ -1,9 +1,10 @@
 // On a machine with Node.js this program is `ocr-node`: what it says can be typed as it stands.
 
 import Foundation
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms) struct ProgramNameTests {
+@Suite(.waits) struct ProgramNameTests {
     /// What the product prints that is started by another name.
     private func said(as name: String, _ words: String...) throws -> CommandResult {
         let folder = NSTemporaryDirectory() + "program-name-" + String(UInt64.random(in: 0 ..< .max), radix: 36)

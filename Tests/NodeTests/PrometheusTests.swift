@@ -1,9 +1,10 @@
 // A real Prometheus on this machine that reads real nodes, and when the alerts of the package go off.
 
 import Foundation
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms)
+@Suite(.waits, .systemTier)
 struct PrometheusTests {
     private static let alerts = Places.repository + "/packaging/prometheus/alerts.yml"
 

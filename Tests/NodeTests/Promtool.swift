@@ -9,7 +9,7 @@ enum Promtool {
         let paths = (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":").map(String.init)
         let found = ([Places.repository + "/.build/prometheus/usr/bin"] + paths).map { "\($0)/\(name)" }
             .first(where: FileManager.default.isExecutableFile)
-        return try #require(found, "\(name) is not installed: run scripts/install-packages.sh test")
+        return try #require(found, "\(name) is not installed: run scripts/install-packages.sh test-system")
     }
 
     /// Records an issue with what it says when it finds anything wrong.

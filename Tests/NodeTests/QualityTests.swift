@@ -1,9 +1,10 @@
 // Doubtful pages through a whole node: from the start, and afterwards.
 
 import Foundation
+import TestHarness
 import Testing
 
-@Suite(.serialized, .waitsForPrograms)
+@Suite(.serialized, .waits)
 struct QualityTests {
     private static let small = Places.repository + "/Tests/Fixtures/formats/eng_harbour_small.png"
     private static let phrase = "four hundred and twelve"
@@ -13,7 +14,7 @@ struct QualityTests {
     }
 
     @Test func `a doubtful page is read better where that is wanted, and says what was done`() throws {
-        let node = try RunningNode()
+        let node = try SharedNode.working
         #expect(
             node.command("submit", "--quality", "better", "--shrink", "--batch", "better", Self.small).exitCode == 0)
         #expect(node.command("wait", "--batch", "better", "--timeout", "300s").exitCode == 0, "\(node.log)")
@@ -23,7 +24,9 @@ struct QualityTests {
         #expect(row["dropped_lines"] is Int)
         let shown = node.command("show", row["job"] as? String ?? "")
         #expect(shown.output.contains("enlarged 2 ×, read "), "\(shown.output)")
-        let batch = (node.command("batches", "--json").json["batches"] as? [[String: Any]])?.first
+        let batch = (node.command("batches", "--json").json["batches"] as? [[String: Any]])?.first {
+            $0["name"] as? String == "better"
+        }
         #expect(batch?["quality"] as? String == "better" && batch?["shrink"] as? Bool == true)
         #expect(node.command("submit", "--quality", "superb", Self.small).exitCode == 64)
     }

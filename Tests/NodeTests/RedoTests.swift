@@ -1,6 +1,7 @@
 // `node redo` with real nodes and models: a second pass betters what was recognised poorly, and nothing else.
 
 import Foundation
+import TestHarness
 import Testing
 
 /// Two sets of models for English: the ordinary ones, and Hebrew ones under their name, which read English badly.
@@ -27,7 +28,7 @@ private struct ModelSets {
     }
 }
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct RedoTests {
     private static let samples = Places.repository + "/Samples"
     private static let image = samples + "/eng_notice.webp"
@@ -127,7 +128,8 @@ struct RedoTests {
         #expect(node.command("redo", "--below-confidence", "60", "--model", "finest").exitCode == 64)
     }
 
-    @Test func `a cluster betters results wherever they are, from a file that one node has`() throws {
+    @Test(.systemTier)
+    func `a cluster betters results wherever they are, from a file that one node has`() throws {
         defer { try? FileManager.default.removeItem(atPath: directory) }
         let sets = try ModelSets(in: directory)
         let cluster = try RunningCluster()

@@ -2,6 +2,7 @@
 
 import Foundation
 import Glibc
+import TestHarness
 import Testing
 
 /// An unpacked archive of Tests/Fixtures/releases; removed with this value.
@@ -45,13 +46,13 @@ private final class Release {
     }
 }
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct ReleasedFormatTests {
-    private static let releases = ["e3f4a74", "a85e940"]
+    private static let releases = ["0.1.0-dev", "0.1.0", "0.2.0"]
     /// The name that was recorded. A node with a keyring would otherwise listen on every interface.
     private static let flags = ["--name", "fixture", "--listen", "127.0.0.1:0"]
 
-    @Test(arguments: zip(["e3f4a74", "a85e940", "a85e940"], [6, 7, 8]))
+    @Test(arguments: zip(["0.1.0-dev", "0.1.0", "0.1.0", "0.2.0"], [6, 7, 8, 12]))
     func `a ledger keeps its results, and its texts are found in every script`(name: String, schema: Int) throws {
         let release = try Release(name)
         let ledger = release.path + "/data/ledger.sqlite"
@@ -115,7 +116,7 @@ struct ReleasedFormatTests {
     }
 
     @Test func `dashboard tokens still open the dashboard`() throws {
-        let release = try Release("a85e940")
+        let release = try Release("0.1.0")
         let port = try LoopbackPort.free()
         let node = try RunningNode(
             workers: 1, configuration: "[http]\ntoken_file = \"\(release.path)/data/http.tokens\"\n",
@@ -138,7 +139,7 @@ struct ReleasedFormatTests {
         try #require(lock >= 0 && flock(lock, LOCK_EX) == 0)
         defer { close(lock) }
         try? FileManager.default.removeItem(atPath: Release.recordedPath)
-        try Self.runAgain(in: try Release("a85e940", at: Release.recordedPath))
+        try Self.runAgain(in: try Release("0.1.0", at: Release.recordedPath))
     }
 
     private static func runAgain(in release: Release) throws {

@@ -3,9 +3,10 @@
 
 import Foundation
 import Glibc
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct RenewalTests {
     /// Three nodes with two copies of everything, one batch done.
     private func cluster() throws -> RunningCluster {
@@ -43,7 +44,8 @@ struct RenewalTests {
             as? String
     }
 
-    @Test func `a damaged ledger is set aside and filled anew under the same id`() throws {
+    @Test(.systemTier)
+    func `a damaged ledger is set aside and filled anew under the same id`() throws {
         let cluster = try cluster()
         let (a, b) = (cluster.nodes[0], cluster.nodes[1])
         let before = export("first", cluster)
@@ -63,7 +65,8 @@ struct RenewalTests {
         #expect(before.count == 1 && export("first", cluster) == before)
     }
 
-    @Test func `an older copy of a data directory is brought up to date by the others`() throws {
+    @Test(.systemTier)
+    func `an older copy of a data directory is brought up to date by the others`() throws {
         let cluster = try cluster()
         let (a, b) = (cluster.nodes[0], cluster.nodes[1])
         b.kill(SIGKILL)

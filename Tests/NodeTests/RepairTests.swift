@@ -3,9 +3,10 @@
 import Foundation
 import Glibc
 import PageFiles
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct RepairTests {
     /// Two nodes with one replica of each record, so that the loss of one ledger loses about half of the jobs.
     private func cluster() throws -> RunningCluster {
@@ -36,7 +37,8 @@ struct RepairTests {
 
     private func jobs(at node: RunningNode) -> Set<String> { Set(node.rows("b").compactMap { $0["job"] as? String }) }
 
-    @Test func `lost files and page ranges are restored, and files that appeared later are not submitted`() throws {
+    @Test(.systemTier)
+    func `lost files and page ranges are restored, and files that appeared later are not submitted`() throws {
         let cluster = try cluster()
         let (a, b) = (cluster.nodes[0], cluster.nodes[1])
         try a.blankFiles((0..<40).map { "scans/\($0).tif" })
@@ -58,7 +60,7 @@ struct RepairTests {
         #expect(repair(at: a) == nil)
     }
 
-    @Test(arguments: [false, true])
+    @Test(.systemTier, arguments: [false, true])
     func `the loss of jobs from a list is reported with its command, until it is restored or accepted`(
         isAccepted: Bool
     ) throws {

@@ -2,9 +2,10 @@
 
 import Coordination
 @testable import Terminal
+import TestHarness
 import Testing
 
-@Suite struct ReplacementTimeTests {
+@Suite(.computes) struct ReplacementTimeTests {
     @Test func `the status table and the coordinator agree on when a dead node is replaced`() {
         #expect(Duration.seconds(MemberTable.replacementSeconds) == CoordinatorTiming().replaceAfter)
     }

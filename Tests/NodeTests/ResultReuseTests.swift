@@ -5,10 +5,11 @@ import Foundation
 import ImageSources
 @testable import NodeEngine
 import Synchronization
+import TestHarness
 import Testing
 import Wire
 
-@Suite struct ResultReuseTests {
+@Suite(.waits) struct ResultReuseTests {
     private static let node = NodeID(Bits128(high: 0xA, low: 1))
     private static let other = NodeID(Bits128(high: 0xA, low: 2))
     private static let language = "eng"

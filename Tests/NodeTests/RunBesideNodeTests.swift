@@ -4,11 +4,12 @@ import ClusterModel
 import Foundation
 import Glibc
 @testable import Operations
+import TestHarness
 import Testing
 
 @testable import node
 
-@Suite(.waitsForPrograms) struct RunBesideNodeTests {
+@Suite(.waits) struct RunBesideNodeTests {
     @Test(arguments: [false, true])
     func `a private node does not displace a regular one, even a silent one`(isSilent: Bool) async throws {
         let node = try RunningNode()

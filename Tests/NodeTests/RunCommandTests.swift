@@ -5,12 +5,13 @@ import ClusterModel
 import Foundation
 import Glibc
 @testable import Operations
+import TestHarness
 import Testing
 import Wire
 
 @testable import node
 
-@Suite(.serialized, .waitsForPrograms) struct RunCommandTests {
+@Suite(.serialized, .waits) struct RunCommandTests {
     /// A home with scans in it, removed with this value.
     final class Home {
         let path = NSTemporaryDirectory() + "run-test-" + String(UInt64.random(in: 0 ..< .max), radix: 36)

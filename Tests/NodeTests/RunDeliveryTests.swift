@@ -2,9 +2,10 @@
 
 import Foundation
 import Glibc
+import TestHarness
 import Testing
 
-@Suite(.serialized, .waitsForPrograms) struct RunDeliveryTests {
+@Suite(.serialized, .waits) struct RunDeliveryTests {
     /// Two small scans with different texts.
     private static let first = "../Tests/Fixtures/images/eng_hyphenated.png"
     private static let second = "../Tests/Fixtures/images/eng_simple.gif"

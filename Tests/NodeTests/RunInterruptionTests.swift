@@ -5,9 +5,10 @@ import Glibc
 import MetadataFixture
 import NodeObservation
 import Synchronization
+import TestHarness
 import Testing
 
-@Suite(.serialized, .waitsForPrograms) struct RunInterruptionTests {
+@Suite(.serialized, .waits) struct RunInterruptionTests {
     /// A shell's command beside the test, with "$0" "$@" for `node run …`.
     private final class Command {
         private let process = Process()

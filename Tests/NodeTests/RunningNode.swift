@@ -3,6 +3,7 @@
 import Foundation
 import Glibc
 import NodeObservation
+import TestHarness
 import Testing
 
 /// What a command printed.
@@ -76,16 +77,8 @@ func waitUntil(
 }
 
 enum Places {
-    static let repository = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-        .deletingLastPathComponent().path
-
-    /// The product beside the test bundle.
-    static let binary: String = {
-        let bundle = Bundle.allBundles.map(\.bundlePath).first { $0.hasSuffix(".xctest") } ?? CommandLine.arguments[0]
-        let besideBundle = URL(fileURLWithPath: bundle).deletingLastPathComponent().path + "/node"
-        return FileManager.default.isExecutableFile(atPath: besideBundle)
-            ? besideBundle : repository + "/.build/debug/node"
-    }()
+    static let repository = Checkout.root
+    static let binary = Checkout.product("node")
 
     /// Directory of the installed language models; nil where there is none.
     static let models: String? = [
@@ -93,21 +86,16 @@ enum Places {
     ].first { FileManager.default.fileExists(atPath: $0 + "/eng.traineddata") }
 
     /// The generated corpus of that name in Tests/Fixtures, and one of real files if it is present.
-    static func corpora(_ fixture: String, beside name: String, _ variable: String) -> [String] {
-        [repository + "/Tests/Fixtures/" + fixture] + [corpus(name, variable)].compactMap(\.self)
+    static func corpora(_ fixture: String, _ variable: String) -> [String] {
+        [repository + "/Tests/Fixtures/" + fixture] + [Checkout.corpus(variable)].compactMap(\.self)
     }
-
-    static func corpus(_ name: String, _ variable: String) -> String? {
-        let named = ProcessInfo.processInfo.environment[variable] ?? repository + "/../shared/" + name
-        let path = URL(fileURLWithPath: named).standardizedFileURL.path
-        return FileManager.default.fileExists(atPath: path + "/manifest.csv") ? path : nil
-    }
-
-    static var isLong: Bool { ProcessInfo.processInfo.environment["OCR_LONG"] != nil }
 }
 
 /// A node in a directory that is removed with it.
 final class RunningNode {
+    /// Workers with the default niceness would starve beside the other tests.
+    static let fullPriority = "\n[worker]\nnice = 0\n"
+
     let directory: String
     let dataDirectory: String
     private var process: Process?
@@ -123,7 +111,7 @@ final class RunningNode {
     ///   - prepare: gets the data directory before the node does.
     ///   - waits: whether the node must answer before this returns.
     init(
-        workers: Int = 2, configuration: String? = nil, words: [String] = ["start"], flags: [String] = [],
+        workers: Int = 1, configuration: String? = nil, words: [String] = ["start"], flags: [String] = [],
         environment: [String: String] = [:], prepare: (String) throws -> Void = { _ in }, waits: Bool = true
     ) throws {
         directory = NSTemporaryDirectory() + "node-test-" + String(UInt64.random(in: 0 ..< .max), radix: 36)
@@ -134,7 +122,8 @@ final class RunningNode {
         self.flags = flags
         self.environment = environment
         try FileManager.default.createDirectory(atPath: dataDirectory, withIntermediateDirectories: true)
-        try (configuration ?? "").write(toFile: directory + "/test.conf", atomically: true, encoding: .utf8)
+        try ((configuration ?? "") + Self.fullPriority).write(
+            toFile: directory + "/test.conf", atomically: true, encoding: .utf8)
         try prepare(dataDirectory)
         try start(waits: waits)
     }

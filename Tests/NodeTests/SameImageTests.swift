@@ -2,9 +2,10 @@
 
 import Foundation
 import Glibc
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct SameImageTests {
     private static let image = Places.repository + "/Samples/eng_notice.webp"
 
@@ -94,7 +95,8 @@ struct SameImageTests {
         #expect(work?["reused"] is NSNull)
     }
 
-    @Test func `a copy that comes to another node later is found through the home of its content`() throws {
+    @Test(.systemTier)
+    func `a copy that comes to another node later is found through the home of its content`() throws {
         let cluster = try RunningCluster()
         for name in ["a", "b", "c"] { try cluster.add(name) }
         for node in cluster.nodes {

@@ -7,9 +7,10 @@ import Logging
 import ServiceLifecycle
 import Synchronization
 import SystemSupport
+import TestHarness
 import Testing
 
-@Suite struct SearchIndexerTests {
+@Suite(.waits) struct SearchIndexerTests {
     private struct Ledger {
         var missingCount = 250
         var isDraining = true

@@ -3,9 +3,10 @@
 import Foundation
 import Glibc
 import MetadataFixture
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct SecondReaderTests {
     private static let image = HarbourPages.image
     private static let phrase = "four hundred and twelve"
@@ -151,13 +152,13 @@ struct SecondReaderTests {
             "--json")
         #expect(result.exitCode == 2 && result.json["written"] as? Int == 1, "\(result.errors)")
         #expect(result.errors.contains("waiting: reader chat: ") && result.errors.contains("401"))
-        try node.wait("node wait says so, too") {
-            node.command("wait", "--timeout", "500ms").errors.contains("waiting: reader chat: ")
-        }
+        let waiting = try BackgroundCommand(["wait"], at: node)
+        try node.wait("node wait says so, too") { waiting.errors.contains("waiting: reader chat: ") }
         #expect(!server.requests.isEmpty)
     }
 
-    @Test func `pages go to the one node of three that has the reader`() throws {
+    @Test(.systemTier)
+    func `pages go to the one node of three that has the reader`() throws {
         let directory = try Self.scratch()
         defer { try? FileManager.default.removeItem(atPath: directory) }
         let cluster = try RunningCluster()
@@ -204,7 +205,8 @@ struct SecondReaderTests {
         #expect(rows.count == 1 && rows.first?["reader_kept"] as? Bool == true, "\(rows)")
     }
 
-    @Test func `a cluster pays for each page once though its one reader and that node are killed`()
+    @Test(.systemTier)
+    func `a cluster pays for each page once though its one reader and that node are killed`()
         throws
     {
         let directory = try Self.scratch()

@@ -2,9 +2,10 @@
 
 import ClusterModel
 @testable import NodeCluster
+import TestHarness
 import Testing
 
-@Suite struct SeedNamesTests {
+@Suite(.computes) struct SeedNamesTests {
     private let own = Endpoint(ipv4: 0x7F00_0001, port: 7_400)
     private let second = Endpoint(ipv4: 0x7F00_0002, port: 7_400)
     private let third = Endpoint(ipv4: 0x7F00_0003, port: 7_400)

@@ -2,9 +2,10 @@
 
 import Foundation
 import Glibc
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct SeedRegistryTests {
     private func configuration(_ seed: String, name: String = "ocr") -> String {
         "[cluster]\nname = \"\(name)\"\nseeds = [\"\(seed)\"]\n"
@@ -20,7 +21,8 @@ struct SeedRegistryTests {
 
     private func problems(_ node: RunningNode) -> String { "\(node.status()["troubles"] ?? "")" }
 
-    @Test func `nodes that started apart merge once the folder exists, by name and key`() throws {
+    @Test(.systemTier)
+    func `nodes that started apart merge once the folder exists, by name and key`() throws {
         let cluster = try RunningCluster()
         let folder = cluster.directory + "/seeds"
         let a = try cluster.add("a", seeds: [], configuration: configuration(folder))
@@ -42,7 +44,7 @@ struct SeedRegistryTests {
         #expect(left.allSatisfy { $0.hasPrefix("archive.") }, "a node that exits deletes its entry: \(left)")
     }
 
-    @Test(.enabled(if: MotoServer.isInstalled))
+    @Test(.systemTier)
     func `nodes meet in a bucket and keep working when it is down`() throws {
         let store = try MotoServer(checksSignatures: false)
         try store.makeBucket("fleet")

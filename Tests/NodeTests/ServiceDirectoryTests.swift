@@ -3,11 +3,12 @@
 import ClusterModel
 import Glibc
 @testable import Operations
+import TestHarness
 import Testing
 
 @testable import node
 
-@Suite struct ServiceDirectoryTests {
+@Suite(.computes) struct ServiceDirectoryTests {
     private static let service = "/var/lib/ocr"
 
     private func chosen(

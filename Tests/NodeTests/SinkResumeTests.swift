@@ -5,9 +5,10 @@ import Foundation
 import Glibc
 import PageFiles
 import Results
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct SinkResumeTests {
     /// Sources and a sink that outlive the nodes.
     private final class Site {
@@ -208,7 +209,8 @@ struct SinkResumeTests {
         try node.wait("the sink is closed again") { site.export().lines.count == 2 }
     }
 
-    @Test func `the same submit on all nodes of a new cluster at once recognises each new source only`() throws {
+    @Test(.systemTier)
+    func `the same submit on all nodes of a new cluster at once recognises each new source only`() throws {
         let site = try Site()
         for number in 0..<10 { try site.add("\(number)") }
         let old = try node("old")

@@ -4,9 +4,10 @@
 import Foundation
 import Glibc
 import SystemSupport
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct SinkTests {
     private static let images = Places.repository + "/Tests/Fixtures/images"
 
@@ -104,8 +105,9 @@ struct SinkTests {
         try node.wait("the reason is shown") {
             node.command("batches").output.contains("1 not yet delivered: node")
         }
-        let waited = node.command("wait", "--batch", "b", "--timeout", "1s")
-        #expect(waited.exitCode == 2 && waited.errors.contains("is not visible on this node"), "\(waited.errors)")
+        let waiting = try BackgroundCommand(["wait", "--batch", "b"], at: node)
+        try node.wait("wait gives the reason") { waiting.errors.contains("is not visible on this node") }
+        #expect(node.command("wait", "--batch", "b", "--timeout", "100ms").exitCode == 2)
         #expect(node.command("show", source, "--text").output.count > 10)
         let early = node.command("export", "--batch", "b")
         #expect(early.exitCode == 2 && early.errors.contains("nothing was written"), "\(early.errors)")
@@ -119,7 +121,7 @@ struct SinkTests {
         #expect(again.exitCode == 3 && again.errors.contains("an earlier batch b"), "\(again.errors)")
     }
 
-    @Test(.enabled(if: MotoServer.isInstalled, "moto_server and aws are not installed"))
+    @Test(.systemTier)
     func `results go to a store, and a store that is away takes them later`() throws {
         let moto = try MotoServer(checksSignatures: false)
         try moto.makeBucket("out")
@@ -142,7 +144,8 @@ struct SinkTests {
         }
     }
 
-    @Test func `three nodes and a dead one leave every result in the sink once, and no text in their ledgers`() throws {
+    @Test(.systemTier)
+    func `three nodes and a dead one leave every result in the sink once, and no text in their ledgers`() throws {
         let cluster = try RunningCluster()
         for name in ["a", "b", "c"] { try cluster.add(name) }
         let (a, b, c) = (cluster.nodes[0], cluster.nodes[1], cluster.nodes[2])

@@ -6,11 +6,12 @@ import ImageSources
 @testable import NodeCluster
 @testable import NodeEngine
 import SystemSupport
+import TestHarness
 import Testing
 import Transport
 import Wire
 
-@Suite struct SourcePeerTests {
+@Suite(.waits) struct SourcePeerTests {
     private static let keyring = Keyring(.random())
     private let root: String
 

@@ -2,9 +2,10 @@
 
 import ClusterModel
 @testable import NodeEngine
+import TestHarness
 import Testing
 
-@Suite struct StealTimesTests {
+@Suite(.computes) struct StealTimesTests {
     private func at(_ milliseconds: Int64) -> Instant { Instant(nanoseconds: milliseconds * 1_000_000) }
 
     @Test func `a quantile is the upper end of a bucket that is at most an eighth wide`() throws {

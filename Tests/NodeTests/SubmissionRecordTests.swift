@@ -3,25 +3,32 @@
 import Foundation
 import Glibc
 import NodeObservation
+import TestHarness
 import Testing
 
 /// A command that runs beside the test, with its standard input open until it is killed.
 final class BackgroundCommand {
     private let process: Process = Process()
     private let input: Pipe = Pipe()
+    private let log: URL
 
     init(_ words: [String], at node: RunningNode, input text: String = "") throws {
+        log = URL(filePath: node.directory + "/errors-\(UUID())")
+        try Data().write(to: log)
         process.executableURL = URL(fileURLWithPath: Places.binary)
         process.arguments = words + ["--data-dir", node.dataDirectory]
         process.environment = TestEnvironment.inherited.merging(node.environment) { $1 }
         process.standardInput = input
         process.standardOutput = FileHandle.nullDevice
-        process.standardError = FileHandle.nullDevice
+        process.standardError = try FileHandle(forWritingTo: log)
         try process.run()
         if !text.isEmpty { try input.fileHandleForWriting.write(contentsOf: Data(text.utf8)) }
     }
 
     deinit { kill() }
+
+    /// What it has written to standard error so far.
+    var errors: String { (try? String(contentsOf: log, encoding: .utf8)) ?? "" }
 
     func kill() {
         guard process.isRunning else { return }
@@ -47,7 +54,7 @@ extension RunningNode {
     var jobCount: Int? { (status()["work"] as? [String: Any])?["total"] as? Int }
 }
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct SubmissionRecordTests {
     /// Kills a `submit` whose list on standard input has not ended.
     private func interrupt(_ list: [String], at node: RunningNode) throws {

@@ -4,9 +4,10 @@ import ClusterModel
 import Foundation
 @testable import NodeEngine
 @testable import NodeServices
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct SubmitAgainTests {
     private func folder(_ node: RunningNode, _ names: [String]) throws -> String {
         let folder = node.directory + "/scans"
@@ -55,7 +56,7 @@ struct SubmitAgainTests {
     }
 
     @Test func `a document on standard input is refused, and leaves no batch`() throws {
-        let node = try RunningNode()
+        let node = try SharedNode.idle
         let refused = node.command("submit", "-", "--batch", "x", input: "%PDF-1.7\n")
         #expect(refused.exitCode == 1 && refused.errors.contains("not a list of names"), "\(refused.errors)")
         #expect(node.command("status", "--batch", "x").errors.contains("there is no batch x"))
@@ -137,7 +138,7 @@ struct SubmitAgainTests {
     }
 
     @Test func `a node that cannot start in the background says why`() throws {
-        let node = try IdleNode.shared
+        let node = try SharedNode.idle
         let second = node.command("start", "--detach", "--listen", "127.0.0.1:0")
         #expect(second.exitCode == 3)
         #expect(second.errors.contains("\(node.processID)"), "\(second.errors)")

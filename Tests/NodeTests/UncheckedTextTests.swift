@@ -3,9 +3,10 @@
 import ClusterModel
 @testable import NodeEngine
 import Readers
+import TestHarness
 import Testing
 
-@Suite struct UncheckedTextTests {
+@Suite(.computes) struct UncheckedTextTests {
     private let first = "The arbour master wrote a eter abost the light\n"
     private let right = "The harbour master wrote a letter about the light"
 

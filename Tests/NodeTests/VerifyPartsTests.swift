@@ -3,10 +3,11 @@
 import ClusterModel
 @testable import NodeServices
 import Synchronization
+import TestHarness
 import Testing
 import Wire
 
-@Suite struct ResultComparisonTests {
+@Suite(.computes) struct ResultComparisonTests {
     private func result(_ texts: String..., change: (inout JobResult) -> Void = { _ in }) -> JobResult {
         var result = JobResult(
             pages: texts.map {
@@ -87,7 +88,7 @@ private final class Crowd: Sendable {
     func leave(_ place: UInt64) { counts.withLock { $0.now[place, default: 0] -= 1 } }
 }
 
-@Suite struct SampleFeedTests {
+@Suite(.computes) struct SampleFeedTests {
     private static func job(_ place: UInt64, reusedBefore: UInt64 = 0) -> SampledJob {
         SampledJob(
             key: JobKey(Bits128(high: 0, low: place)),
@@ -149,7 +150,7 @@ private final class Crowd: Sendable {
     }
 }
 
-@Suite struct VerifierTests {
+@Suite(.computes) struct VerifierTests {
     private static func verifier(_ number: UInt64, workers: UInt64 = 1, _ languages: String...) -> Verifier {
         var report = Ocr_V1_NodeStatus()
         report.name = "n\(number)"

@@ -3,9 +3,10 @@
 import Foundation
 import Glibc
 import NodeObservation
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct VerifyTests {
     private static let samples = Places.repository + "/Samples"
 
@@ -38,7 +39,8 @@ struct VerifyTests {
         }
     }
 
-    @Test func `three equal nodes agree, and one with another model under the same name is found out`() throws {
+    @Test(.systemTier)
+    func `three equal nodes agree, and one with another model under the same name is found out`() throws {
         let cluster = try RunningCluster()
         for name in ["a", "b", "c"] { try cluster.add(name) }
         try Self.awaitAll(cluster)

@@ -3,9 +3,10 @@
 import Foundation
 import Glibc
 import NodeObservation
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct WatchCommandTests {
     /// A folder that fills with copies of a sample.
     final class Inbox {
@@ -141,7 +142,8 @@ struct WatchCommandTests {
         #expect((report as? [String: Any])?["submitted"] as? Int == 2)
     }
 
-    @Test func `a watch survives the node that ran it, and a drain hands it on`() throws {
+    @Test(.systemTier)
+    func `a watch survives the node that ran it, and a drain hands it on`() throws {
         let cluster = try RunningCluster()
         for name in ["a", "b", "c"] { try cluster.add(name) }
         let (a, b, c) = (cluster.nodes[0], cluster.nodes[1], cluster.nodes[2])

@@ -6,12 +6,13 @@ import ClusterModel
 import Dashboard
 import Foundation
 @testable import Operations
+import TestHarness
 import Testing
 import Transport
 
 @testable import node
 
-@Suite struct WebAccessTests {
+@Suite(.computes) struct WebAccessTests {
     /// The address by which this machine reaches others.
     private static let machine = HostAddress.advertised(listen: Endpoint(ipv4: 0, port: 1), toward: []).endpoint.host
 

@@ -5,9 +5,10 @@ import HTTPTypes
 import HummingbirdTesting
 import NIOCore
 import PageFiles
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct WebPageTests {
     private static let sample = Places.repository + "/Samples/eng_letter.png"
 
@@ -38,7 +39,8 @@ struct WebPageTests {
         return try #require(try JSONSerialization.jsonObject(with: Data(answer.body)) as? [String: Any])
     }
 
-    @Test func `a run, its failure and a page beside its text are shown, and a search finds the word`() async throws {
+    @Test(.bothTiers)
+    func `a run, its failure and a page beside its text are shown, and a search finds the word`() async throws {
         let port = try LoopbackPort.free()
         let node = try RunningNode(flags: ["--http", "\(port)"])
         #expect(RunningCluster.members(node).first?["web_address"] as? String == "http://127.0.0.1:\(port)")
@@ -56,9 +58,11 @@ struct WebPageTests {
         #expect(counts["done"] == 1 && counts["failed"] == 1 && counts["damaged"] == 0)
         let metrics = try await Self.ask(port, "/metrics")
         #expect(String(decoding: metrics.body, as: UTF8.self).contains("ocr_cluster_jobs{outcome=\"done\"} 1\n"))
-        try Promtool.check(["check", "metrics"], input: metrics.body, in: node.directory)
-        try Promtool.check(
-            ["check", "rules", Places.repository + "/packaging/prometheus/alerts.yml"], in: node.directory)
+        if Tier.size(false, system: true) {
+            try Promtool.check(["check", "metrics"], input: metrics.body, in: node.directory)
+            try Promtool.check(
+                ["check", "rules", Places.repository + "/packaging/prometheus/alerts.yml"], in: node.directory)
+        }
 
         let job = try #require(node.command("jobs", "--outcome", "done", "--json").lines.first?["job"] as? String)
         let page = try await Self.json(port, "/api/page?job=\(job)")
@@ -103,7 +107,7 @@ struct WebPageTests {
         #expect(try await statuses("pending") == [409, 200])
     }
 
-    @Test(.enabled(if: MotoServer.isInstalled, "moto_server and aws are not installed"))
+    @Test(.systemTier)
     func `a download reads a sink with the node's own configuration`() async throws {
         let (moto, port) = (try MotoServer(checksSignatures: false), try LoopbackPort.free())
         try moto.makeBucket("out")
@@ -117,7 +121,8 @@ struct WebPageTests {
         #expect(try await Self.json(port, "/api/export?batch=b&format=jsonl")["outcome"] as? String == "done")
     }
 
-    @Test func `any node shows each page of a file, whoever has recognised it`() async throws {
+    @Test(.systemTier)
+    func `any node shows each page of a file, whoever has recognised it`() async throws {
         let port = try LoopbackPort.free()
         let cluster = try RunningCluster()
         let other = try cluster.add("a")

@@ -2,9 +2,10 @@
 
 import Foundation
 import Glibc
+import TestHarness
 import Testing
 
-@Suite(.waitsForPrograms)
+@Suite(.waits)
 struct WindDownTests {
     /// Nodes "a", "b", … with these configurations, once they all see each other.
     private func cluster(_ configurations: (_ directory: String) -> [String]) throws -> RunningCluster {
@@ -35,8 +36,8 @@ struct WindDownTests {
         "[work]\nexit_when_idle = \"2s\"\nidle_command = [\"touch\", \"\(file)\"]\n"
     }
 
-    @Test func `several nodes drain at once, the asking one included, and their replicas are counted together`() throws
-    {
+    @Test(.systemTier)
+    func `several nodes drain at once, the asking one included, and their replicas are counted together`() throws {
         let cluster = try cluster { _ in ["", "", "", ""] }
         let (a, d) = (cluster.nodes[0], cluster.nodes[3])
         try submit(12, to: cluster, hasSink: false)
@@ -56,7 +57,8 @@ struct WindDownTests {
         try d.wait("d has everything") { work(d)["complete"] as? Bool == true && work(d)["done"] as? Int == 12 }
     }
 
-    @Test func `a stopped node raises no alarm, and a dry run gives one verdict`() throws {
+    @Test(.systemTier)
+    func `a stopped node raises no alarm, and a dry run gives one verdict`() throws {
         let cluster = try cluster { _ in ["", "", ""] }
         let (a, c) = (cluster.nodes[0], cluster.nodes[2])
         let refused = a.command("drain", "c", "--dry-run", "--json")
@@ -74,7 +76,7 @@ struct WindDownTests {
         try a.wait("c is back") { RunningCluster.states(a)["c"] == "alive" }
     }
 
-    @Test(arguments: [true, false])
+    @Test(.systemTier, arguments: [true, false])
     func `drain --cluster releases the disks only if every result is in a sink`(hasSink: Bool) throws {
         let cluster = try cluster { _ in ["", ""] }
         let a = cluster.nodes[0]
@@ -90,7 +92,8 @@ struct WindDownTests {
         for node in cluster.nodes { #expect(node.exitCode() == 0) }
     }
 
-    @Test func `a fleet waits for its work, then exits to the last node and runs its command`() throws {
+    @Test(.systemTier)
+    func `a fleet waits for its work, then exits to the last node and runs its command`() throws {
         let cluster = try cluster { directory in (0..<3).map { idle(marking: "\(directory)/off-\($0)") } }
         try submit(6, to: cluster, hasSink: true)
         for (index, node) in cluster.nodes.enumerated() {
@@ -103,7 +106,8 @@ struct WindDownTests {
         #expect(export.exitCode == 0 && export.lines.count == 6, "\(export.errors)")
     }
 
-    @Test func `without a sink, idle nodes leave the results on the node that stays`() throws {
+    @Test(.systemTier)
+    func `without a sink, idle nodes leave the results on the node that stays`() throws {
         let cluster = try cluster { directory in
             (0..<2).map { "[cluster]\nreplicas = 1\n" + idle(marking: "\(directory)/off-\($0)") }
         }
@@ -131,7 +135,8 @@ struct WindDownTests {
         #expect(node.exitCode() == 78 && node.log.contains("is not an executable program"), "\(node.log)")
     }
 
-    @Test func `a node that reaches its deadline with unreplicated jobs exits with status 2`() throws {
+    @Test(.systemTier)
+    func `a node that reaches its deadline with unreplicated jobs exits with status 2`() throws {
         let cluster = try cluster { _ in
             Array(
                 repeating: "[cluster]\nreplicas = 1\n[work]\nstop_deadline = \"2s\"\n" + RunningCluster.patience,

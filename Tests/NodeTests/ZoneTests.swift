@@ -11,16 +11,33 @@ import MetadataFixture
 @testable import NodeCluster
 @testable import NodeSupport
 @testable import Operations
+import Synchronization
+import TestHarness
 import Testing
 import WorkerPool
 
 @testable import node
 
-@Suite(.waitsForPrograms) struct ZoneTests {
+@Suite(.waits) struct ZoneTests {
     private static let ec2Path = "/latest/meta-data/placement/availability-zone"
 
+    private struct Log: LogHandler {
+        final class Store: Sendable { let text = Mutex("") }
+
+        let store = Store()
+        var metadata = Logger.Metadata()
+        var logLevel = Logger.Level.warning
+
+        subscript(metadataKey key: String) -> Logger.Metadata.Value? {
+            get { metadata[key] }
+            set { metadata[key] = newValue }
+        }
+
+        func log(event: LogEvent) { store.text.withLock { $0 += event.message.description } }
+    }
+
     private func zone(
-        of cloud: Cloud, _ metadata: FakeMetadata, timeout: Duration = .seconds(300)
+        of cloud: Cloud, _ metadata: FakeMetadata, timeout: Duration = .seconds(300), log: Log = Log()
     ) async throws -> String {
         let service = try await FakeService(metadata.answer)
         let directory = NSTemporaryDirectory() + "zone-" + UUID().uuidString
@@ -32,7 +49,7 @@ import WorkerPool
         var options = NodeOptions(
             dataDirectory: directory, name: "a", workers: WorkerPoolConfiguration(slots: 1, tessdata: ""))
         options.cloud = CloudSettings(place: CloudPlace(cloud: cloud, endpoint: service.endpoint, evidence: "test"))
-        let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+        let logger = Logger(label: "test") { _ in log }
         return await CloudZone.apply(to: options, requestTimeout: timeout, logger).zone
     }
 
@@ -50,13 +67,20 @@ import WorkerPool
     }
 
     @Test(arguments: [
-        FakeAnswer(404), FakeAnswer(200, "<html>a proxy</html>"), FakeAnswer(200, String(repeating: "a", count: 64)),
-        FakeAnswer(manner: .silent), FakeAnswer(manner: .dripping),
+        (FakeAnswer(404), "status 404"), (FakeAnswer(200, "<html>a proxy</html>"), "not the name of a zone"),
+        (FakeAnswer(200, String(repeating: "a", count: 64)), "not the name of a zone"),
+        (FakeAnswer(manner: .silent), "/latest/"), (FakeAnswer(manner: .dripping), "/latest/"),
     ])
-    func `a service that gives no zone does not keep a node from starting`(answer: FakeAnswer) async throws {
-        let metadata = FakeMetadata(.ec2)
+    func `a service that gives no zone does not keep a node from starting`(answer: FakeAnswer, reason: String)
+        async throws
+    {
+        let (metadata, log) = (FakeMetadata(.ec2), Log())
         metadata.set(Self.ec2Path, answer: answer)
-        #expect(try await zone(of: .ec2, metadata, timeout: .milliseconds(300)) == "")
+        // Only answers that never end get a timeout that can expire.
+        let timeout: Duration = if case .whole = answer.manner { .seconds(300) } else { .milliseconds(300) }
+        #expect(try await zone(of: .ec2, metadata, timeout: timeout, log: log) == "")
+        let warning = log.store.text.withLock { $0 }
+        #expect(warning.contains(reason) && warning.contains("starting without a zone"), "\(warning)")
     }
 
     @Test func `a node keeps its cloud's zone over restarts, and asks only if it has to`() async throws {

@@ -1,8 +1,9 @@
+import TestHarness
 import Testing
 
 @testable import OCR
 
-@Suite struct ALTOCorrectionTests {
+@Suite(.computes) struct ALTOCorrectionTests {
     private func word(_ content: String, left: Int = 0, confidence: String = "0.96") -> String {
         #"<String HPOS="\#(left)" VPOS="5" WIDTH="40" HEIGHT="9" WC="\#(confidence)" CONTENT="\#(content)"/>"#
     }

@@ -1,10 +1,11 @@
 import ClusterModel
 import Foundation
 import OCR
+import TestHarness
 import Testing
 
 /// Pages with ground truth. All of them with OCR_LONG=1, else those that take little time.
-@Suite("The corpus", .serialized)
+@Suite("The corpus", .serialized, .computes)
 struct CorpusTests {
     private struct Page {
         let path: String
@@ -19,7 +20,7 @@ struct CorpusTests {
             let language = try #require(row["language"])
             let path = try #require(row["path"])
             guard Set(language.split(separator: "+").map(String.init)).isSubset(of: installed) else { return nil }
-            guard Samples.isLong || Samples.cpuSeconds(row) <= 0.4 else { return nil }
+            guard Tier.isLong || Samples.cpuSeconds(row) <= 0.4 else { return nil }
             var truth: (String, Double)?
             let rate = Double(row["maximum_cer"] ?? row["cer_tesseract_5_3"] ?? "")
             if let name = row["truth"], !name.isEmpty, let rate {
@@ -80,7 +81,7 @@ struct CorpusTests {
     }
 }
 
-@Suite("Hostile files", .serialized)
+@Suite("Hostile files", .serialized, .computes)
 struct HostileFileTests {
     @Test("each end as they should", arguments: Samples.hostileCorpora)
     func all(directory: URL) throws {
@@ -100,7 +101,7 @@ struct HostileFileTests {
             case ("error", .success): Issue.record("\(path): was recognised")
             default: break
             }
-            if Samples.isLong { print("\(path): \(Self.summary(result))") }
+            if Tier.isLong { print("\(path): \(Self.summary(result))") }
         }
         #expect(try recognise(recogniser, good).get() == expected)
     }

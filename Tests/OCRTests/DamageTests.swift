@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import TestHarness
 import Testing
 
 @testable import OCR
@@ -40,7 +41,7 @@ struct Sheet {
     }
 }
 
-@Suite("A damaged image")
+@Suite("A damaged image", .computes)
 struct DamageTests {
     private func failure(_ bytes: some Sequence<UInt8>) -> Failure? {
         if case .failure(let failure) = Sheet.decode(bytes) { failure } else { nil }
@@ -139,7 +140,7 @@ struct DamageTests {
     }
 }
 
-@Suite("An unusual image")
+@Suite("An unusual image", .computes)
 struct UnusualImageTests {
     @Test("with transparency lies on white", arguments: ["tif", "webp", "gif", "jp2"])
     func transparent(ending: String) throws {
@@ -204,7 +205,7 @@ struct UnusualImageTests {
     }
 }
 
-@Suite("A page without a word", .serialized)
+@Suite("A page without a word", .serialized, .computes)
 struct WordlessPageTests {
     private let recogniser: Recogniser
 

@@ -3,9 +3,10 @@
 
 import Foundation
 import OCR
+import TestHarness
 import Testing
 
-@Suite("The fast engine", .serialized) struct FastEngineTests {
+@Suite("The fast engine", .serialized, .computes) struct FastEngineTests {
     /// What `compare-engine --json` prints.
     private struct Comparison: Decodable {
         let engine: String
@@ -70,17 +71,19 @@ import Testing
         #expect(found.different == 0)
     }
 
-    @Test("gives the same bytes for the whole corpus", arguments: Samples.isLong ? Samples.corpora : [Samples.corpus])
+    @Test(
+        "gives the same bytes for the whole corpus", .systemTier,
+        arguments: Tier.isLong ? Samples.corpora : [Samples.corpus])
     func whole(corpus: URL) throws {
         let found = try Self.compare(try Self.pages(of: corpus).map { ($0.path, $0.language) })
         #expect(found.engine == "fast")
         #expect(found.different == 0)
     }
 
-    @Test("has functions that do what the library's do, on random input and on a page's results")
+    @Test("has functions that do what the library's do, on random input and on a page's results", .bothTiers)
     func functions() throws {
         let image = Samples.root.appendingPathComponent("Samples/eng_letter.png").path
-        let rounds = Samples.isLong ? "3000" : "200"
+        let rounds = Tier.size("20", system: "200", long: "3000")
         let (status, output) = try Self.run("engine-probes", [rounds, "1", "eng", image])
         let lines = String(decoding: output, as: UTF8.self).split(separator: "\n")
         #expect(lines.count == 26)

@@ -1,9 +1,10 @@
 import ClusterModel
+import TestHarness
 import Testing
 
 @testable import OCR
 
-@Suite("What a file is")
+@Suite("What a file is", .computes)
 struct ImageFormatTests {
     @Test(
         "is decided by its first bytes",

@@ -1,10 +1,11 @@
 import ClusterModel
 import PageFiles
+import TestHarness
 import Testing
 
 @testable import OCR
 
-@Suite("Limits")
+@Suite("Limits", .computes)
 struct ImageHeaderTests {
     /// Files that consist of a header and announce a size.
     private static func header(_ format: ImageFormat, _ width: Int, _ height: Int) -> [UInt8] {

@@ -1,12 +1,13 @@
 import CTesseract
 import ClusterModel
 import Foundation
+import TestHarness
 import Testing
 
 @testable import OCR
 
 /// Pages that are read with care: `Profile.quality` and `Profile.shrinks`.
-@Suite("A page that is looked at again", .serialized)
+@Suite("A page that is looked at again", .serialized, .computes)
 struct LookTests {
     let recogniser: Recogniser
 

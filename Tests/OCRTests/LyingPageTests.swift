@@ -1,11 +1,12 @@
 import ClusterModel
 import Foundation
+import TestHarness
 import Testing
 
 @testable import OCR
 
 /// What is found out about a page before it is recognised: its way up, its skew, its language.
-@Suite("A page that lies wrongly", .serialized)
+@Suite("A page that lies wrongly", .serialized, .computes)
 struct LyingPageTests {
     let recogniser: Recogniser
 

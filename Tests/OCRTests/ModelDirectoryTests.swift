@@ -1,8 +1,9 @@
 import Foundation
 import OCR
+import TestHarness
 import Testing
 
-@Suite("Models")
+@Suite("Models", .computes)
 struct ModelDirectoryTests {
     private static func makeDirectory(_ files: [String]) throws -> String {
         let directory = FileManager.default.temporaryDirectory.appendingPathComponent("models-\(UUID().uuidString)")

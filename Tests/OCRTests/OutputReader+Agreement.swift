@@ -31,8 +31,9 @@ extension OutputReader {
                 Self.box([$0.1, $0.2, $0.3, $0.4])
             }
         #expect(alto == boxes, comment)
-        let tsv = (bodies[.tsv] ?? "").split(separator: "\n").map { $0.split(separator: "\t") }
-            .filter { $0.first == "5" }.map { Self.box(Array($0[6...9])) }
+        let lines: [Substring] = bodies[.tsv, default: ""].split(separator: "\n")
+        let rows: [[Substring]] = lines.map { $0.split(separator: "\t") }
+        let tsv = rows.filter { $0.first == "5" }.map { Self.box(Array($0[6...9])) }
         #expect(tsv == boxes, comment)
     }
 

@@ -2,10 +2,11 @@ import ClusterModel
 import Foundation
 import OCR
 import Synchronization
+import TestHarness
 import Testing
 
 /// What a profile asks for besides the text says the same as the text.
-@Suite("Outputs", .serialized)
+@Suite("Outputs", .serialized, .computes)
 struct OutputTests {
     let recogniser: Recogniser
 

@@ -1,13 +1,14 @@
 import ClusterModel
 import Foundation
 import OCR
+import TestHarness
 import Testing
 
 /// Programs of others (scripts/install-packages.sh test).
 enum Tool {
     static func path(_ name: String) -> String? {
         let paths = (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":").map(String.init)
-        return ([Samples.root.path + "/.build/hocr-tools/bin"] + paths).map { "\($0)/\(name)" }
+        return ([Samples.root.path + "/.build/test-tools/bin"] + paths).map { "\($0)/\(name)" }
             .first { FileManager.default.isExecutableFile(atPath: $0) }
     }
 
@@ -32,7 +33,7 @@ enum Tool {
 }
 
 /// What others' programs say of the outputs.
-@Suite("Outputs, to programs of others,", .serialized)
+@Suite("Outputs, to programs of others,", .serialized, .computes)
 struct OutputToolTests {
     /// One kind of output of a scan, with what stands around it in a file.
     private func file(_ kind: Profile.Output, _ index: Int, _ body: (String, Recognition) throws -> Void) throws {
@@ -64,7 +65,7 @@ struct OutputToolTests {
     }
 
     @Test(
-        "are ALTO 4.2", .enabled(if: Tool.isInstalled("xmllint"), "xmllint is not installed"),
+        "are ALTO 4", .enabled(if: Tool.isInstalled("xmllint"), "xmllint is not installed"),
         arguments: OutputTests.scans.indices)
     func alto(index: Int) throws {
         try file(.alto, index) { path, _ in
@@ -93,9 +94,7 @@ struct OutputToolTests {
 
     /// Our own description of what we write, and the official schema if it is at hand: its license keeps it out of the repository.
     private static let altoSchemas: [URL] = {
-        let named = ProcessInfo.processInfo.environment["OCR_ALTO_SCHEMA"].map { URL(fileURLWithPath: $0) }
-        let beside = Samples.root.appendingPathComponent("../shared/schemas/alto-4-2.xsd").standardizedFileURL
-        let official = named ?? (FileManager.default.fileExists(atPath: beside.path) ? beside : nil)
+        let official = ProcessInfo.processInfo.environment["OCR_ALTO_SCHEMA"].map { URL(fileURLWithPath: $0) }
         return [Samples.root.appendingPathComponent("Tests/Fixtures/alto/profile.xsd")] + [official].compactMap(\.self)
     }()
 

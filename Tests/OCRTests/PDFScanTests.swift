@@ -1,12 +1,13 @@
 import ClusterModel
 import Foundation
 import PageFiles
+import TestHarness
 import Testing
 
 @testable import OCR
 
 /// Pages of a PDF that are scans, or have some.
-@Suite("A scan in a PDF", .serialized)
+@Suite("A scan in a PDF", .serialized, .computes)
 struct PDFScanTests {
     private static let jpeg = "/Width 1000 /Height 640 /ColorSpace /DeviceRGB /BitsPerComponent 8 /Filter /DCTDecode"
     private static let fax =

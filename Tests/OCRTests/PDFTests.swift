@@ -1,11 +1,12 @@
 import ClusterModel
 import Foundation
 import PageFiles
+import TestHarness
 import Testing
 
 @testable import OCR
 
-@Suite("A PDF")
+@Suite("A PDF", .computes)
 struct PDFTests {
     private let recogniser: Recogniser
 
@@ -95,7 +96,7 @@ struct PDFTests {
 
     @Test("and a TIFF give the same text in parts as in one piece")
     func inParts() throws {
-        let pageCount = Samples.isLong ? 200 : 10
+        let pageCount = Tier.isLong ? 200 : 10
         let two = try Data(contentsOf: Samples.root.appendingPathComponent("Samples/eng_two_pages.tif"))
         let tiff = TIFFRepeater.file(from: Array(two), pageCount: pageCount, height: 200)
         for file in [Data(tiff), Data(PDFBuilder.text(pageCount: pageCount))] {

@@ -1,11 +1,12 @@
 import ClusterModel
 import Foundation
 import PageFiles
+import TestHarness
 import Testing
 
 @testable import OCR
 
-@Suite("A picture of a page for browsers")
+@Suite("A picture of a page for browsers", .computes)
 struct PagePictureTests {
     private static func picture(
         _ file: [UInt8], _ pages: PageRange = .all, limits: RecognitionLimits = RecognitionLimits()

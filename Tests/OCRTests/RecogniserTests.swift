@@ -2,9 +2,10 @@ import ClusterModel
 import Crypto
 import Foundation
 import OCR
+import TestHarness
 import Testing
 
-@Suite("A recogniser", .serialized)
+@Suite("A recogniser", .serialized, .computes)
 struct RecogniserTests {
     let recogniser: Recogniser
 
@@ -166,7 +167,7 @@ struct RecogniserTests {
     }
 }
 
-@Suite("A process that runs out of memory")
+@Suite("A process that runs out of memory", .computes)
 struct OutOfMemoryTests {
     /// Lets the address space grow by at most this much from now on.
     static func limitGrowth(to byteCount: UInt) {

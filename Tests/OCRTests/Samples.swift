@@ -3,6 +3,7 @@
 import ClusterModel
 import Foundation
 import OCR
+import TestHarness
 import Testing
 
 enum Samples {
@@ -15,21 +16,14 @@ enum Samples {
     /// Generated hostile and damaged files.
     static let hostile = root.appendingPathComponent("Tests/Fixtures/hostile")
     /// Real scans with ground truth; nil where there are none.
-    static let realCorpus = directory(variable: "OCR_CORPUS", beside: "corpus")
+    static let realCorpus = directory(variable: "OCR_CORPUS")
     static let corpora = [corpus] + [realCorpus].compactMap(\.self)
     static let hostileCorpora =
-        [hostile] + [directory(variable: "OCR_CORPUS_BAD", beside: "corpus-bad")].compactMap(\.self)
-    /// Whether the whole corpus is wanted, which takes minutes.
-    static let isLong = ProcessInfo.processInfo.environment["OCR_LONG"] == "1"
+        [hostile] + [directory(variable: "OCR_CORPUS_BAD")].compactMap(\.self)
     static let tessdata = ModelDirectory.locate(configured: nil)
-    /// PP-OCRv6 tiny; nil until scripts/get-test-models.py has run.
-    static let lineModel = LineModelFiles(directory: root.appendingPathComponent(".build/test-models/tiny/lines").path)
 
-    private static func directory(variable: String, beside name: String) -> URL? {
-        let given = ProcessInfo.processInfo.environment[variable].map { URL(fileURLWithPath: $0) }
-        let directory = given ?? root.appendingPathComponent("../shared/\(name)").standardizedFileURL
-        let manifest = directory.appendingPathComponent("manifest.csv").path
-        return FileManager.default.fileExists(atPath: manifest) ? directory : nil
+    private static func directory(variable: String) -> URL? {
+        Checkout.corpus(variable).map { URL(fileURLWithPath: $0) }
     }
 
     /// A small page, plain or of an uncommon format.

@@ -1,11 +1,12 @@
 import ClusterModel
 import Foundation
 import PageFiles
+import TestHarness
 import Testing
 
 @testable import OCR
 
-@Suite("What decoders pass over in silence")
+@Suite("What decoders pass over in silence", .computes)
 struct SilentLossTests {
     private func fixture(_ name: String) throws -> [UInt8] { [UInt8](try Samples.fixture(name)) }
 

@@ -1,9 +1,10 @@
 import ClusterModel
+import TestHarness
 import Testing
 
 @testable import OCR
 
-@Suite("A TIFF")
+@Suite("A TIFF", .computes)
 struct TIFFTests {
     private static func offsets(_ bytes: [UInt8], limits: RecognitionLimits = RecognitionLimits()) throws -> [Int] {
         try bytes.withUnsafeBytes { try TIFFFile($0).pages(limits: limits).map(\.width) }
@@ -108,7 +109,7 @@ private struct Lie {
     var isTurned: Bool { orientation >= 5 }
 }
 
-@Suite("Orientation")
+@Suite("Orientation", .computes)
 struct OrientationTests {
     @Test(
         "of a TIFF page is applied once, whichever way it is decoded", arguments: 1...8,

@@ -1,11 +1,12 @@
 import ClusterModel
 import Foundation
+import TestHarness
 import Testing
 
 @testable import OCR
 
 /// The pages of scripts/samples/registers.py at `--quality better`.
-@Suite("Tables", .serialized)
+@Suite("Tables", .serialized, .computes)
 struct TableTests {
     static let names = ["plain", "leaders", "grid", "ruled_leaders", "list"]
     let recogniser: Recogniser
@@ -34,7 +35,9 @@ struct TableTests {
         return try recognise(recogniser, image, profile: profile).get()
     }
 
-    @Test("have 95 % of their cells in the right row and column", arguments: names, 0..<4)
+    @Test(
+        "have 95 % of their cells in the right row and column", .bothTiers, arguments: names,
+        Tier.size([1], system: [0, 2, 3], long: [0, 1, 2, 3]))
     func cells(name: String, quarterTurns: Int) throws {
         let truth = Self.rows(of: String(decoding: try Self.file("\(name).txt"), as: UTF8.self))
         let page = try #require(try read(name, quarterTurns: quarterTurns).pages.first)
@@ -69,7 +72,9 @@ struct TableTests {
         }
     }
 
-    @Test("keep a running head that lies in another direction", arguments: 0..<4)
+    @Test(
+        "keep a running head that lies in another direction", .bothTiers,
+        arguments: Tier.size([0], system: [1, 2, 3], long: [0, 1, 2, 3]))
     func runningHead(quarterTurns: Int) throws {
         #expect(try read("ruled_leaders", quarterTurns: quarterTurns).pages[0].text.contains("HARBOUR RECORDS"))
     }

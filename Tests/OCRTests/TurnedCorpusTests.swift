@@ -1,12 +1,13 @@
 import ClusterModel
 import Foundation
+import TestHarness
 import Testing
 
 @testable import OCR
 
 /// Character error rates of pages that lie on their side or head. Small pages, each turned once; with OCR_LONG=1 larger
 /// ones too, turned each way.
-@Suite("A turned page of the corpus", .serialized)
+@Suite("A turned page of the corpus", .serialized, .computes)
 struct TurnedCorpusTests {
     private struct Page {
         let name: String
@@ -35,7 +36,7 @@ struct TurnedCorpusTests {
 
     private static func pages(of corpus: URL) throws -> [Page] {
         let installed = ModelDirectory.installed(in: try #require(Samples.tessdata))
-        let seconds = Samples.isLong ? 1.1 : 0.3
+        let seconds = Tier.isLong ? 1.1 : 0.3
         return try Samples.manifest(corpus).compactMap { row in
             let (name, language) = (try #require(row["path"]), try #require(row["language"]))
             guard let truth = row["truth"], !truth.isEmpty, installed.contains(language) else { return nil }
@@ -71,7 +72,7 @@ struct TurnedCorpusTests {
     }
 
     @Test(
-        "has no more errors than the upright one when it is turned back, in its language and with auto",
+        "has no more errors than the upright one when it is turned back, in its language and with auto", .systemTier,
         arguments: Samples.corpora)
     func errorRates(corpus: URL) throws {
         let pages = try Self.pages(of: corpus)
@@ -88,7 +89,7 @@ struct TurnedCorpusTests {
                     }.min())
             } else {
                 expected = try errors(in: try LyingPage.file(of: page.image), of: page)
-                images = try (Samples.isLong ? [1, 2, 3] : [index % 3 + 1]).map {
+                images = try (Tier.isLong ? [1, 2, 3] : [index % 3 + 1]).map {
                     try LyingPage.file(of: page.image, quarterTurns: $0)
                 }
             }

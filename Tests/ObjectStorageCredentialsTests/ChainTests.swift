@@ -6,6 +6,7 @@ import Foundation
 import MetadataFixture
 import ObjectStorage
 import Synchronization
+import TestHarness
 import Testing
 
 /// Gives what it is told to, and counts; can be held up.
@@ -28,7 +29,7 @@ private final class StubSource: CredentialSource {
     }
 }
 
-@Suite struct CredentialChainTests {
+@Suite(.waits) struct CredentialChainTests {
     private static func keys(_ id: String, until expiry: Int64? = nil) -> Credentials {
         Credentials(accessKeyID: id, secretAccessKey: "secret-\(id)", expirySeconds: expiry)
     }

@@ -5,9 +5,10 @@ import Foundation
 import Glibc
 import MetadataFixture
 import ObjectStorage
+import TestHarness
 import Testing
 
-@Suite struct EnvironmentTests {
+@Suite(.waits) struct EnvironmentTests {
     @Test func `keys of the environment, with and without a session`() async throws {
         let scratch = try Scratch()
         var variables = ["AWS_ACCESS_KEY_ID": "AKIA1", "AWS_SECRET_ACCESS_KEY": "s"]
@@ -30,7 +31,7 @@ import Testing
     }
 }
 
-@Suite struct ProfileTests {
+@Suite(.waits) struct ProfileTests {
     private func load(_ scratch: Scratch, _ environment: [String: String] = [:]) async throws -> Credentials? {
         try await ProfileCredentials(scratch.context(environment)).load()
     }
@@ -130,7 +131,7 @@ import Testing
     }
 }
 
-@Suite struct ProcessTests {
+@Suite(.waits) struct ProcessTests {
     private func run(_ command: String, _ scratch: Scratch) async throws -> Credentials? {
         try scratch.write(".aws/config", "[default]\ncredential_process = \(command)\n")
         return try await ProfileCredentials(scratch.context(["OCR_TEST": "yes"])).load()
@@ -169,7 +170,7 @@ import Testing
     }
 }
 
-@Suite struct WebIdentityTests {
+@Suite(.waits) struct WebIdentityTests {
     private static let answer = """
         <AssumeRoleWithWebIdentityResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/">
           <AssumeRoleWithWebIdentityResult><Credentials>
@@ -249,7 +250,7 @@ import Testing
     }
 }
 
-@Suite struct ContainerTests {
+@Suite(.waits) struct ContainerTests {
     static func answer(_ id: String, until expiry: String = "2023-11-15T13:00:00Z") -> String {
         """
         {"RoleArn": "r", "AccessKeyId": "\(id)", "SecretAccessKey": "secret-\(id)", "Token": "t",
@@ -309,7 +310,7 @@ import Testing
     }
 }
 
-@Suite struct InstanceTests {
+@Suite(.waits) struct InstanceTests {
     private static let role = "/latest/meta-data/iam/security-credentials/"
 
     @Test func `the instance's role is asked for by IMDSv2`() async throws {

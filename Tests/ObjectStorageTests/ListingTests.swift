@@ -1,11 +1,12 @@
 // Pages of a listing, and what a store may answer instead.
 
 import ClusterModel
+import TestHarness
 import Testing
 
 @testable import ObjectStorage
 
-@Suite("A listing")
+@Suite("A listing", .waits)
 struct ListingTests {
     private static func page(
         _ keys: [String], next: String? = nil, isEncoded: Bool = true, size: String = "12"
@@ -143,7 +144,7 @@ struct ListingTests {
     }
 }
 
-@Suite("Addresses of buckets")
+@Suite("Addresses of buckets", .waits)
 struct AddressingTests {
     private func url(
         _ source: String, endpoint: String? = nil, region: String = "eu-central-1", isPath: Bool = false
@@ -190,7 +191,7 @@ struct AddressingTests {
     }
 }
 
-@Suite("Times that servers write")
+@Suite("Times that servers write", .waits)
 struct ServerTimeTests {
     @Test("are read to the nanosecond, or not at all")
     func times() {

@@ -1,11 +1,12 @@
 // Proxies of the environment. What must not be reached directly is at 0.0.0.0, which leads no further than this machine.
 
 import ClusterModel
+import TestHarness
 import Testing
 
 @testable import ObjectStorage
 
-@Suite("Proxies")
+@Suite("Proxies", .waits)
 struct ProxyTests {
     private func stores(_ environment: [String: String]) -> RemoteStores {
         var options = Store.options(attempts: 1)

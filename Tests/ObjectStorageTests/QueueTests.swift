@@ -4,9 +4,10 @@ import ClusterModel
 import MetadataFixture
 import ObjectStorage
 import Synchronization
+import TestHarness
 import Testing
 
-@Suite("A queue")
+@Suite("A queue", .waits)
 struct QueueTests {
     @Test(
         "is of the region in its name",

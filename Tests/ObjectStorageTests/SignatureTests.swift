@@ -3,9 +3,10 @@
 
 import ClusterModel
 import ObjectStorage
+import TestHarness
 import Testing
 
-@Suite("Signature Version 4")
+@Suite("Signature Version 4", .computes)
 struct SignatureTests {
     /// One case of the suite: AKIDEXAMPLE at 20150830T123600Z in us-east-1, service "service".
     struct Vector: Sendable, CustomTestStringConvertible {
@@ -179,7 +180,7 @@ struct SignatureTests {
     }
 }
 
-@Suite("Names of keys")
+@Suite("Names of keys", .computes)
 struct PercentEncodingTests {
     @Test("every byte but the unreserved ones is encoded, and comes back")
     func allBytes() {

@@ -3,6 +3,7 @@
 import ClusterModel
 import ObjectStorage
 import Synchronization
+import TestHarness
 import Testing
 
 /// What tests of requests share.
@@ -77,7 +78,7 @@ enum Store {
     }
 }
 
-@Suite("An object of a store")
+@Suite("An object of a store", .waits)
 struct TransferTests {
     private let bytes = pattern(300_000)
 
@@ -323,7 +324,7 @@ extension Store {
     }
 }
 
-@Suite("Retries")
+@Suite("Retries", .waits)
 struct RetryTests {
     @Test("wait for a time that is drawn below a doubling bound")
     func backoff() {

@@ -5,11 +5,12 @@ import Crypto
 import Foundation
 import MetadataFixture
 import Synchronization
+import TestHarness
 import Testing
 
 @testable import ObjectStorage
 
-@Suite("An object that is written")
+@Suite("An object that is written", .waits)
 struct UploadTests {
     private static let location = S3Location(bucket: "out", key: Array("a".utf8))
     private static let begun = "<InitiateMultipartUploadResult><UploadId>u</UploadId></InitiateMultipartUploadResult>"

@@ -3,11 +3,12 @@
 import ClusterModel
 import NIOHTTP1
 import Synchronization
+import TestHarness
 import Testing
 
 @testable import ObjectStorage
 
-@Suite("A file on a web server")
+@Suite("A file on a web server", .waits)
 struct WebTests {
     private let bytes = pattern(100_000)
 

@@ -5,9 +5,10 @@ import Foundation
 import MetadataFixture
 import Readers
 import Synchronization
+import TestHarness
 import Testing
 
-@Suite(.timeLimit(.minutes(20))) struct EndpointTests {
+@Suite(.timeLimit(.minutes(20)), .waits) struct EndpointTests {
     @Test func `a page is sent as a picture, and its text comes back without what stands around it`() async throws {
         let place = try ChatPlace()
         let server = try await FakeService { _ in

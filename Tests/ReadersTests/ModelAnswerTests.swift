@@ -4,9 +4,10 @@ import Foundation
 import MetadataFixture
 import Readers
 import Synchronization
+import TestHarness
 import Testing
 
-@Suite(.timeLimit(.minutes(20))) struct ModelAnswerTests {
+@Suite(.timeLimit(.minutes(20)), .computes) struct ModelAnswerTests {
     private static let frontMatter = """
         ---
         primary_language: fr

@@ -3,9 +3,10 @@
 import ClusterModel
 import Foundation
 import Readers
+import TestHarness
 import Testing
 
-@Suite(.timeLimit(.minutes(20))) struct ProgramTests {
+@Suite(.timeLimit(.minutes(20)), .waits) struct ProgramTests {
     /// Answers each line with the number of its page; a page's name may ask for something else.
     private static let script = """
         exec <&3 >&3

@@ -1,9 +1,10 @@
 // Which pages are read again, and which text is kept.
 
 import Readers
+import TestHarness
 import Testing
 
-@Suite struct TextChoiceTests {
+@Suite(.computes) struct TextChoiceTests {
     private static func words(_ text: String, _ confidence: Float) -> [FirstWord] {
         text.split(separator: " ").map { FirstWord(text: String($0), confidence: confidence) }
     }

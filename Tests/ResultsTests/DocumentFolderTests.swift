@@ -3,11 +3,12 @@
 import ClusterModel
 import Foundation
 @testable import Reports
+import TestHarness
 import Testing
 
 @testable import Results
 
-@Suite struct DocumentFolderTests {
+@Suite(.computes) struct DocumentFolderTests {
     /// A folder that is removed with this value.
     private final class Place {
         let path = NSTemporaryDirectory() + "documents-" + String(UInt64.random(in: 0 ..< .max), radix: 36)

@@ -4,10 +4,11 @@ import Glibc
 @testable import Reports
 import Results
 @testable import SQLite
+import TestHarness
 import Testing
 import Wire
 
-@Suite struct ExportFormatTests {
+@Suite(.computes) struct ExportFormatTests {
     private let scratch: Scratch
 
     init() throws { scratch = try Scratch() }

@@ -1,9 +1,10 @@
 import ClusterModel
 import Foundation
 import Results
+import TestHarness
 import Testing
 
-@Suite struct ExportStreamTests {
+@Suite(.computes) struct ExportStreamTests {
     private let scratch: Scratch
 
     init() throws { scratch = try Scratch() }
@@ -76,14 +77,14 @@ import Testing
         let rows = try scratch.output(
             "jq -c '[(keys_unsorted | join(\",\")), .text, .metadata.path, .metadata.missing_parts, .added]' x.jsonl")
         let keys = "id,text,source,added,created,metadata"
-        #expect(
-            rows.split(separator: "\n").map(String.init) == [
-                #"["\#(keys)","one two three 0 1\n","/scans/000/1000000.tif",1,"2023-11-14T22:13:20.000Z"]"#,
-                #"["\#(keys)","one two three 1 0\n","/scans/001/1000001.tif",0,"2023-11-14T22:13:20.000Z"]"#,
-                #"["\#(keys)","one two three 2 0\n","/scans/002/1000002.tif",0,"2023-11-14T22:13:20.000Z"]"#,
-                #"["\#(keys)","one two three 3 0\n\fone two three 3 1\n","/scans/003/1000003.tif",0,"2023-11-14T22:13:20.000Z"]"#,
-                #"["\#(keys)","one two three 4 0\n","/scans/004/1000004.tif",0,"2023-11-14T22:13:20.000Z"]"#,
-            ])
+        let expected: [String] = [
+            #"["\#(keys)","one two three 0 1\n","/scans/000/1000000.tif",1,"2023-11-14T22:13:20.000Z"]"#,
+            #"["\#(keys)","one two three 1 0\n","/scans/001/1000001.tif",0,"2023-11-14T22:13:20.000Z"]"#,
+            #"["\#(keys)","one two three 2 0\n","/scans/002/1000002.tif",0,"2023-11-14T22:13:20.000Z"]"#,
+            #"["\#(keys)","one two three 3 0\n\fone two three 3 1\n","/scans/003/1000003.tif",0,"2023-11-14T22:13:20.000Z"]"#,
+            #"["\#(keys)","one two three 4 0\n","/scans/004/1000004.tif",0,"2023-11-14T22:13:20.000Z"]"#,
+        ]
+        #expect(rows.split(separator: "\n").map { String($0) } == expected)
     }
 
     @Test func `what is compressed is what is not`() throws {

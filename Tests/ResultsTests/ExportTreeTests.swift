@@ -1,9 +1,10 @@
 import ClusterModel
 import Glibc
 import Results
+import TestHarness
 import Testing
 
-@Suite struct ExportTreeTests {
+@Suite(.computes) struct ExportTreeTests {
     private let scratch: Scratch
 
     init() throws { scratch = try Scratch() }

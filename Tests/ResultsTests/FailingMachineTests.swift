@@ -1,10 +1,11 @@
 // A node that fails jobs which others finish is named.
 
 @testable import Reports
+import TestHarness
 import Testing
 import Wire
 
-@Suite struct FailingMachineTests {
+@Suite(.computes) struct FailingMachineTests {
     @Test func `status names the node, its failure and what to check`() {
         var fault = Ocr_V1_WaitingStatus()
         (fault.kind, fault.what, fault.reason) = ("jobs", "source-unreadable", "AccessDenied")

@@ -3,10 +3,11 @@
 import ClusterModel
 import Foundation
 @testable import Reports
+import TestHarness
 import Testing
 import Wire
 
-@Suite struct JobPrinterTests {
+@Suite(.computes) struct JobPrinterTests {
     private static let key = JobKey(Bits128(high: 0x0123_4567_89AB_CDEF, low: 0xF))
 
     private func record(_ source: [UInt8], pages: PageRange = .all, _ outcome: Outcome = .pending) -> Record {

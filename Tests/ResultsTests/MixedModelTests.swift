@@ -1,10 +1,11 @@
 // Nodes that use different files under one model name.
 
 @testable import Reports
+import TestHarness
 import Testing
 import Wire
 
-@Suite struct MixedModelTests {
+@Suite(.computes) struct MixedModelTests {
     private func node(_ name: String, _ digests: [String: String]) -> Ocr_V1_NodeStatus {
         var node = Ocr_V1_NodeStatus()
         (node.name, node.modelDigests) = (name, digests)

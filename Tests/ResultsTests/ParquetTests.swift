@@ -4,13 +4,14 @@ import ClusterModel
 import Foundation
 import Glibc
 @testable import Results
+import TestHarness
 import Testing
 
-@Suite struct ParquetTests {
+@Suite(.computes) struct ParquetTests {
     private static let repository = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
         .deletingLastPathComponent().deletingLastPathComponent().path
     /// The programs that scripts/install-packages.sh installed, or others in PATH.
-    private static let tools = "export PATH='\(repository)/.build/parquet/bin':\"$PATH\""
+    private static let tools = "export PATH='\(repository)/.build/test-tools/bin':\"$PATH\""
     private static let isInstalled =
         system("(\(tools); command -v duckdb && python3 -c 'import pyarrow') > /dev/null 2>&1") == 0
 

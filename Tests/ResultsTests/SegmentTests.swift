@@ -3,10 +3,11 @@
 import ClusterModel
 import Foundation
 import Results
+import TestHarness
 import Testing
 import Wire
 
-@Suite struct SegmentTests {
+@Suite(.computes) struct SegmentTests {
     private static func digest(_ number: UInt64) -> Bits128 { Bits128(high: number, low: 7) }
 
     private static func segment(_ records: [SegmentRecord]) throws -> [UInt8] {

@@ -2,10 +2,11 @@
 
 import ClusterModel
 import Results
+import TestHarness
 import Testing
 import Wire
 
-@Suite struct SinkProofTests {
+@Suite(.computes) struct SinkProofTests {
     private static let held = SinkHoldings(keys: KeyTally(count: 10, checksum: 0xAB))
 
     private static func submission(_ id: UInt64, node: UInt64 = 1) -> SinkSubmission {

@@ -2,10 +2,11 @@ import FoundationEssentials
 @testable import Reports
 import Results
 @testable import Terminal
+import TestHarness
 import Testing
 import Wire
 
-@Suite struct StatusReportTests {
+@Suite(.computes) struct StatusReportTests {
     static var response: Ocr_V1_StatusResponse {
         var response = Ocr_V1_StatusResponse()
         response.answeredBy = "0a"

@@ -3,10 +3,11 @@
 @testable import Reports
 @testable import Results
 @testable import Terminal
+import TestHarness
 import Testing
 import Wire
 
-@Suite struct StatusScreenTests {
+@Suite(.computes) struct StatusScreenTests {
     static func node(_ number: Int, _ state: String = "alive", pending: UInt64 = 0) -> Ocr_V1_NodeStatus {
         var node = Ocr_V1_NodeStatus()
         let digits = String(number, radix: 16)

@@ -1,10 +1,11 @@
 // What stands at the top of the status when something is wrong: what, which node, what to type.
 
 @testable import Reports
+import TestHarness
 import Testing
 import Wire
 
-@Suite struct StatusTroublesTests {
+@Suite(.computes) struct StatusTroublesTests {
     private func waiting(_ kind: String, _ what: String, _ jobs: UInt64, seconds: Double = 60) -> Ocr_V1_WaitingStatus {
         var waiting = Ocr_V1_WaitingStatus()
         (waiting.kind, waiting.what, waiting.jobs, waiting.seconds) = (kind, what, jobs, seconds)

@@ -2,10 +2,11 @@
 
 @testable import Reports
 @testable import Terminal
+import TestHarness
 import Testing
 import Wire
 
-@Suite struct StatusVersionTests {
+@Suite(.computes) struct StatusVersionTests {
     private static func lastLine(_ members: [(state: String, version: String)]) -> String {
         let nodes: [Ocr_V1_NodeStatus] = members.enumerated().map { index, member in
             var node = StatusScreenTests.node(index + 1, member.state)

@@ -3,9 +3,10 @@
 import ClusterModel
 import Reports
 @testable import Results
+import TestHarness
 import Testing
 
-@Suite struct TableTests {
+@Suite(.computes) struct TableTests {
     private let scratch: Scratch
 
     init() throws { scratch = try Scratch() }

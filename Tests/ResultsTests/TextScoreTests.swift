@@ -2,9 +2,10 @@
 
 import ClusterModel
 import Results
+import TestHarness
 import Testing
 
-@Suite struct TextScoreTests {
+@Suite(.computes) struct TextScoreTests {
     /// By the whole matrix.
     private static func plainDistance(_ first: [Int], _ second: [Int]) -> Int {
         var above = Array(0...second.count)

@@ -1,11 +1,12 @@
 // What any SQLite finds in a database that was written by this tokenizer.
 
 import CSQLite
+import TestHarness
 import Testing
 
 @testable import SearchWords
 
-@Suite struct ReadableTokenizerTests {
+@Suite(.computes) struct ReadableTokenizerTests {
     private static let tokenizer = "unicode61 remove_diacritics 2"
 
     private func found(_ query: String, in text: String) throws -> String? {

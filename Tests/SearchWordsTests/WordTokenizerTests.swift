@@ -1,10 +1,11 @@
 // What the node's own index finds, and what it does not.
 
+import TestHarness
 import Testing
 
 @testable import SearchWords
 
-@Suite struct WordTokenizerTests {
+@Suite(.computes) struct WordTokenizerTests {
     private func found(_ query: String, in text: String) throws -> String? {
         let page = try #require(
             OnePage(text, tokenizer: WordTokenizer.name, register: WordTokenizer.register(on:)))

@@ -2,11 +2,10 @@
 
 import Coordination
 import Simulator
+import TestHarness
 import Testing
 
-@Suite struct ClusterPlanTests {
-    private static let isLong = Environment.isLong
-
+@Suite(.computes) struct ClusterPlanTests {
     @discardableResult
     private func expectNothing(of plan: ClusterPlan) -> ClusterPlan.Outcome {
         let outcome = plan.run()
@@ -20,14 +19,15 @@ import Testing
         return outcome
     }
 
-    @Test func `no drawn fault loses anything, and everything finishes after healing`() {
-        // A release build does some 1,300 seeds a minute on one core; this is a debug build.
-        let seeds: UInt64 = Self.isLong ? 1_000 : 40
+    @Test(.bothTiers)
+    func `no drawn fault loses anything, and everything finishes after healing`() {
+        let seeds: UInt64 = Tier.size(10, system: 40, long: 1_000)
         for seed in 1...seeds { expectNothing(of: ClusterPlan(seed: seed)) }
     }
 
-    @Test func `what people and machines do to a cluster loses nothing, and holds no slot`() {
-        for seed in 1...(Self.isLong ? 1_000 : 40) as ClosedRange<UInt64> {
+    @Test(.bothTiers)
+    func `what people and machines do to a cluster loses nothing, and holds no slot`() {
+        for seed in 1...Tier.size(10, system: 40, long: 1_000) as ClosedRange<UInt64> {
             var plan = ClusterPlan(seed: seed)
             plan.hasBlunders = true
             expectNothing(of: plan)
@@ -36,7 +36,7 @@ import Testing
 
     @Test func `a fleet that loses any number of disks never calls an answer complete that lacks jobs`() {
         var (short, complete) = (0, 0)
-        for seed in 1...(Self.isLong ? 1_000 : 25) as ClosedRange<UInt64> {
+        for seed in 1...(Tier.isLong ? 1_000 : 25) as ClosedRange<UInt64> {
             var plan = ClusterPlan(seed: seed)
             plan.isFleet = true
             let outcome = expectNothing(of: plan)
@@ -76,7 +76,7 @@ import Testing
 
     @Test func `watches that are begun, stopped and taken over under faults are the same everywhere afterwards`() {
         var watchCount = 0
-        for seed in 1...(Self.isLong ? 500 : 25) as ClosedRange<UInt64> {
+        for seed in 1...(Tier.isLong ? 500 : 25) as ClosedRange<UInt64> {
             var plan = ClusterPlan(seed: seed)
             plan.startsWatches = true
             watchCount += expectNothing(of: plan).watchCount
@@ -84,8 +84,9 @@ import Testing
         #expect(watchCount > 10)
     }
 
-    @Test func `texts leave the ledgers only when the sink has them, and in the end it has all`() {
-        for seed in 1...(Self.isLong ? 1_000 : 40) as ClosedRange<UInt64> {
+    @Test(.bothTiers)
+    func `texts leave the ledgers only when the sink has them, and in the end it has all`() {
+        for seed in 1...Tier.size(10, system: 40, long: 1_000) as ClosedRange<UInt64> {
             var plan = ClusterPlan(seed: seed)
             plan.writesToSinks = true
             expectNothing(of: plan)
@@ -94,7 +95,7 @@ import Testing
 
     @Test func `a second pass under faults betters results and loses none`() {
         var improvedCount = 0
-        for seed in 1...(Self.isLong ? 500 : 25) as ClosedRange<UInt64> {
+        for seed in 1...(Tier.isLong ? 500 : 25) as ClosedRange<UInt64> {
             var plan = ClusterPlan(seed: seed)
             plan.ordersSecondPasses = true
             let outcome = plan.run()
@@ -113,14 +114,14 @@ import Testing
 
     /// All of them at length (`make test-long`, `simulate mutations`); a few that are seen at once otherwise.
     private static let sabotages =
-        isLong
+        Tier.isLong
         ? Mutation.all.map(\.sabotage)
         : [
             .acknowledgeBeforeCommit, .dropOutbox, .drainWithoutProof, .sinkBeforeDurable,
             .takeWhatCannotBeRead, .proveFromMemory, .renewOnRaisedBoot, .returnAfterProbe, .admitWithoutMarks,
         ]
 
-    @Test(arguments: sabotages)
+    @Test(.systemTier, arguments: sabotages)
     func `a node that is broken on purpose is caught by the checkers`(_ sabotage: Sabotage) throws {
         let mutation = try #require(Mutation.all.first { $0.sabotage == sabotage })
         // All are seen within 40 seeds; the others are for changes of the nodes, with which seeds change their fate.

@@ -2,9 +2,10 @@
 // written beside it is what it was found with.
 
 import Simulator
+import TestHarness
 import Testing
 
-@Suite struct ClusterRegressionTests {
+@Suite(.computes) struct ClusterRegressionTests {
     struct Regression: Sendable, CustomTestStringConvertible {
         let seed: UInt64
         let kinds: [ClusterPlan.Fault]?

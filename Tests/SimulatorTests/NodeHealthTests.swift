@@ -4,9 +4,10 @@ import ClusterModel
 import Coordination
 import Membership
 import NodeCore
+import TestHarness
 import Testing
 
-@Suite struct NodeHealthTests {
+@Suite(.computes) struct NodeHealthTests {
     private struct Fleet {
         let ids: [NodeID]
         var signs: [VitalSigns]

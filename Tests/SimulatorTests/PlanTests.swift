@@ -3,14 +3,13 @@
 import ClusterModel
 import Membership
 import Simulator
+import TestHarness
 import Testing
 
-@Suite struct PlanTests {
-    private static let isLong = Environment.isLong
-
-    @Test func `no drawn fault breaks safety, and all agree after healing`() {
-        // Some 100 seeds in 20 s of a debug build.
-        let seeds: UInt64 = Self.isLong ? 3_000 : 60
+@Suite(.computes) struct PlanTests {
+    @Test(.bothTiers)
+    func `no drawn fault breaks safety, and all agree after healing`() {
+        let seeds: UInt64 = Tier.size(15, system: 60, long: 3_000)
         for seed in 1...seeds {
             let outcome = FaultPlan(seed: seed).run()
             for violation in outcome.violations {

@@ -3,19 +3,14 @@
 
 import Foundation
 import Simulator
+import TestHarness
 import Testing
 
-@Suite struct ProcessTests {
-    /// The product beside the test bundle.
-    private static let binary: String = {
-        let bundle = Bundle.allBundles.map(\.bundlePath).first { $0.hasSuffix(".xctest") } ?? CommandLine.arguments[0]
-        return URL(filePath: bundle).deletingLastPathComponent().appending(path: "simulate").path
-    }()
-
+@Suite(.computes) struct ProcessTests {
     private func simulate(_ arguments: String...) throws -> String {
         let process = Process()
         let output = Pipe()
-        process.executableURL = URL(filePath: Self.binary)
+        process.executableURL = URL(filePath: Checkout.product("simulate"))
         process.arguments = arguments
         process.standardOutput = output
         try process.run()

@@ -3,9 +3,10 @@
 import ClusterModel
 import Membership
 import Simulator
+import TestHarness
 import Testing
 
-@Suite struct RegressionTests {
+@Suite(.computes) struct RegressionTests {
     private static let cluster = ClusterIdentity(name: "test", shardCount: 1_024, protocolVersions: 1...1)
 
     private func update(_ number: Int, nameLength: Int) -> MemberUpdate {

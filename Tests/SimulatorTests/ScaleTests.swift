@@ -2,12 +2,13 @@
 
 import ClusterModel
 import Simulator
+import TestHarness
 import Testing
 
-@Suite struct ScaleTests {
+@Suite(.computes) struct ScaleTests {
     private static let nodes = 20
-    private static let slots = Environment.isLong ? 8 : 2
-    private static let jobs = Environment.isLong ? 20_000 : 4_000
+    private static let slots = Tier.isLong ? 8 : 2
+    private static let jobs = Tier.isLong ? 20_000 : 4_000
 
     @Test(arguments: [
         ScalePlan.even(nodes: nodes, slots: slots, jobs: jobs), .skewed(nodes: nodes, slots: slots, jobs: jobs),
@@ -28,7 +29,8 @@ import Testing
         #expect(figures.stolen > 0, "nobody had to steal: this run shows nothing")
     }
 
-    @Test func `machines that are replaced lose nothing and have enough time`() throws {
+    @Test(.systemTier)
+    func `machines that are replaced lose nothing and have enough time`() throws {
         let figures = try ScaleWorld(
             plan: .replaced(nodes: Self.nodes, slots: Self.slots, jobs: Self.jobs, count: 4)
         ).run()
@@ -36,7 +38,8 @@ import Testing
         #expect(figures.replaced == 4 && figures.cutOff == 0)
     }
 
-    @Test func `coordination costs a node the same in a small and a large cluster`() throws {
+    @Test(.systemTier)
+    func `coordination costs a node the same in a small and a large cluster`() throws {
         let small = try ScaleWorld(plan: .even(nodes: 10, slots: 2, jobs: 1_200)).run()
         let large = try ScaleWorld(plan: .even(nodes: 30, slots: 2, jobs: 3_600)).run()
         // Batches are fuller in the small cluster, where a node has fewer peers.

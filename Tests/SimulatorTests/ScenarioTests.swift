@@ -3,9 +3,10 @@
 
 import Foundation
 import Simulator
+import TestHarness
 import Testing
 
-@Suite struct ScenarioTests {
+@Suite(.computes) struct ScenarioTests {
     private static let folder = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Scenarios")
 
     private static let names: [String] = {

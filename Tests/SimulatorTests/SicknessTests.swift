@@ -3,10 +3,11 @@
 import ClusterModel
 import Coordination
 import Simulator
+import TestHarness
 import Testing
 
-@Suite struct SicknessTests {
-    private static let seeds: ClosedRange<UInt64> = 1...(Environment.isLong ? 500 : 6)
+@Suite(.computes) struct SicknessTests {
+    private static let seeds: ClosedRange<UInt64> = 1...(Tier.isLong ? 500 : 6)
 
     private func run(_ kind: ClusterPlan.Fault, seed: UInt64, sabotage: Set<Sabotage> = []) -> ClusterPlan.Outcome {
         var plan = ClusterPlan(seed: seed)
@@ -15,10 +16,10 @@ import Testing
         return plan.run()
     }
 
-    @Test(arguments: ClusterPlan.Fault.sicknesses)
+    @Test(.bothTiers, arguments: ClusterPlan.Fault.sicknesses)
     func `all work finishes, and no healthy node is passed over`(_ kind: ClusterPlan.Fault) {
         var jobCount = 0
-        for seed in Self.seeds {
+        for seed in Self.seeds.prefix(Tier.size(2, system: .max)) {
             let outcome = run(kind, seed: seed)
             jobCount += outcome.jobCount
             #expect(outcome.violations.isEmpty, "seed \(seed): \(outcome.faults)")
@@ -73,7 +74,8 @@ import Testing
         return try ScaleWorld(plan: plan).run()
     }
 
-    @Test func `two sick nodes cost little more than their own slots`() throws {
+    @Test(.systemTier)
+    func `two sick nodes cost little more than their own slots`() throws {
         let healthy = try measure(.even(nodes: 8, slots: 1, jobs: 3_000))
         let sick = try measure(.sick(nodes: 10, slots: 1, jobs: 3_000, count: 2))
         #expect(healthy.hasEnded && sick.hasEnded && sick.pendingLeft == 0 && sick.copiesOff == 0)

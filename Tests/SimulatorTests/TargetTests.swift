@@ -2,9 +2,10 @@
 
 import ClusterModel
 import Simulator
+import TestHarness
 import Testing
 
-@Suite struct TargetTests {
+@Suite(.computes) struct TargetTests {
     private let measurement = Measurement(seed: 1)
 
     private func known(_ crashes: inout Measurement.Crashes) throws -> Double {
@@ -14,7 +15,7 @@ import Testing
 
     @Test(arguments: [2, 3, 5, 10])
     func `nobody is declared dead who merely works hard`(nodes: Int) {
-        let figures = measurement.falseDeaths(nodes: nodes, hours: Environment.isLong ? 24 : 0.5)
+        let figures = measurement.falseDeaths(nodes: nodes, hours: Tier.isLong ? 24 : 0.5)
         #expect(figures.deaths == 0)
         #expect(figures.suspicions > 20, "this load does not stress anybody")
     }

@@ -1,8 +1,9 @@
 import ClusterModel
 import Submission
+import TestHarness
 import Testing
 
-@Suite struct CSVReaderTests {
+@Suite(.computes) struct CSVReaderTests {
     private func rows(_ bytes: [UInt8], pieceSize: Int) throws -> [CSVReader.Row] {
         var reader = CSVReader()
         var rows: [CSVReader.Row] = []

@@ -4,6 +4,7 @@ import ClusterModel
 import Foundation
 import Glibc
 import Synchronization
+import TestHarness
 import Testing
 
 @testable import Submission
@@ -66,7 +67,7 @@ private final class Collector: FolderWatchTarget, Sendable {
     }
 }
 
-@Suite struct FolderWatchTests {
+@Suite(.waits) struct FolderWatchTests {
     private let scratch: ScratchFolder
     private static let image: [UInt8] = [0x89, 0x50, 0x4E, 0x47, 0x0D, 0x0A, 0x1A, 0x0A]
 

@@ -2,11 +2,12 @@
 
 import ClusterModel
 import Foundation
+import TestHarness
 import Testing
 
 @testable import Submission
 
-@Suite struct ListFormTests {
+@Suite(.computes) struct ListFormTests {
     private let scratch: ScratchFolder
 
     init() throws {

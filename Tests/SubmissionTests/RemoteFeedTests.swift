@@ -3,6 +3,7 @@
 import ClusterModel
 import Foundation
 import Synchronization
+import TestHarness
 import Testing
 
 @testable import Submission
@@ -36,7 +37,7 @@ private final class FakeListing: RemoteListing {
     }
 }
 
-@Suite struct RemoteFeedTests {
+@Suite(.computes) struct RemoteFeedTests {
     private func read(
         _ sources: [String], manifest: String? = nil, _ listing: FakeListing, rules: [String] = []
     ) throws -> (entries: [SourceEntry], skipped: [String]) {

@@ -1,9 +1,10 @@
 import ClusterModel
+import TestHarness
 import Testing
 
 @testable import Submission
 
-@Suite struct SideFileTests {
+@Suite(.computes) struct SideFileTests {
     @Test func `side files of Macs, Windows and network disks are left out, and counted by what they are`() throws {
         let scratch = try ScratchFolder()
         for folder in ["d", "d/@eaDir", "d/@eaDir/a.png", "d/.AppleDouble", "d/#recycle", "d/@home"] {

@@ -1,9 +1,10 @@
 import ClusterModel
 import Glibc
 import Submission
+import TestHarness
 import Testing
 
-@Suite struct SourceFeedTests {
+@Suite(.computes) struct SourceFeedTests {
     private let scratch: ScratchFolder
 
     init() throws { scratch = try ScratchFolder() }

@@ -2,9 +2,10 @@
 
 import ClusterModel
 import Submission
+import TestHarness
 import Testing
 
-@Suite struct TranscriptionTests {
+@Suite(.computes) struct TranscriptionTests {
     private static let text = "Müller\t1863\n"
 
     @Test func `text is read in the encodings of common editors`() throws {

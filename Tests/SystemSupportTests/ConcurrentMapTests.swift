@@ -1,8 +1,9 @@
 import Synchronization
 import SystemSupport
+import TestHarness
 import Testing
 
-struct ConcurrentMapTests {
+@Suite(.computes) struct ConcurrentMapTests {
     private final class Gauge: Sendable { let counts = Mutex((running: 0, most: 0)) }
 
     @Test func `results keep the order of the elements, and no more calls run than the limit`() async throws {

@@ -1,9 +1,10 @@
 import Foundation
 import SystemPackage
 import SystemSupport
+import TestHarness
 import Testing
 
-@Suite final class FileTests {
+@Suite(.computes) final class FileTests {
     private let folder = NSTemporaryDirectory() + "files-" + UUID().uuidString
 
     init() throws { try Files.makeFolder(folder, permissions: 0o700) }

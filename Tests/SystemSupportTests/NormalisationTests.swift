@@ -2,9 +2,10 @@
 
 import Foundation
 import SystemSupport
+import TestHarness
 import Testing
 
-@Suite struct NormalisationTests {
+@Suite(.computes) struct NormalisationTests {
     private func differs(_ text: String) -> Bool {
         let forms: [(NormalForm, String)] = [
             (.nfc, text.precomposedStringWithCanonicalMapping), (.nfd, text.decomposedStringWithCanonicalMapping),

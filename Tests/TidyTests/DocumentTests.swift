@@ -2,9 +2,10 @@
 
 import ClusterModel
 import Foundation
+import TestHarness
 import Testing
 
-@Suite struct DocumentTests {
+@Suite(.computes) struct DocumentTests {
     @Test func `documents and code say of each other what is so`() throws {
         // One implementation for `make check` and for this test.
         let check = Process()

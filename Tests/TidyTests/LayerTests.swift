@@ -1,9 +1,10 @@
 // Which target may import what: ARCHITECTURE.md has the reasons.
 
 import Foundation
+import TestHarness
 import Testing
 
-@Suite struct LayerTests {
+@Suite(.computes) struct LayerTests {
     /// The cores: synchronous values without I/O, clocks or chance of their own.
     private static let cores: Set<String> = ["ClusterModel", "Membership", "Coordination", "NodeCore"]
 

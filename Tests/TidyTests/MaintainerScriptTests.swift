@@ -1,9 +1,10 @@
 // What the package's scripts do to a machine: run with stand-ins for the machine's programs and places.
 
 import Foundation
+import TestHarness
 import Testing
 
-@Suite struct MaintainerScriptTests {
+@Suite(.computes) struct MaintainerScriptTests {
     /// A machine in a folder, removed with this value.
     private final class Machine {
         let root = NSTemporaryDirectory() + "machine-" + String(UInt64.random(in: 0 ..< .max), radix: 36)

@@ -1,9 +1,10 @@
 // Alerts, the dashboard and the page about metrics speak of metrics that there are.
 
 import Foundation
+import TestHarness
 import Testing
 
-@Suite struct MetricNameTests {
+@Suite(.computes) struct MetricNameTests {
     /// Names in a text, without what Prometheus adds to those of histograms.
     private static func names(in path: String) throws -> Set<String> {
         let text = try SourceTree.text(path)

@@ -2,9 +2,10 @@
 
 import Foundation
 import Glibc
+import TestHarness
 import Testing
 
-@Suite struct OpenSearchTests {
+@Suite(.computes) struct OpenSearchTests {
     /// Answers as `_bulk` does: documents whose id has "bad" are refused, those with "late" the first time they come.
     private static let server = #"""
         import http.server, json, sys

@@ -1,9 +1,10 @@
 // The unit and the user data that machines are started with: linted by what is here, and compared with the code.
 
 import Foundation
+import TestHarness
 import Testing
 
-@Suite struct PackagingTests {
+@Suite(.computes) struct PackagingTests {
     private static let unitPath = "packaging/systemd/ocr-node.service"
     private static let userDataPath = "packaging/cloud-init/user-data.yaml"
 
@@ -69,7 +70,7 @@ import Testing
 
     private static let hasSystemd = (try? run("systemd-analyze", ["--version"])) != nil
 
-    @Test(.enabled(if: hasSystemd, "systemd-analyze is not installed"))
+    @Test(.systemTier, .enabled(if: hasSystemd, "systemd-analyze is not installed"))
     func `systemd finds nothing wrong with the unit`() throws {
         let directory = NSTemporaryDirectory() + "unit-" + String(UInt64.random(in: 0 ..< .max), radix: 36)
         try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
@@ -90,7 +91,7 @@ import Testing
         (try? run("env", [$0, "-c", "import yaml"]))?.0 == 0
     }
 
-    @Test(.enabled(if: yamlPython != nil, "python3-yaml is not installed"))
+    @Test(.systemTier, .enabled(if: yamlPython != nil, "python3-yaml is not installed"))
     func `the user data is YAML of the keys that cloud-init knows, and its script is one`() throws {
         let text = try SourceTree.text(Self.userDataPath)
         #expect(text.hasPrefix("#cloud-config\n"))

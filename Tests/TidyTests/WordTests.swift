@@ -1,8 +1,9 @@
 // Words that do not belong into the sources, and files that grew too long.
 
+import TestHarness
 import Testing
 
-@Suite struct WordTests {
+@Suite(.computes) struct WordTests {
     /// A forbidden word and what to do instead.
     private static let forbidden: [(word: String, instead: String)] = [
         ("fatalError(", "return an error, or use precondition for our own mistakes"),

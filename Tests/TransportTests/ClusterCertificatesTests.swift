@@ -3,13 +3,14 @@
 import ClusterModel
 import Foundation
 import SwiftASN1
+import TestHarness
 import Testing
 import Wire
 import X509
 
 @testable import Transport
 
-@Suite struct ClusterCertificatesTests {
+@Suite(.computes) struct ClusterCertificatesTests {
     private let key = ClusterKey.random()
 
     @Test func `two nodes derive the same authority and sign it differently`() throws {

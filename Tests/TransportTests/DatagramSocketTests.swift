@@ -3,11 +3,12 @@
 import ClusterModel
 import Glibc
 import Synchronization
+import TestHarness
 import Testing
 
 @testable import Transport
 
-@Suite struct DatagramSocketTests {
+@Suite(.waits) struct DatagramSocketTests {
     /// Receives one datagram, waiting for it.
     private func next(_ socket: DatagramSocket, capacity: Int = 2_048) -> (bytes: [UInt8], count: Int, from: Endpoint)?
     {

@@ -2,12 +2,13 @@
 
 import ClusterModel
 import Synchronization
+import TestHarness
 import Testing
 import Wire
 
 @testable import Transport
 
-@Suite(.serialized) struct DeliveryStreamTests {
+@Suite(.serialized, .waits) struct DeliveryStreamTests {
     private struct Pair {
         let server: PeerServer
         let clients: PeerClients

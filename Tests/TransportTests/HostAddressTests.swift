@@ -1,11 +1,12 @@
 // Addresses as people write them.
 
 import ClusterModel
+import TestHarness
 import Testing
 
 @testable import Transport
 
-@Suite struct HostAddressTests {
+@Suite(.waits) struct HostAddressTests {
     @Test(arguments: [
         ("seed-1", "seed-1", 7400), ("seed-1.example.org:7500", "seed-1.example.org", 7500),
         ("10.0.0.5", "10.0.0.5", 7400), ("10.0.0.5:1", "10.0.0.5", 1), ("[2001:db8::7]:7401", "2001:db8::7", 7401),

@@ -2,12 +2,13 @@
 
 import ClusterModel
 import Synchronization
+import TestHarness
 import Testing
 import Wire
 
 @testable import Transport
 
-@Suite struct KeyRotationTests {
+@Suite(.waits) struct KeyRotationTests {
     private let old = ClusterKey.random()
     private let new = ClusterKey.random()
 

@@ -2,12 +2,13 @@
 
 import ClusterModel
 import Glibc
+import TestHarness
 import Testing
 import Wire
 
 @testable import Transport
 
-@Suite struct PeerCallTests {
+@Suite(.waits) struct PeerCallTests {
     private let ring = Keyring(.random())
 
     @Test func `a call under mutual TLS tells the server who calls`() async throws {

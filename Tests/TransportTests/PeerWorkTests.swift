@@ -6,12 +6,13 @@ import Foundation
 import NIOCore
 import NIOPosix
 import Synchronization
+import TestHarness
 import Testing
 import Wire
 
 @testable import Transport
 
-@Suite(.serialized) struct PeerWorkTests {
+@Suite(.serialized, .waits) struct PeerWorkTests {
     private let ring = Keyring(.random())
     private let endpoint = Loopback.ipv4
 

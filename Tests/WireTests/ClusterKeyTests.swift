@@ -1,10 +1,11 @@
 import ClusterModel
 import Crypto
+import TestHarness
 import WireDecoders
 import Testing
 import Wire
 
-@Suite struct ClusterKeyTests {
+@Suite(.computes) struct ClusterKeyTests {
     @Test func `the text of a key is read back, and nothing else is`() {
         let key = ClusterKey.random()
         #expect(ClusterKey(text: key.text) == key)

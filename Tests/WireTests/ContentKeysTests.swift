@@ -1,10 +1,11 @@
 // Which results may stand for a new job's.
 
 import ClusterModel
+import TestHarness
 import Testing
 import Wire
 
-@Suite struct ContentKeysTests {
+@Suite(.computes) struct ContentKeysTests {
     private let libraries: String = "tesseract 5.3.0 leptonica-1.82.0"
 
     private func key(ofResultBy engine: String) -> ContentKey {

@@ -3,11 +3,12 @@
 import ClusterModel
 import Foundation
 import SwiftProtobuf
+import TestHarness
 import Testing
 import Wire
 import WireDecoders
 
-@Suite struct CoordinationCodecTests {
+@Suite(.computes) struct CoordinationCodecTests {
     private static let layouts = [0, 4, 10, 16].map { ShardLayout(exponent: $0) }
     private let layout = ShardLayout(exponent: 4)
 

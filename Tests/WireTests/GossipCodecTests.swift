@@ -1,11 +1,12 @@
 import ClusterModel
+import TestHarness
 import WireDecoders
 import Foundation
 import SwiftProtobuf
 import Testing
 import Wire
 
-@Suite struct GossipCodecTests {
+@Suite(.computes) struct GossipCodecTests {
     private let cluster = ClusterIdentity.sample
 
     private func decoded(_ message: Ocr_V1_PacketMessage, in cluster: ClusterIdentity) throws -> GossipPacket {

@@ -1,12 +1,13 @@
 import ClusterModel
 import Crypto
 import Foundation
+import TestHarness
 import WireDecoders
 import SwiftProtobuf
 import Testing
 import Wire
 
-@Suite struct GossipSealingTests {
+@Suite(.computes) struct GossipSealingTests {
     private let cluster = ClusterIdentity.sample
 
     /// A sender and a receiver with one key, and packets between them.

@@ -1,12 +1,13 @@
 // The core fills datagrams by the lengths that ClusterModel reckons: they must hold in the real encoding.
 
 import ClusterModel
+import TestHarness
 import WireDecoders
 import SwiftProtobuf
 import Testing
 import Wire
 
-@Suite struct GossipSizeTests {
+@Suite(.computes) struct GossipSizeTests {
     private let cluster = ClusterIdentity.sample
 
     /// Length inside a packet: with tag and length of the field.
@@ -27,10 +28,9 @@ import Wire
         for _ in 0..<5_000 {
             let update = generator.update()
             let actual = try nested(GossipCodec.encode(update))
-            let zeros =
-                (update.identity.boot.rawValue == 0 ? 1 : 0) + (update.incarnation == 0 ? 1 : 0)
-                + (update.status == .alive ? 1 : 0)
-                + (update.facts.map { [$0.name, $0.zone, $0.version].filter(\.isEmpty).count } ?? 0)
+            let texts: [String] = update.facts.map { [$0.name, $0.zone, $0.version] } ?? []
+            let isZero: [Bool] = [update.identity.boot.rawValue == 0, update.incarnation == 0, update.status == .alive]
+            let zeros: Int = isZero.count { $0 } + texts.count(where: \.isEmpty)
             #expect(update.byteCount >= actual)
             #expect(update.byteCount <= actual + slack(zeros), "\(update)")
             if zeros == 0 { #expect(update.byteCount == actual, "\(update)") }

@@ -2,10 +2,11 @@
 
 import ClusterModel
 import Foundation
+import TestHarness
 import Testing
 import Wire
 
-@Suite struct HealthCodecTests {
+@Suite(.computes) struct HealthCodecTests {
     @Test(arguments: MemberSymptom.allCases) func `a health report survives encoding`(symptom: MemberSymptom) throws {
         var facts = MemberFacts(name: "a", endpoint: Endpoint(ipv4: 0x7F00_0001, port: 1), zone: "", version: "0.2.0")
         facts.health = MemberHealth(

@@ -2,21 +2,21 @@
 
 import ClusterModel
 import Foundation
+import TestHarness
 import Testing
 import WireDecoders
 
-@Suite struct HostileBytesTests {
+@Suite(.computes) struct HostileBytesTests {
     private static let fixtures = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
         .appending(path: "Fixtures/fuzz")
 
     @Test(arguments: HostileDecoder.allCases)
     func `mutated bytes are refused or decoded within the limits, never a trap`(decoder: HostileDecoder) {
         var generator = SeededGenerator(seed: 71 + UInt64(decoder.rawValue))
-        let isLong = ProcessInfo.processInfo.environment["OCR_LONG"] != nil
         let samples = (0..<64).map { _ in decoder.sample(using: &generator) }
         for sample in samples { #expect(decoder.run(sample)) }
         var refused = 0
-        let rounds = isLong ? 1_000_000 : 10_000
+        let rounds = Tier.isLong ? 1_000_000 : 10_000
         for round in 0..<rounds {
             let other = samples[Int.random(in: 0..<samples.count, using: &generator)]
             let bytes = Mutation.mutated(samples[round % samples.count], splicing: other, using: &generator)

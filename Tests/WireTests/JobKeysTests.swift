@@ -1,9 +1,10 @@
 import ClusterModel
 import GRPCCore
+import TestHarness
 import Testing
 import Wire
 
-@Suite struct JobKeysTests {
+@Suite(.computes) struct JobKeysTests {
     private func key(
         _ batch: String, _ generation: UInt32, _ source: String, _ pages: PageRange = .all
     ) -> JobKey {

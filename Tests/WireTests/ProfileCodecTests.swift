@@ -1,11 +1,12 @@
 // Options between this release and 0.1, which reads only its own fields.
 
 import ClusterModel
+import TestHarness
 import Testing
 
 @testable import Wire
 
-@Suite struct ProfileCodecTests {
+@Suite(.computes) struct ProfileCodecTests {
     private let unusual = Profile(
         pageSegmentationMode: 6, dpi: 300, outputs: [.text, .pdf], models: .best, rotatesPages: true, deskews: true,
         quality: .better, shrinks: true, reader: "paddle")

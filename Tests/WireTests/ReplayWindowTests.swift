@@ -1,10 +1,11 @@
 import ClusterModel
+import TestHarness
 import WireDecoders
 import Testing
 
 @testable import Wire
 
-@Suite struct ReplayWindowTests {
+@Suite(.computes) struct ReplayWindowTests {
     /// The same by a set of all that was taken.
     private struct Model {
         var taken: Set<UInt64> = []

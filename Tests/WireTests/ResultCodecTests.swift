@@ -1,10 +1,11 @@
 import ClusterModel
 import Foundation
 import SwiftProtobuf
+import TestHarness
 import Testing
 import Wire
 
-@Suite struct ResultCodecTests {
+@Suite(.computes) struct ResultCodecTests {
     static let result = JobResult(
         pages: [
             PageResult(

@@ -1,10 +1,11 @@
 // Which result of two passes is the better one.
 
 import ClusterModel
+import TestHarness
 import Testing
 import Wire
 
-@Suite("The result of a second pass") struct ResultComparisonTests {
+@Suite("The result of a second pass", .computes) struct ResultComparisonTests {
     private static func stored(
         _ confidence: Float?, words: Int = 100, source: UInt8 = 1, pages: Int = 1
     ) throws -> StoredResult {

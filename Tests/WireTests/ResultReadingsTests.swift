@@ -1,10 +1,11 @@
 // Whichever result of a job is kept tells what second readers made of its pages, and what they cost.
 
 import ClusterModel
+import TestHarness
 import Testing
 import Wire
 
-@Suite("Second readings") struct ResultReadingsTests {
+@Suite("Second readings", .computes) struct ResultReadingsTests {
     private static let qwen = SecondReading(
         reader: "qwen", otherText: "Dear Madam", costMicros: 2_000, milliseconds: 3_100)
     private static let paddle = SecondReading(

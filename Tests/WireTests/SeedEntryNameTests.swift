@@ -1,10 +1,11 @@
 // Names of entries in a seed registry: only the cluster key makes one, and only for its own cluster.
 
 import ClusterModel
+import TestHarness
 import Testing
 import Wire
 
-@Suite struct SeedEntryNameTests {
+@Suite(.computes) struct SeedEntryNameTests {
     private let key = ClusterKey.random()
     private let member = NodeID(Bits128(high: 1, low: 2))
     private let endpoint = Endpoint(ipv4: 0x0A00_0007, port: 7_400)

@@ -2,10 +2,11 @@
 
 import ClusterModel
 import Foundation
+import TestHarness
 import Testing
 import WorkerPool
 
-@Suite(.serialized) struct DeathTests {
+@Suite(.serialized, .waits) struct DeathTests {
     struct Case: Sendable, CustomTestStringConvertible {
         let language: String
         let code: Failure.Code

@@ -1,10 +1,11 @@
 // When the fast functions recognise, when the library's own do, and who decides.
 
 import ClusterModel
+import TestHarness
 import Testing
 import WorkerPool
 
-@Suite struct EngineUseTests {
+@Suite(.waits) struct EngineUseTests {
     /// The reason for which a pool has turned the fast functions off.
     private static func offReason(_ content: Mailbox.Content) -> String? {
         content.events.lazy.compactMap { if case .fastEngineTurnedOff(let reason) = $0 { reason } else { nil } }.first

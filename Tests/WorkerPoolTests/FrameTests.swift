@@ -1,10 +1,11 @@
 // Frames: what is written is read, and no bytes make a reader trap.
 
 import ClusterModel
+import TestHarness
 import Testing
 import WorkerPool
 
-@Suite struct FrameTests {
+@Suite(.computes) struct FrameTests {
     static let frames: [Frame] = [
         .hello(
             WorkerHello(

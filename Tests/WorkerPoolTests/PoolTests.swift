@@ -3,10 +3,11 @@
 import ClusterModel
 import Foundation
 import Synchronization
+import TestHarness
 import Testing
 import WorkerPool
 
-@Suite(.serialized) struct PoolTests {
+@Suite(.serialized, .waits) struct PoolTests {
     @Test func `a worker sees the bytes of the file and nothing else`() throws {
         let harness = try PoolHarness()
         let outcome = try harness.run("bytes", 1)

@@ -3,10 +3,11 @@
 
 import ClusterModel
 import Foundation
+import TestHarness
 import Testing
 import WorkerPool
 
-@Suite(.serialized) struct SandboxTests {
+@Suite(.serialized, .waits) struct SandboxTests {
     static let attempts = ["readetc", "write", "socket", "fork", "kill", "memory"]
 
     @Test("the sandbox refuses every attempt", arguments: attempts)

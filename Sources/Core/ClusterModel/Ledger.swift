@@ -1,6 +1,6 @@
 // The ledger as the Coordination core sees it: synchronous, inside one transaction that the shell opens and commits.
 //
-// Implementations: `SQLiteLedger` and `InMemoryLedger` (target Ledger), tested against each other.
+// Implementations: `SQLiteLedger` and `InMemoryLedger`, tested against each other.
 //
 // Contract: between `begin` and `commit` a core may call everything else any number of times and sees its own writes.
 // Nothing is durable, and no effect may be released, before `commit` returned. After an error of any call the
@@ -22,6 +22,9 @@ package struct LedgerError: Error, Hashable, Sendable, CustomStringConvertible {
         self.message = message
         self.hint = hint
     }
+
+    /// An error about an argument; nothing has changed.
+    package static func invalid(_ message: String) -> LedgerError { LedgerError(.invalid, message) }
 
     package var description: String { hint.isEmpty ? message : "\(message); \(hint)" }
 }

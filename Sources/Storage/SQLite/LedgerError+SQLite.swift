@@ -42,9 +42,6 @@ extension LedgerError {
         return error
     }
 
-    /// An error about an argument; nothing has changed.
-    package static func invalid(_ message: String) -> LedgerError { LedgerError(.invalid, message) }
-
     private static let diskFullHint =
         "free space on the disk of the data directory: a running node resumes automatically"
     private static let corruptHint =

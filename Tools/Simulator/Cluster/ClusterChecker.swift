@@ -3,7 +3,7 @@
 
 internal import ClusterModel
 internal import Coordination
-internal import Ledger
+internal import MemoryLedger
 
 package struct ClusterViolation: Hashable, Sendable {
     package enum Checker: String, Hashable, CaseIterable, Sendable {

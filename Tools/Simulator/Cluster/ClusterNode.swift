@@ -2,7 +2,7 @@
 
 package import ClusterModel
 internal import Coordination
-internal import Ledger
+internal import MemoryLedger
 internal import NodeCore
 
 /// One slot of a node as `WorkerPool` runs it: assignments in their order, the first of which runs.

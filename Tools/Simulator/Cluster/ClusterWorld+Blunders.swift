@@ -3,7 +3,7 @@
 
 internal import ClusterModel
 internal import Coordination
-internal import Ledger
+internal import MemoryLedger
 internal import Membership
 
 extension ClusterWorld {

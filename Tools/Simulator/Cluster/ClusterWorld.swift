@@ -12,7 +12,7 @@
 
 package import ClusterModel
 internal import Coordination
-internal import Ledger
+internal import MemoryLedger
 internal import Membership
 internal import NodeCore
 

@@ -2,7 +2,7 @@
 
 internal import ClusterModel
 internal import Coordination
-internal import Ledger
+internal import MemoryLedger
 
 /// Passes everything on to an `InMemoryLedger`, and notes what the checkers look at after a commit.
 final class SimulatedDisk: Ledger {

@@ -2,7 +2,7 @@
 
 internal import ClusterModel
 internal import Coordination
-internal import Ledger
+internal import MemoryLedger
 internal import Membership
 internal import NodeCore
 

@@ -4,7 +4,7 @@
 
 package import ClusterModel
 internal import Coordination
-internal import Ledger
+internal import MemoryLedger
 internal import Membership
 internal import Synchronization
 

@@ -1,24 +1,21 @@
 // What both ledgers check before a merge and decide by it: kept in one place so that they cannot differ.
 
-import ClusterModel
-import SQLite
-
 /// The decision of one merge.
-struct MergeDecision {
-    let merged: Record
+package struct MergeDecision {
+    package let merged: Record
     /// Whether the given result is stored, in place of any older one.
-    let storesResult: Bool
+    package let storesResult: Bool
     /// Whether the record has seen two different results in its epoch.
-    let isDivergent: Bool
+    package let isDivergent: Bool
     /// Whether it is unsunk from now on, where its batch has a sink; nil leaves that as it is.
-    let isUnsunk: Bool?
+    package let isUnsunk: Bool?
 
     /// - Parameters:
     ///   - old: the record as it stands, nil if there is none; `wasDivergent` belongs to it.
     ///   - result: given exactly when `incoming` is done.
     ///
     /// Throws `invalid`.
-    init(
+    package init(
         old: Record?, wasDivergent: Bool, incoming: Record, result: StoredResult?
     ) throws(LedgerError) {
         try Self.check(incoming, result)
@@ -63,14 +60,14 @@ struct MergeDecision {
     }
 
     /// Throws `invalid` for a batch that cannot be stored.
-    static func check(_ batch: Batch) throws(LedgerError) {
+    package static func check(_ batch: Batch) throws(LedgerError) {
         guard batch.id.name.utf8.count <= Limits.batchNameByteCount,
             batch.language.utf8.count <= Limits.languageByteCount
         else { throw .invalid("the name or language of a batch is too long") }
     }
 
     /// Throws `invalid` for what cannot stand in place of a record's result.
-    static func check(remainder: StoredResult?, of record: Record) throws(LedgerError) {
+    package static func check(remainder: StoredResult?, of record: Record) throws(LedgerError) {
         guard let remainder else { return }
         guard remainder.digest == record.resultDigest, remainder.body.count <= Limits.resultByteCount else {
             throw .invalid("what is to stay of the result of job \(record.key) is not of that result")

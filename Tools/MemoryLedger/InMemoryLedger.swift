@@ -7,7 +7,6 @@
 //   the entries, debts and origins that are there.
 
 import ClusterModel
-import SQLite
 
 /// A ledger without a disk. A crash of a simulated node is `rollback`; the loss of its disk is a new ledger.
 package final class InMemoryLedger: Ledger {

@@ -1,0 +1,26 @@
+// Suites in other languages that need more than `make test` installs.
+
+import TestHarness
+import Testing
+
+@Suite(.systemTier, .waits) struct SystemScriptTests {
+    @Test(arguments: try APIModules.names(of: .models))
+    func `downloaded models`(module: String) throws { try APIModules.run(module) }
+
+    @Test func `deployment files`() throws {
+        try ExternalSuite.unittest(ExternalSuite.python("moto"), in: "Tests/Deployment")
+    }
+
+    @Test func `the commands in the manual`() throws { try ExternalSuite.run("scripts/test-docs.py", Checkout.node) }
+
+    @Test func `the benchmark harness`() throws { try ExternalSuite.unittest("python3", in: "Benchmarks/tests") }
+
+    @Test(.computes) func `the kernels with each compiler, and on arm64`() throws {
+        try ExternalSuite.run("scripts/test-kernels.sh")
+    }
+
+    @Test(.runsAlone, arguments: ["growth", "scale-in", "lost-machines"])
+    func `a fleet`(scenario: String) throws {
+        try ExternalSuite.run("scripts/test-fleet.py", "--node", Checkout.node, scenario)
+    }
+}

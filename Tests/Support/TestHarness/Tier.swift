@@ -1,0 +1,41 @@
+// Which tests run, and at what size (CONTRIBUTING.md#test-tiers).
+
+import Foundation
+import Testing
+
+/// Where a test runs. Without this trait, it is in the quick tier. `make test-long` runs all tests.
+package enum Tier: SuiteTrait, TestTrait {
+    case system, both
+
+    /// Whether this is `make test-long`.
+    package static let isLong: Bool = ProcessInfo.processInfo.environment["OCR_LONG"] != nil
+    private static let isSystem: Bool = ProcessInfo.processInfo.environment["OCR_SYSTEM"] != nil
+
+    package var isRecursive: Bool { true }
+
+    /// The seeds, rounds or inputs of a test with the trait `.bothTiers`. `long` defaults to `system`.
+    package static func size<Size>(_ quick: Size, system: Size, long: Size? = nil) -> Size {
+        if let test = Test.current, tier(of: test) == nil {
+            Issue.record("the larger size would never run: add the trait .bothTiers")
+        }
+        return isLong ? long ?? system : isSystem ? system : quick
+    }
+
+    /// Skips a test of another tier.
+    static func select(_ test: Test) async throws {
+        let tier = tier(of: test)
+        guard !test.isSuite, !isLong, tier != .both else { return }
+        try await ConditionTrait.enabled(
+            if: (tier == .system) == isSystem, isSystem ? "runs in make test" : "runs in make test-system"
+        ).prepare(for: test)
+    }
+
+    private static func tier(of test: Test) -> Tier? { test.traits.compactMap { $0 as? Tier }.last }
+}
+
+extension Trait where Self == Tier {
+    /// For tests that need root, a browser, an emulator, a cloud mock, a download or several nodes.
+    package static var systemTier: Self { .system }
+    /// For tests that use `Tier.size`.
+    package static var bothTiers: Self { .both }
+}
