@@ -29,7 +29,7 @@ help: ## show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /  make \1\t/' | expand -t 26
 
 demo: toolchain packages-build ## three local nodes recognise the sample scans (or SCANS=DIR LANGUAGE=eng)
-	@[ -x .build/quick/debug/node ] || echo "The first build takes up to 10 minutes on two cores; make test reuses it."
+	@[ -x .build/quick/debug/node ] || echo "The first build takes about 11 minutes on two cores; make test reuses it."
 	@$(STAGE) Build $(QUICK) --product node
 	@$(STAGE) Demo scripts/demo.sh
 

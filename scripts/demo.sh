@@ -34,6 +34,7 @@ fi
 # The machine's own node and its settings are left alone. The path is short, because that of a Unix socket has 107 bytes.
 unset "${!NODE_@}"
 data=$(mktemp -d /tmp/ocr-demo.XXXXXX)
+# shellcheck disable=SC2317 # The trap calls it.
 stop_nodes() {
     local nodes
     mapfile -t nodes < <(jobs -pr)

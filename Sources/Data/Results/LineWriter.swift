@@ -1,7 +1,7 @@
 // Exports that are one stream of lines: JSON Lines, CSV, OpenSearch's `_bulk`, documents for training.
 
 import ClusterModel
-import Glibc
+internal import Glibc
 
 /// How rows become text. The rows of a source come one after the other, in page order.
 package protocol LineFormat {
