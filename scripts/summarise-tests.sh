@@ -18,8 +18,9 @@ section "Skipped" "$unexpected"
 section "Failures" "$(awk '/^(◇|✔|➜|✘|took) / { is_issue = /^✘ .* recorded an issue/ } is_issue' "$log" |
     cut -c 1-400 | head -n "$shown_line_count")"
 
-passed=$(grep -a '^✔ Test ' "$log" | grep -avc '^✔ Test run ')
-failed=$(grep -a '^✘ Test .* failed after ' "$log" | grep -avc '^✘ Test run ')
+# A NUL byte in a test's argument cuts off its line, so the next event may start in the middle of one.
+passed=$(grep -a '✔ Test ' "$log" | grep -avc '^✔ Test run ')
+failed=$(grep -a '✘ Test .* failed after ' "$log" | grep -avc '^✘ Test run ')
 python=$(awk '/^Ran [0-9]+ tests? in / { count += $2 } END { print count + 0 }' "$log")
 deferred=$(grep -cF "$other_tier" <<<"$skips")
 printf '\nThe whole output is in %s.\n' "$log"
