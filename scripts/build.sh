@@ -17,7 +17,7 @@ unset "${!MAKE@}" "${!OCR_@}" "${!NODE_@}" MFLAGS FILTER SCANS LANGUAGE OLD OLDP
 export -n VERBOSE
 case "${1:-}" in
 quick)
-    # One compiler run per module costs half as much as SwiftPM's runs per batch of files. With a folder of its own, this
+    # One compiler run per module avoids the work that SwiftPM repeats per batch of files. With a folder of its own, this
     # build and a plain `swift build` do not invalidate each other.
     flags=(--scratch-path .build/quick --disable-index-store -debug-info-format none
         -Xswiftc -whole-module-optimization -Xswiftc -disable-batch-mode -Xswiftc -num-threads -Xswiftc 2
