@@ -21,13 +21,12 @@ import Testing
 
     @Test(.bothTiers)
     func `no drawn fault loses anything, and everything finishes after healing`() {
-        let seeds: UInt64 = Tier.size(10, system: 40, long: 1_000)
-        for seed in 1...seeds { expectNothing(of: ClusterPlan(seed: seed)) }
+        for seed in Tier.seeds(10, system: 40, long: 1_000) { expectNothing(of: ClusterPlan(seed: seed)) }
     }
 
     @Test(.bothTiers)
     func `what people and machines do to a cluster loses nothing, and holds no slot`() {
-        for seed in 1...Tier.size(10, system: 40, long: 1_000) as ClosedRange<UInt64> {
+        for seed in Tier.seeds(10, system: 40, long: 1_000) {
             var plan = ClusterPlan(seed: seed)
             plan.hasBlunders = true
             expectNothing(of: plan)
@@ -86,7 +85,7 @@ import Testing
 
     @Test(.bothTiers)
     func `texts leave the ledgers only when the sink has them, and in the end it has all`() {
-        for seed in 1...Tier.size(10, system: 40, long: 1_000) as ClosedRange<UInt64> {
+        for seed in Tier.seeds(10, system: 40, long: 1_000) {
             var plan = ClusterPlan(seed: seed)
             plan.writesToSinks = true
             expectNothing(of: plan)

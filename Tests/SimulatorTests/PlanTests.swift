@@ -9,8 +9,7 @@ import Testing
 @Suite(.computes) struct PlanTests {
     @Test(.bothTiers)
     func `no drawn fault breaks safety, and all agree after healing`() {
-        let seeds: UInt64 = Tier.size(15, system: 60, long: 3_000)
-        for seed in 1...seeds {
+        for seed in Tier.seeds(15, system: 60, long: 3_000) {
             let outcome = FaultPlan(seed: seed).run()
             for violation in outcome.violations {
                 Issue.record("\(violation); faults: \(outcome.faults.joined(separator: "; "))")

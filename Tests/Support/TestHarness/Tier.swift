@@ -21,6 +21,11 @@ package enum Tier: SuiteTrait, TestTrait {
         return isLong ? long ?? system : isSystem ? system : quick
     }
 
+    /// The seeds from 1 up to `size`, without those that the quick tier has already run.
+    package static func seeds(_ quick: UInt64, system: UInt64, long: UInt64) -> ClosedRange<UInt64> {
+        size(1...quick, system: quick + 1...system, long: 1...long)
+    }
+
     /// Skips a test of another tier.
     static func select(_ test: Test) async throws {
         let tier = tier(of: test)
