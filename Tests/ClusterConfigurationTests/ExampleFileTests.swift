@@ -6,8 +6,7 @@ import TestHarness
 import Testing
 
 @Suite(.computes) struct ExampleFileTests {
-    private static let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-        .deletingLastPathComponent()
+    private static let root = URL(filePath: Checkout.root)
 
     private static func example() throws -> String {
         try String(contentsOf: root.appending(path: "cluster.conf.example"), encoding: .utf8)

@@ -22,8 +22,7 @@ import Testing
     }
 
     @Test func `the example has every key of a reader with its default, in order`() throws {
-        let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-            .deletingLastPathComponent()
+        let root = URL(filePath: Checkout.root)
         let example = try String(contentsOf: root.appending(path: "cluster.conf.example"), encoding: .utf8)
         let documented = example.split(separator: "\n").filter { $0.contains(#/^#   [a-z_]+ = /#) }.map {
             String($0.dropFirst(4))

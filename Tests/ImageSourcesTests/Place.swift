@@ -62,13 +62,6 @@ func assignment(_ number: UInt64, _ specification: JobSpecification, epoch: UInt
         key: jobKey(number), epoch: epoch, attempt: attempt, specification: specification, profile: .standard)
 }
 
-func pattern(_ count: Int, seed: UInt8 = 1) -> [UInt8] {
-    // The sequence repeats after 65,536 bytes, and copying is much faster in an unoptimised build.
-    var bytes = (0..<min(count, 1 << 16)).map { UInt8(truncatingIfNeeded: $0 &* 31 &+ $0 >> 8) &+ seed }
-    while bytes.count < count { bytes += bytes.prefix(count - bytes.count) }
-    return bytes
-}
-
 /// All bytes of a descriptor, as a worker reads them.
 func bytes(_ descriptor: CInt) -> [UInt8] {
     var facts = stat()

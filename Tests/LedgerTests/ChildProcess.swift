@@ -1,4 +1,5 @@
 import Glibc
+import TestHarness
 
 /// A child of a test, with its standard input and output.
 final class ChildProcess {
@@ -8,7 +9,7 @@ final class ChildProcess {
 
     /// Starts a program that was built beside the tests; nil when it cannot be started.
     init?(_ name: String, _ arguments: [String]) {
-        guard let executable = Self.path(of: name) else { return nil }
+        let executable = Checkout.product(name)
         var outputs: [Int32] = [0, 0]
         var inputs: [Int32] = [0, 0]
         // Socket pairs, because they are closed on exec from the beginning: other tests start children meanwhile.
@@ -58,18 +59,5 @@ final class ChildProcess {
         var status: Int32 = 0
         while waitpid(pid, &status, 0) < 0, errno == EINTR {}
         return status & 0x7F
-    }
-
-    private static func path(of name: String) -> String? {
-        var buffer = [UInt8](repeating: 0, count: 4_096)
-        let count = buffer.withUnsafeMutableBytes { bytes in
-            bytes.withMemoryRebound(to: CChar.self) { characters in
-                characters.baseAddress.map { readlink("/proc/self/exe", $0, characters.count) } ?? -1
-            }
-        }
-        guard count > 0 else { return nil }
-        let own = String(decoding: buffer.prefix(count), as: UTF8.self)
-        let path = (own.lastIndex(of: "/").map { own[..<$0] } ?? ".") + "/" + name
-        return access(path, X_OK) == 0 ? path : nil
     }
 }

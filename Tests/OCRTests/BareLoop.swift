@@ -1,13 +1,10 @@
 // Runs the plain loop over the C API as a child process.
 
 import Foundation
+import TestHarness
 import Testing
 
 enum BareLoop {
-    /// Built beside the test bundle.
-    static let executable = URL(fileURLWithPath: "/proc/self/exe").resolvingSymlinksInPath()
-        .deletingLastPathComponent().appendingPathComponent("bare-loop")
-
     /// The loop's text of every (language, path), in order; nil where it gave none.
     static func texts(of jobs: [(language: String, path: String)], tessdata: String) throws -> [Data?] {
         let output = FileManager.default.temporaryDirectory.appendingPathComponent("bare-loop-\(UUID().uuidString)")
@@ -16,7 +13,7 @@ enum BareLoop {
         let list = output.appendingPathComponent("list")
         try Data(jobs.map { "\($0.language)\t\($0.path)\n" }.joined().utf8).write(to: list)
         let process = Process()
-        process.executableURL = executable
+        process.executableURL = URL(filePath: Checkout.product("bare-loop"))
         process.arguments = ["--tessdata", tessdata, "--handles-kept", "--jobs", "2", "--output", output.path]
         process.standardInput = try FileHandle(forReadingFrom: list)
         process.standardOutput = FileHandle.nullDevice

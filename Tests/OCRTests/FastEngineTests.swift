@@ -22,8 +22,7 @@ import Testing
         try Data(input.utf8).write(to: list)
         try Data().write(to: output)
         let process = Process()
-        process.executableURL = URL(fileURLWithPath: "/proc/self/exe").resolvingSymlinksInPath()
-            .deletingLastPathComponent().appendingPathComponent(program)
+        process.executableURL = URL(filePath: Checkout.product(program))
         process.arguments = arguments
         process.standardInput = try FileHandle(forReadingFrom: list)
         process.standardOutput = try FileHandle(forWritingTo: output)

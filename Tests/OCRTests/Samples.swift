@@ -8,8 +8,7 @@ import Testing
 
 enum Samples {
     /// Root of the package.
-    static let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-        .deletingLastPathComponent()
+    static let root = URL(filePath: Checkout.root)
 
     /// Generated pages with ground truth.
     static let corpus = root.appendingPathComponent("Tests/Fixtures/corpus")

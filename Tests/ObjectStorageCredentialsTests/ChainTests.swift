@@ -209,8 +209,7 @@ private final class StubSource: CredentialSource {
     }
 
     @Test func `no source file logs or prints what is secret`() throws {
-        let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-            .deletingLastPathComponent()
+        let root = URL(filePath: Checkout.root)
         let secret =
             #/(?:logger\.|\bprint\(|Output\.|debugPrint|\bdump\().*(?:[Cc]redentials\b|secretAccessKey|sessionToken)/#
         let interpolated = #/\\\([^)]*(?:secretAccessKey|sessionToken)/#

@@ -185,11 +185,3 @@ final class ScriptedServer: @unchecked Sendable {
         }
     }
 }
-
-/// Bytes that differ at every offset.
-func pattern(_ count: Int) -> [UInt8] {
-    // The sequence repeats after 65,536 bytes, and copying is much faster in an unoptimised build.
-    var bytes = (0..<min(count, 1 << 16)).map { UInt8(truncatingIfNeeded: $0 &* 7 &+ $0 >> 8) }
-    while bytes.count < count { bytes += bytes.prefix(count - bytes.count) }
-    return bytes
-}

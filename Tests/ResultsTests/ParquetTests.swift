@@ -8,16 +8,14 @@ import TestHarness
 import Testing
 
 @Suite(.computes) struct ParquetTests {
-    private static let repository = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-        .deletingLastPathComponent().deletingLastPathComponent().path
     /// The programs that scripts/install-packages.sh installed, or others in PATH.
-    private static let tools = "export PATH='\(repository)/.build/test-tools/bin':\"$PATH\""
+    private static let tools = "export PATH='\(Checkout.root)/.build/test-tools/bin':\"$PATH\""
     private static let isInstalled =
         system("(\(tools); command -v duckdb && python3 -c 'import pyarrow') > /dev/null 2>&1") == 0
 
     /// What stands in the code blocks that write a Parquet file.
     private static let commands: [String] = {
-        let document = (try? String(contentsOfFile: repository + "/docs/guides/export.md", encoding: .utf8)) ?? ""
+        let document = (try? String(contentsOfFile: Checkout.root + "/docs/guides/export.md", encoding: .utf8)) ?? ""
         return document.components(separatedBy: "\n```").enumerated()
             .filter { $0.offset % 2 == 1 && $0.element.contains("'x.parquet'") }
             .map { String($0.element.drop { $0 != "\n" }.dropFirst()) }

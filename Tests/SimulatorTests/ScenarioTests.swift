@@ -7,7 +7,7 @@ import TestHarness
 import Testing
 
 @Suite(.computes) struct ScenarioTests {
-    private static let folder = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Scenarios")
+    private static let folder = URL(filePath: Checkout.root + "/Tests/SimulatorTests/Scenarios")
 
     private static let names: [String] = {
         let files = (try? FileManager.default.contentsOfDirectory(atPath: folder.path)) ?? []

@@ -2,11 +2,11 @@
 
 import Foundation
 import Glibc
+import TestHarness
 
 /// The source tree that this test was compiled from.
 enum SourceTree {
-    static let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-        .deletingLastPathComponent()
+    static let root = URL(filePath: Checkout.root)
 
     struct File: Sendable {
         /// Relative to the root: "Sources/Storage/Ledger/Schema.swift".

@@ -277,8 +277,7 @@ import Wire
     }
 
     @Test func `every reason is explained in the troubleshooting page`() throws {
-        let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-            .deletingLastPathComponent()
+        let root = URL(filePath: Checkout.root)
         let text = try String(contentsOf: root.appending(path: "docs/operating/troubleshooting.md"), encoding: .utf8)
         for reason in DroppedDatagram.allCases {
             #expect(

@@ -7,8 +7,7 @@ import Testing
 import WireDecoders
 
 @Suite(.computes) struct HostileBytesTests {
-    private static let fixtures = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-        .appending(path: "Fixtures/fuzz")
+    private static let fixtures = URL(filePath: Checkout.root + "/Tests/Fixtures/fuzz")
 
     @Test(arguments: HostileDecoder.allCases)
     func `mutated bytes are refused or decoded within the limits, never a trap`(decoder: HostileDecoder) {

@@ -3,6 +3,7 @@
 import ClusterModel
 import Foundation
 import Synchronization
+import TestHarness
 import Testing
 import WorkerPool
 
@@ -90,10 +91,7 @@ final class PoolHarness: Sendable {
     let mailbox = Mailbox()
     let pool: WorkerPool
 
-    static var fixture: String {
-        let own = (try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")) ?? ""
-        return URL(fileURLWithPath: own).deletingLastPathComponent().path + "/worker-fixture"
-    }
+    static let fixture = Checkout.product("worker-fixture")
 
     init(
         slots: Int = 1, arguments: [String] = ["worker"], configure: (inout WorkerPoolConfiguration) -> Void = { _ in },
