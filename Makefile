@@ -29,7 +29,7 @@ help: ## show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /  make \1\t/' | expand -t 26
 
 demo: toolchain packages-build ## three local nodes recognise the sample scans (or SCANS=DIR LANGUAGE=eng)
-	@[ -x .build/quick/debug/node ] || echo "The first build takes about 11 minutes on two cores; make test reuses it."
+	@[ -x .build/quick/debug/node ] || echo "The first build takes 5 to 11 minutes on two cores; make test reuses it."
 	@$(STAGE) Build $(QUICK) --product node
 	@$(STAGE) Demo scripts/demo.sh
 
@@ -61,12 +61,12 @@ reference: toolchain packages-build packages-check ## regenerate the command and
 	@scripts/generate-reference.py
 
 bench: toolchain packages-bench ## measure against other ways to do the same work
-	@[ -x .build/release/node ] || echo "Building for release: some 25 minutes on two cores the first time."
+	@[ -x .build/release/node ] || echo "Building for release: 15 to 25 minutes on two cores the first time."
 	@for product in node bare-loop compare-engine bench-engine bench-cluster; do $(RELEASE) --product $$product || exit 1; done
 	@Benchmarks/run.sh
 
 bench-membership: toolchain packages-bench-membership ## measure crash detection, load and cost beside ten agents of serf
-	@[ -x .build/release/node ] || echo "Building for release: some 25 minutes on two cores the first time."
+	@[ -x .build/release/node ] || echo "Building for release: 15 to 25 minutes on two cores the first time."
 	@$(RELEASE) --product node
 	@Benchmarks/run.sh --membership
 

@@ -11,7 +11,10 @@ swift=${SWIFT:-swift}
 # When the output is not a terminal, a line of progress is printed at most this often.
 interval_seconds=20
 
-read -ra headers <<<"$(scripts/standard-headers.sh "$swift")"
+facts=$("$swift" -print-target-info)
+fact() { awk -F'"' -v key="$1" '$2 == key { print $4; exit }' <<<"$facts"; }
+triple=$(fact triple) clang=$(fact runtimeResourcePath)/../../bin/clang
+read -ra headers <<<"$(scripts/standard-headers.sh "$clang" "$triple")"
 # SwiftPM compiles all manifests and plans again, for a minute, whenever the environment differs.
 unset "${!MAKE@}" "${!OCR_@}" "${!NODE_@}" MFLAGS FILTER SCANS LANGUAGE OLD OLDPWD SWIFT UPDATE_SCENARIOS
 export -n VERBOSE
@@ -22,13 +25,10 @@ quick)
     flags=(--scratch-path .build/quick --disable-index-store -debug-info-format none
         -Xswiftc -whole-module-optimization -Xswiftc -disable-batch-mode -Xswiftc -num-threads -Xswiftc 2
         -Xswiftc -no-emit-module-separately-wmo -Xlinker --no-export-dynamic)
-    facts=$("$swift" -print-target-info)
-    fact() { awk -F'"' -v key="$1" '$2 == key { print $4; exit }' <<<"$facts"; }
-    OCR_TEST_INDEX=$PWD/.build/quick/$(fact triple)/debug/index/store
-    OCR_CLANG=$(fact runtimeResourcePath)/../../bin/clang
-    export OCR_TEST_INDEX OCR_CLANG OCR_HEADERS=$PWD/.build/quick/headers CC=${CC:-$PWD/scripts/quick-cc.sh}
+    export OCR_TEST_INDEX=$PWD/.build/quick/$triple/debug/index/store OCR_CLANG=$clang
+    export OCR_HEADERS=$PWD/.build/quick/headers CC=${CC:-$PWD/scripts/quick-cc.sh}
     # They may be from another compiler or another version of a package.
-    mkdir -p "$OCR_HEADERS" && rm -f "$OCR_HEADERS"/*.pch
+    mkdir -p "$OCR_HEADERS" && rm -f "$OCR_HEADERS"/*.{pch,log}
     ;;
 release)
     # Optimising for size compiles faster; Package.swift keeps the targets that do much work per job at full optimisation.
