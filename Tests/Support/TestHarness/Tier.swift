@@ -26,10 +26,10 @@ package enum Tier: SuiteTrait, TestTrait {
         size(1...quick, system: quick + 1...system, long: 1...long)
     }
 
-    /// Skips a test of another tier.
+    /// Skips a test of another tier. A suite of the system tier is skipped as a whole, before its own conditions are.
     static func select(_ test: Test) async throws {
         let tier = tier(of: test)
-        guard !test.isSuite, !isLong, tier != .both else { return }
+        guard !test.isSuite || tier == .system, !isLong, tier != .both else { return }
         try await ConditionTrait.enabled(
             if: (tier == .system) == isSystem, isSystem ? "runs in make test" : "runs in make test-system"
         ).prepare(for: test)

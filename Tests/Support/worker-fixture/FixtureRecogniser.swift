@@ -166,7 +166,9 @@ struct FixtureRecogniser: WorkerRecogniser {
         case "socket": return ["inet=\(probe_socket(AF_INET))", "unix=\(probe_socket(AF_UNIX))"]
         case "fork": return ["fork=\(probe_fork())", "clone3=\(probe_fork_by_clone3())"]
         case "thread": return ["thread=\(probe_thread())"]
-        case "kill": return ["parent=\(probe_signal(hello.parentPID))", "init=\(probe_signal(1))"]
+        case "kill":
+            // Only root may signal init, with or without a sandbox.
+            return ["parent=\(probe_signal(hello.parentPID))"] + (geteuid() == 0 ? ["init=\(probe_signal(1))"] : [])
         case "memory": return ["executable=\(probe_executable_memory())"]
         case "exec": return ["exec=\(probe_exec("exit 42"))"]
         case "ptrace": return ["ptrace=\(probe_ptrace())"]
