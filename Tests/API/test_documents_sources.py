@@ -27,6 +27,8 @@ def guarded(add_cleanup: Callable[..., object], *secrets: str) -> str:
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self) -> None:
             is_allowed = any(secret in self.path + self.headers.get("Authorization", "") for secret in secrets)
+            # Google changes this header before it checks a signature.
+            is_allowed &= "accept-encoding" not in self.headers.get("Authorization", "")
             body = b"" if not is_allowed else LISTING.encode() if "list-type" in self.path else SCAN
             self.send_response(200 if is_allowed else 403)
             self.send_header("Content-Length", str(len(body)))

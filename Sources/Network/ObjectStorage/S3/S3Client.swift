@@ -42,6 +42,15 @@ package final class S3Client: Sendable {
             expected: expected)
     }
 
+    /// Reads one byte of an object.
+    func touch(_ location: S3Location, at offset: Int64) async throws(StoreError) {
+        var run = RetryRun(client.options.retry)
+        let request = S3Request(self, location, query: [], name: location.source.text)
+        let opened = try await client.open(request, gates: client.storeGates, from: offset, validator: nil, &run)
+        // Asking for two reads to the end of the answer, which keeps the connection.
+        _ = await StoreClient.beginning(of: opened.response.body, limit: 2)
+    }
+
     /// One page of the keys that begin with a prefix, in the order of their bytes.
     ///
     /// - Parameters:
@@ -175,14 +184,15 @@ final class S3Request: RequestOrigin {
         if let validator {
             headers.append((name: "If-Match", value: validator.hasSuffix("\"") ? validator : "\"\(validator)\""))
         }
-        // Google would otherwise decompress an object that is stored with gzip, and its size would not be the listed one.
-        if location.scheme == .gs, method == "GET", query.isEmpty {
-            headers.append((name: "Accept-Encoding", value: "gzip"))
-        }
         if offset > 0 { headers.append((name: "Range", value: "bytes=\(offset)-")) }
         let region = await s3.region(of: location.bucket)
-        let (prepared, signer) = try await s3.prepare(
+        var (prepared, signer) = try await s3.prepare(
             location, query, headers, region: region, name: name, method: method, body: body)
+        // Google would otherwise decompress an object that is stored with gzip, and its size would not be the listed one. Its
+        // front end changes the header, so it must not be signed.
+        if location.scheme == .gs, method == "GET", query.isEmpty {
+            prepared.headers.append((name: "Accept-Encoding", value: "gzip"))
+        }
         asked.withLock { $0 = (region, signer) }
         return prepared
     }

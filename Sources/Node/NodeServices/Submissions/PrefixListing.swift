@@ -78,7 +78,12 @@ actor PrefixListing {
                 try await list(lane, rules)
             } catch {
                 try Task.checkCancellation()
-                if let error = error as? StoreError, error.kind != .unavailable { throw error }
+                // A prefix that could be listed a moment ago is denied by a passing fault, such as the edit of a policy.
+                if let error = error as? StoreError, error.kind != .unavailable,
+                    error.kind != .denied || !cursor.lanes[lane].hasLastKey
+                {
+                    throw error
+                }
                 errors[lane] = Self.text(error)
                 checkpoint(isUrgent: true)
                 try await surroundings.sleep(Self.retryPause)
