@@ -5,13 +5,16 @@ from __future__ import annotations
 import contextlib
 import io
 import json
+import random
 import socket
 import subprocess
 import tarfile
 from pathlib import Path
+from unittest import mock
 from xml.etree import ElementTree
 
 from api_nodes import (
+    ENVIRONMENT,
     LIMIT_SECONDS,
     NOTICE,
     NOTICE_WORD,
@@ -24,6 +27,7 @@ from api_nodes import (
     scratch,
     until,
 )
+from documents import archive, scanned, stream
 
 MAX_BYTES = 2 << 20
 DAMAGED = SCAN[:40]
@@ -195,6 +199,34 @@ class OneNode(APITest):
         self.assertEqual(self.node.final("/v1/batches/sunk")["state"], "succeeded")
         words = self.node.json("GET", f"/v1/jobs/{job}/document?format=json")["pages"][0]["words"]
         self.assertIn(SCAN_WORD, [word["text"] for word in words])
+
+    def test_every_front_end_sees_an_unread_page_under_either_name_of_the_batch(self) -> None:
+        self.node.upload("unread", "a.zip", archive({"1.gif": SCAN, "2.gif": DAMAGED}))
+        self.node.json("POST", "/v1/batches/unread/webhooks", json={"url": self.allowed.url, "secret": "s" * 16})
+        state = self.node.final("/v1/batches/unread")
+        self.assertEqual((state["state"], state["jobs_with_unread_pages"]), ("failed", 1))
+        self.assertEqual(json.loads(self.allowed.posts.get(timeout=LIMIT_SECONDS)[1])["data"]["state"], "failed")
+        self.assertEqual([self.remote("wait", "--batch", name).returncode for name in ("unread", "unread#0")], [1, 1])
+        self.assertEqual(self.remote("batch", "rm", "unread#0", "--yes").returncode, 0)
+
+    def test_sources_without_a_file_are_refused(self) -> None:
+        empty = self.folder / "shared" / "unmounted"
+        empty.mkdir(parents=True)
+        self.addCleanup(empty.rmdir)
+        self.assert_problem(self.node.call("POST", "/v1/batches", json={"sources": [str(empty)]}), 422, "no file")
+
+    def test_an_aborted_download_leaves_no_temporary_files(self) -> None:
+        temporary = scratch(self.addCleanup)
+        with mock.patch.dict(ENVIRONMENT, TMPDIR=str(temporary)):
+            node = Node(scratch(self.addCleanup) / "n", self.addCleanup)
+        # More than the buffers of a pipe and a socket hold.
+        padding = stream("", random.Random(1).randbytes(16 << 20))
+        node.upload("b", "a.pdf", scanned("anchor", padding), outputs="pdf-layer")
+        node.final("/v1/batches/b")
+        with node.call("GET", "/v1/batches/b/export?format=pdf", stream=True) as response:
+            self.assertEqual(response.status_code, 200)
+            self.assertTrue(any(temporary.iterdir()))
+        until("the files are removed", lambda: not any(temporary.iterdir()))
 
     def test_tokens_and_origins_decide_who_may_do_what(self) -> None:
         def call(method: str, path: str, role: str = "operator", **headers: str) -> int:

@@ -85,6 +85,15 @@ extension Ocr_V1_BatchStatus {
     package var label: String { selector.isEmpty ? name : selector }
 }
 
+extension Ocr_V1_BatchesResponse {
+    /// The batch that a command means by NAME or NAME#GENERATION. Only the node checks the generation of a unique name.
+    package func batch(named text: String) -> Ocr_V1_BatchDetail? {
+        if let named = batches.first(where: { $0.counts.name == text || $0.counts.selector == text }) { return named }
+        guard let mark = text.lastIndex(of: "#"), UInt32(text[mark...].dropFirst()) != nil else { return nil }
+        return batches.first { $0.counts.selector.isEmpty && $0.counts.name == text[..<mark] }
+    }
+}
+
 extension StatusReport {
     /// Batches that are short or have an interrupted submission, and batches that share a name.
     var batchTroubles: [Trouble] {

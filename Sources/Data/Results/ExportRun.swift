@@ -140,7 +140,7 @@ package final class ExportRun {
 }
 
 /// A folder in the system's place for temporary files, removed with it.
-package final class ScratchFolder {
+package final class ScratchFolder: Sendable {
     package let path: [UInt8]
     private static let prefix = "node-export-"
     /// Those that go with this process.

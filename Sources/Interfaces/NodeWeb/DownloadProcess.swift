@@ -36,6 +36,8 @@ package final class DownloadProcess: Sendable {
     private let output: FileDescriptor
     private let errors: FileDescriptor
     private let seat: Seats.Seat
+    /// The child's TMPDIR. A child that is killed cannot remove its own files.
+    private let scratch: ScratchFolder
     private let reads = BlockingQueue("download")
 
     /// Starts the child and waits for its first bytes, so that a refusal is an error and not a broken file.
@@ -51,25 +53,34 @@ package final class DownloadProcess: Sendable {
 
     private init(_ request: Request, _ seat: Seats.Seat) throws {
         let json = String(decoding: try JSONEncoder().encode(request), as: UTF8.self)
+        let scratch = try ScratchFolder()
+        var environment: [String: String] = ProcessInfo.processInfo.environment
+        environment["TMPDIR"] = String(decoding: scratch.path, as: UTF8.self)
         let ends = try SpawnedProcess.pipe()
         defer { ends.write.release() }
         do {
             let program: String = WorkerPoolConfiguration.ownExecutable
             (process, output) = try SpawnedProcess.piping(
-                program, arguments: [program, Self.command, json], errors: ends.write)
+                program, arguments: [program, Self.command, json], environment: environment, errors: ends.write)
         } catch {
             ends.read.release()
             throw OperationError("the export could not be started: \(error)", kind: .unavailable)
         }
         errors = ends.read
         self.seat = seat
+        self.scratch = scratch
     }
 
     deinit {
         output.release()
         errors.release()
         process.killAll()
-        Task { [process, reads] in await reads.run { process.wait() } }
+        Task { [process, reads, scratch] in
+            await reads.run {
+                _ = process.wait()
+                ScratchFolder.remove(scratch.path)
+            }
+        }
     }
 
     /// The next bytes; nil after the last. Throws what the export has failed with.

@@ -28,6 +28,11 @@ extension API {
             let filter = SourceFilter(api: self, receipt: receipt, named: sources, isLocal: group[0].isPath)
             try await submit(group, call, filter, receipt)
         }
+        guard receipt.hasJobs else {
+            throw OperationError.refused(
+                "unprocessable", "the sources contain no file to recognise",
+                hint: "check that they are mounted and hold scans")
+        }
         if let webhook, let batch = receipt.batch { try await service.register(webhook, for: batch) }
         return receipt.json.response(.accepted)
     }
@@ -107,6 +112,9 @@ private final class Receipt: Sendable {
     private let state = Mutex(State())
 
     var batch: String? { state.withLock { $0.tallies.first?.batch } }
+
+    /// Failed jobs count: they report their inputs.
+    var hasJobs: Bool { state.withLock { $0.tallies.contains { $0.submitted + $0.known + $0.failed > 0 } } }
 
     func add(_ tally: SubmissionTally) {
         state.withLock { state in

@@ -92,7 +92,7 @@ enum OpenAPI {
         }
         switch route.body {
         case .none: break
-        case .json: errors.append((413, "The body is too large."))
+        case .json: errors += [(413, "The body is too large."), (422, "The sources contain no file.")]
         case .files:
             errors += [
                 (413, "The file is too large."), (415, "The file's format is not supported."),

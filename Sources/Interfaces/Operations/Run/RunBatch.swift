@@ -4,6 +4,7 @@ import ClusterModel
 import Coordination
 import GRPCCore
 import NodeEngine
+import Reports
 import Results
 import Wire
 
@@ -35,7 +36,7 @@ struct RunBatch: Sendable {
 
     init(named name: String, _ admin: AdminClient) async throws {
         self.name = name
-        let detail = try await admin.batches(.init()).batches.first { $0.counts.name == name }
+        let detail = try await admin.batches(.init()).batch(named: name)
         isNew = detail == nil
         wasBusy = detail.map { $0.counts.pending + $0.counts.running + $0.watches > 0 } ?? false
         language = detail?.language ?? ""

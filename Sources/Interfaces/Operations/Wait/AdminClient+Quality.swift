@@ -8,8 +8,8 @@ extension AdminClient {
     /// The level of a batch; without a name, the lowest of those that have pages to review. Nil if the node does not tell:
     /// advice is no reason to fail a command whose work is done.
     package func qualityOfPoorPages(in batch: String?) async -> String? {
-        guard let all = try? await batches(Ocr_V1_BatchesRequest()).batches else { return nil }
-        guard let batch else { return PoorPages.quality(of: all.map(\.counts)) }
-        return all.last { $0.counts.name == batch || $0.counts.selector == batch }?.quality
+        guard let all = try? await batches(Ocr_V1_BatchesRequest()) else { return nil }
+        guard let batch else { return PoorPages.quality(of: all.batches.map(\.counts)) }
+        return all.batch(named: batch)?.quality
     }
 }

@@ -22,9 +22,9 @@ package struct DamagedJobs: Sendable {
 
     /// Whether there are any, in a batch or in all (nil). A node that cannot list them counts none.
     static func exist(in batch: String?, _ admin: AdminClient, options: CallOptions = .defaults) async throws -> Bool {
-        try await admin.batches(.init(), options: options).batches.contains {
-            $0.counts.damaged > 0 && (batch == nil || $0.counts.name == batch)
-        }
+        let all = try await admin.batches(.init(), options: options)
+        guard let batch else { return all.batches.contains { $0.counts.damaged > 0 } }
+        return all.batch(named: batch)?.counts.damaged ?? 0 > 0
     }
 
     /// Counts those of a batch, or of all (nil).

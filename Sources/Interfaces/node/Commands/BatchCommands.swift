@@ -115,8 +115,7 @@ package struct BatchRemoveCommand: AsyncParsableCommand {
     package func run() async throws {
         try await runCommand {
             let response = try await client.withNode { admin in
-                let batches = try await admin.batches(Ocr_V1_BatchesRequest()).batches
-                guard let batch = batches.first(where: { $0.counts.name == name }) else {
+                guard let batch = try await admin.batches(Ocr_V1_BatchesRequest()).batch(named: name) else {
                     throw OperationError(
                         "there is no batch \(HumanText.printable(name))", hint: "see the list: node batches")
                 }
