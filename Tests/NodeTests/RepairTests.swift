@@ -60,6 +60,21 @@ struct RepairTests {
         #expect(repair(at: a) == nil)
     }
 
+    @Test(.systemTier) func `what the sink has is restored without its sources, and does not run again`() throws {
+        let (cluster, site) = (try cluster(), try SinkSite())
+        let (a, b) = (cluster.nodes[0], cluster.nodes[1])
+        for number in 0..<20 { try site.add("\(number)") }
+        try Data(PDFBuilder.text(pageCount: 60, lineCount: 0)).write(to: URL(filePath: site.sources + "/book.pdf"))
+        #expect(a.command(site.submit).exitCode == 0 && a.command("wait", "--timeout", "300s").exitCode == 0)
+        let (before, segments) = (jobs(at: a), Set(try site.files(".zst")))
+        try FileManager.default.removeItem(atPath: site.sources)
+        try loseLedger(of: b)
+        let waited = b.command("wait", "--timeout", "300s")
+        #expect(waited.exitCode == 0, "\(waited.errors)\n\(a.log)")
+        #expect(before.count == 35 && jobs(at: a) == before)
+        #expect(Set(try site.files(".zst")) == segments)
+    }
+
     @Test(.systemTier, arguments: [false, true])
     func `the loss of jobs from a list is reported with its command, until it is restored or accepted`(
         isAccepted: Bool

@@ -37,7 +37,7 @@ import Testing
         #expect(!FileManager.default.fileExists(atPath: home.path + "/run.lock"))
     }
 
-    @Test func `texts of a batch with a sink come from the sink, and their loss is an error`() throws {
+    @Test func `texts of a batch with a sink come from the sink, and lost ones are recognised again`() throws {
         let home = try RunCommandTests.Home(["a.png": RunCommandTests.sample])
         let (scans, sink) = (home.path + "/scans", home.path + "/sink")
         try FileManager.default.createDirectory(atPath: sink, withIntermediateDirectories: false)
@@ -50,8 +50,9 @@ import Testing
         for name in try FileManager.default.subpathsOfDirectory(atPath: sink) where name.hasSuffix(".zst") {
             try FileManager.default.removeItem(atPath: sink + "/" + name)
         }
-        let short = node.command("run", scans, "--to", home.path + "/other")
-        #expect(short.exitCode == 2 && short.errors.contains("short by 2 jobs"), "\(short.errors)")
+        let again = node.command("run", scans, "--to", home.path + "/other")
+        #expect(again.exitCode == 0 && node.log.contains("has lost 2 results"), "\(again.errors)")
+        for name in ["a", "b"] { #expect(home.text("other/\(name).png.txt") == home.text("text/a.png.txt")) }
     }
 
     @Test func `a corrected language rule recognises the files again, once`() throws {

@@ -1,6 +1,5 @@
 // A new cluster continues from the sink of one that is gone: real nodes, a folder (docs/guides/sinks.md#resuming-on-a-new-cluster).
 
-import ClusterModel
 import Foundation
 import Glibc
 import PageFiles
@@ -10,72 +9,12 @@ import Testing
 
 @Suite(.waits)
 struct SinkResumeTests {
-    /// Sources and a sink that outlive the nodes.
-    private final class Site {
-        let directory = NSTemporaryDirectory() + "sink-test-" + String(UInt64.random(in: 0 ..< .max), radix: 36)
-        var sources: String { directory + "/in" }
-        var sink: String { directory + "/sink" }
-        var submit: [String] { ["submit", sources, "--batch", "b", "--sink", sink, "--json"] }
-
-        init() throws {
-            for path in [sources, sink] {
-                try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
-            }
-        }
-
-        deinit { try? FileManager.default.removeItem(atPath: directory) }
-
-        /// A blank image with bytes of its own.
-        func add(_ name: String, _ note: String = "") throws {
-            let bytes = Data("P4\n# \(name)\(note)\n32 32\n".utf8) + Data(count: 128)
-            try bytes.write(to: URL(fileURLWithPath: "\(sources)/\(name).pbm"))
-        }
-
-        func export(_ words: String...) -> CommandResult {
-            CommandResult.run(["export", "--from", sink] + words, files: directory)
-        }
-
-        func files(_ ending: String) throws -> [String] {
-            try FileManager.default.contentsOfDirectory(atPath: sink + "/b").filter { $0.hasSuffix(ending) }
-                .map { "\(sink)/b/\($0)" }
-        }
-
-        /// The name of each row's file, its first page and the node that recognised it.
-        func rows() -> [String] {
-            export("--partial").lines.map { row in
-                let name = (row["source"] as? String ?? "").split(separator: "/").last ?? ""
-                return "\(name) \(row["page"] as? Int ?? 0) \(row["node"] as? String ?? "-")"
-            }
-        }
-
-        /// Leaves what an earlier release would have written of some jobs.
-        func makeEarlier(keeping isKept: (ExportRecord) -> Bool) throws {
-            let (merge, writer) = (try SegmentMerge(), try SegmentWriter())
-            for path in try files(SegmentWriter.nameEnding) {
-                try merge.beginSegment()
-                try merge.add(Array(try Data(contentsOf: URL(fileURLWithPath: path))))
-                try merge.endSegment()
-            }
-            _ = try merge.finish()
-            while let record = try merge.next() {
-                guard isKept(record) else { continue }
-                let digest = record.result.map { _ in Bits128(high: 1, low: 1) }
-                try writer.add(SegmentRecord(record: record, epoch: 0, digest: digest))
-            }
-            for path in try files("") { try FileManager.default.removeItem(atPath: path) }
-            try Data(try writer.finish()).write(to: URL(fileURLWithPath: sink + "/b/a" + SegmentWriter.nameEnding))
-            let now = Int(Date().timeIntervalSince1970)
-            try #"{"batch":"b","created":\#(now),"outputs":["text"],"version":1}"#
-                .write(toFile: sink + "/b/batch.json", atomically: true, encoding: .utf8)
-        }
-    }
-
     private func node(_ name: String) throws -> RunningNode { try RunningNode(workers: 1, flags: ["--name", name]) }
 
     private func wait(_ node: RunningNode) -> Int32 { node.command("wait", "--timeout", "300s").exitCode }
 
     @Test func `a new node recognises only what is new or has changed, and refuses other options`() throws {
-        let site = try Site()
+        let site = try SinkSite()
         for name in ["a", "b", "c"] { try site.add(name) }
         try "no image".write(toFile: site.sources + "/broken.png", atomically: true, encoding: .utf8)
         let old = try node("old")
@@ -98,7 +37,7 @@ struct SinkResumeTests {
 
     @Test(arguments: [1, 5])
     func `the sink of an earlier release is resumed, whichever part of a file it lacks`(lacking: Int) throws {
-        let site = try Site()
+        let site = try SinkSite()
         try Data(PDFBuilder.text(pageCount: 9, lineCount: 0)).write(to: URL(fileURLWithPath: site.sources + "/a.pdf"))
         let old = try node("old")
         #expect(old.command(site.submit).exitCode == 0 && wait(old) == 0, "\(old.log)")
@@ -113,7 +52,7 @@ struct SinkResumeTests {
     }
 
     @Test func `nodes that all get SIGTERM leave everything that was done in the sink`() throws {
-        let site = try Site()
+        let site = try SinkSite()
         let cluster = try RunningCluster()
         for name in ["a", "b", "c"] { try cluster.add(name) }
         let first = cluster.nodes[0]
@@ -133,38 +72,29 @@ struct SinkResumeTests {
         #expect(site.rows().count == 12, "\(first.log)")
     }
 
-    /// The exit status of an export, and what the manifest of one with --partial claims.
-    private func verdict(_ site: Site) throws -> String {
-        let manifest = site.directory + "/manifest.json"
-        #expect(site.export("--partial", "--manifest", manifest).exitCode == 0)
-        let json = try JSONSerialization.jsonObject(with: try Data(contentsOf: URL(fileURLWithPath: manifest)))
-        let claim = try #require((json as? [String: Any])?["complete"] as? Bool)
-        return "\(site.export().exitCode) \(claim)"
-    }
-
     @Test func `a sink is complete only between the end of the work and the next submission, and with all segments`()
         throws
     {
-        let site = try Site()
+        let site = try SinkSite()
         try site.add("a")
         let node = try self.node("one")
         #expect(node.command(site.submit).exitCode == 0 && wait(node) == 0, "\(node.log)")
-        #expect(try verdict(site) == "0 true")
+        #expect(try site.verdict() == "0 true")
         let early = try site.files(SegmentWriter.nameEnding)
         try site.add("b")
         #expect(node.command("pause").exitCode == 0 && node.command(site.submit).exitCode == 0)
-        #expect(try verdict(site) == "2 false")
+        #expect(try site.verdict() == "2 false")
         #expect(node.command("resume").exitCode == 0)
         try node.wait("the sink is closed without a wait") { site.export().exitCode == 0 }
         #expect(site.rows().count == 2)
         for path in early { try FileManager.default.removeItem(atPath: path) }
-        #expect(try verdict(site) == "2 false" && site.export().errors.contains("is short by 1 job;"))
+        #expect(try site.verdict() == "2 false" && site.export().errors.contains("is short by 1 job;"))
     }
 
     @Test func `a new node that is given only some of the work keeps the rest, and does not hide what was unfinished`()
         throws
     {
-        let site = try Site()
+        let site = try SinkSite()
         for name in ["a", "b", "c"] { try site.add(name) }
         func submit(_ name: String, to node: RunningNode) -> Int32 {
             node.command("submit", "\(site.sources)/\(name).pbm", "--batch", "b", "--sink", site.sink).exitCode
@@ -178,15 +108,15 @@ struct SinkResumeTests {
         #expect(submit("c", to: new) == 0)
         let waited = new.command("wait", "--timeout", "300s")
         #expect(waited.exitCode == 2 && waited.errors.contains("b.pbm"), "\(waited.errors)")
-        #expect(try verdict(site) == "2 false")
+        #expect(try site.verdict() == "2 false")
         #expect(submit("b", to: new) == 0 && wait(new) == 0, "\(new.log)")
-        #expect(try verdict(site) == "0 true")
+        #expect(try site.verdict() == "0 true")
         #expect(site.rows() == ["a.pbm 1 old", "b.pbm 1 new", "c.pbm 1 new"])
         #expect(new.command("export", "--batch", "b").output == site.export().output)
     }
 
     @Test func `a stream that is still running opens the sink again with each input`() throws {
-        let site = try Site()
+        let site = try SinkSite()
         for name in ["a", "b"] { try site.add(name) }
         let node = try self.node("one")
         let (stream, input) = (Process(), Pipe())
@@ -211,7 +141,7 @@ struct SinkResumeTests {
 
     @Test(.systemTier)
     func `the same submit on all nodes of a new cluster at once recognises each new source only`() throws {
-        let site = try Site()
+        let site = try SinkSite()
         for number in 0..<10 { try site.add("\(number)") }
         let old = try node("old")
         #expect(old.command(site.submit).exitCode == 0 && wait(old) == 0, "\(old.log)")
@@ -227,7 +157,7 @@ struct SinkResumeTests {
         }
         for submit in submits { submit.waitUntilExit() }
         #expect(submits.map(\.terminationStatus) == [0, 0, 0] && wait(first) == 0, "\(first.log)")
-        #expect(try verdict(site) == "0 true")
+        #expect(try site.verdict() == "0 true")
         #expect(site.rows().filter { $0.hasSuffix(" old") }.count == 10 && site.rows().count == 11)
     }
 }

@@ -4,7 +4,7 @@ import ClusterModel
 
 extension Record {
     /// Whether the job stands for such an input. Only whole files are submitted; parts are made from them.
-    var isRejected: Bool {
+    package var isRejected: Bool {
         (outcome == .failed || outcome == .cancelled) && attempts == 0 && lastFailure != nil
             && lastFailure?.failure.code != .sourceUnreachable
             && specification.pages == .all

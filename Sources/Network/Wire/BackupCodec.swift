@@ -28,6 +28,10 @@ package enum BackupCodec {
 
     package static func message(of record: Record) -> Ocr_V1_RecordMessage { CoordinationCodec.encode(record) }
 
+    package static func record(_ message: Ocr_V1_RecordMessage) throws(PacketError) -> Record {
+        try CoordinationCodec.decode(message)
+    }
+
     package static func copy(_ message: Ocr_V1_CopyMessage) throws(PacketError) -> RecordCopy {
         try CoordinationCodec.decode(message)
     }

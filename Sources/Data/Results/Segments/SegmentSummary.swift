@@ -19,6 +19,8 @@ package struct SunkJob: Hashable, Sendable {
         case readings = 1
         /// The whole line, in a segment without a summary: the version of the source is not known.
         case unversioned = 2
+        /// Nothing: this state is only in the journal (`SinkJournal`), and is never done.
+        case journalled = 3
     }
 
     package var kind: Kind

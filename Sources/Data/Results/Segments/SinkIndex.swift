@@ -1,5 +1,5 @@
 // The jobs that the sink has of one batch, by source, in a scratch database: what admission looks up before a job may run
-// (docs/guides/sinks.md#resuming-on-a-new-cluster). Each segment is read once; memory does not grow with their number.
+// (docs/guides/sinks.md#resuming-on-a-new-cluster). Each file is read once; memory does not grow with their number.
 //
 // Jobs are found by source and pages, not by key: another cluster may have had the batch under other keys.
 
@@ -9,7 +9,7 @@ import SQLite
 internal import Synchronization
 internal import Wire
 
-/// An index of one batch's segments. Calls block. After an error of the database it must be thrown away: it has no journal.
+/// An index of one batch's segments and journal. Calls block. After an error of the database it must be thrown away: it has no journal.
 package final class SinkIndex: Sendable {
     private let path: String
     private let connection: Mutex<SQLConnection>
@@ -24,10 +24,10 @@ package final class SinkIndex: Sendable {
                 """
                 PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; PRAGMA locking_mode = EXCLUSIVE;
                 PRAGMA cache_size = -8192;
-                CREATE TABLE segments(name TEXT PRIMARY KEY) WITHOUT ROWID;
+                CREATE TABLE files(name TEXT PRIMARY KEY, is_listed INTEGER NOT NULL) WITHOUT ROWID;
                 CREATE TABLE jobs(
                   source BLOB NOT NULL, first_page INTEGER NOT NULL, last_page INTEGER NOT NULL,
-                  is_readings INTEGER NOT NULL, rank BLOB NOT NULL, entry BLOB NOT NULL,
+                  is_readings INTEGER NOT NULL, rank BLOB NOT NULL, is_journalled INTEGER NOT NULL, entry BLOB NOT NULL,
                   UNIQUE(source, first_page, last_page, is_readings));
                 CREATE TABLE profiles(language TEXT, digest TEXT, PRIMARY KEY(language, digest)) WITHOUT ROWID;
                 """)
@@ -53,27 +53,29 @@ package final class SinkIndex: Sendable {
 
     // MARK: Filling
 
-    /// How many segments were added.
-    package func segmentCount() throws -> Int {
-        try use { Int(try $0.integer("SELECT count(*) FROM segments") ?? 0) }
-    }
-
-    /// Those of some segments that were not added yet.
-    package func missing(of names: [String]) throws -> [String] {
+    /// Those files of a listing that were not added yet. Nil if a file of an earlier listing is gone: the index is then obsolete.
+    package func missing(of names: [String]) throws -> [String]? {
         try use { database in
-            try names.filter { try !database.query("SELECT 1 FROM segments WHERE name = ?", [$0]).step() }
+            let missing = try names.filter { name in
+                try database.query("UPDATE files SET is_listed = 1 WHERE name = ? AND NOT is_listed", [name]).run()
+                return try !database.query("SELECT 1 FROM files WHERE name = ?", [name]).step()
+            }
+            let listedCount = Int(try database.integer("SELECT count(*) FROM files WHERE is_listed") ?? 0)
+            return listedCount + missing.count == names.count ? missing : nil
         }
     }
 
-    /// Adds a segment by its summary. Returns false for a damaged summary: the segment itself has to be added then.
-    package func add(_ name: String, summary: [UInt8]) throws -> Bool {
+    /// Adds a journal file, or a segment by its summary. Returns false for damaged bytes.
+    ///
+    /// - Parameter isListed: false for a file that this node has just written, which a listing in progress may not show.
+    package func add(_ name: String, summary: [UInt8], isListed: Bool = true) throws -> Bool {
         try use { database in
             do {
                 try SegmentSummary.read(summary) { try Self.insert($0, Array($1), database) }
             } catch is ExportError {
                 return false
             }
-            try database.query("INSERT OR IGNORE INTO segments VALUES (?)", [name]).run()
+            try database.query("INSERT OR IGNORE INTO files VALUES (?, ?)", [name, isListed]).run()
             return true
         }
     }
@@ -93,28 +95,29 @@ package final class SinkIndex: Sendable {
                 }
             }
             try reader.finish()
-            try database.query("INSERT OR IGNORE INTO segments VALUES (?)", [name]).run()
+            try database.query("INSERT OR IGNORE INTO files VALUES (?, 1)", [name]).run()
         }
     }
 
     private static func insert(_ job: SunkJob, _ entry: [UInt8], _ database: SQLConnection) throws {
         let record = job.record
-        // The order of `Record.merge`; of equal ones, that which knows the version of its source.
+        // The order of `Record.merge`; of equal ones, a line, and then that which knows the version of its source.
         var rank = withUnsafeBytes(of: record.epoch.bigEndian) { Array($0) }
         rank.append(record.outcome.rawValue)
         rank += record.resultDigest?.bytes ?? []
-        rank.append(job.kind == .unversioned ? 0 : 1)
+        rank.append(job.kind == .journalled ? 0 : job.kind == .unversioned ? 1 : 2)
         var (first, last) = (0, 0)
         if case .pages(let from, let to) = record.specification.pages { (first, last) = (from, to) }
         try database.query(
             """
-            INSERT INTO jobs VALUES (?, ?, ?, ?, ?, ?)
+            INSERT INTO jobs VALUES (?, ?, ?, ?, ?, ?, ?)
             ON CONFLICT(source, first_page, last_page, is_readings)
-            DO UPDATE SET rank = excluded.rank, entry = excluded.entry WHERE excluded.rank > jobs.rank
+            DO UPDATE SET rank = excluded.rank, is_journalled = excluded.is_journalled, entry = excluded.entry
+            WHERE excluded.rank > jobs.rank
             """,
             [
                 record.specification.source.bytes, first, last, job.kind == .readings,
-                rank, entry,
+                rank, job.kind == .journalled, entry,
             ]
         ).run()
     }
@@ -129,9 +132,23 @@ package final class SinkIndex: Sendable {
 
     // MARK: Looking up
 
-    /// How many different jobs the segments have.
-    package func jobCount() throws -> Int {
-        try use { Int(try $0.integer("SELECT count(*) FROM jobs WHERE NOT is_readings") ?? 0) }
+    /// What a sink has, without repetitions.
+    package struct Counts: Sendable {
+        package let jobs: Int
+        /// The jobs that were submitted, without the further parts of their files.
+        package let files: Int
+        /// The jobs whose newest state is only in the journal.
+        package let journalled: Int
+    }
+
+    /// Takes time with the number of jobs.
+    package func counts() throws -> Counts {
+        try use { database in
+            let row = try database.prepare(
+                "SELECT count(*), sum(first_page = 0), sum(is_journalled) FROM jobs WHERE NOT is_readings")
+            _ = try row.step()
+            return Counts(jobs: Int(row.integer(0)), files: Int(row.integer(1)), journalled: Int(row.integer(2)))
+        }
     }
 
     /// The newest state of each job of a source, in the order of pages; the job that was submitted comes first.
@@ -154,25 +171,32 @@ package final class SinkIndex: Sendable {
         }
     }
 
-    /// The next sources in byte order, at most `limit`, each with the pages of its jobs.
-    package func sources(
-        after last: SourceReference?, limit: Int
-    ) throws -> [(source: SourceReference, pages: [PageRange])] {
+    /// A source with the pages of its jobs.
+    package struct Source: Sendable {
+        package let source: SourceReference
+        package var pages: [PageRange] = []
+        /// Whether the newest state of one of them is only in the journal.
+        package var isJournalled: Bool = false
+    }
+
+    /// The next sources in byte order, at most `limit`.
+    package func sources(after last: SourceReference?, limit: Int) throws -> [Source] {
         try use { database in
             let row = try database.query(
                 """
-                SELECT source, first_page, last_page FROM jobs WHERE source > ? AND NOT is_readings
+                SELECT source, first_page, last_page, is_journalled FROM jobs WHERE source > ? AND NOT is_readings
                 ORDER BY source, first_page, last_page
                 """, [last?.bytes ?? [0]])
-            var found: [(source: SourceReference, pages: [PageRange])] = []
+            var found: [Source] = []
             while try row.step() {
                 let source = SourceReference(bytes: row.bytes(0))
                 if found.last?.source != source {
                     guard found.count < limit else { break }
-                    found.append((source, []))
+                    found.append(Source(source: source))
                 }
                 let (first, last) = (Int(row.integer(1)), Int(row.integer(2)))
                 found[found.count - 1].pages.append(first == 0 ? .all : .pages(first: first, last: last))
+                if row.integer(3) != 0 { found[found.count - 1].isJournalled = true }
             }
             return found
         }

@@ -16,8 +16,10 @@ package struct SinkLabel: Codable, Hashable, Sendable {
     /// `Profile.options` by name, and the language of the batch; nil in the label of an earlier release.
     package var options: [String: String]?
     package var language: String?
-    /// True once a cluster has taken the sink over with results in it.
+    /// True once a cluster has taken the sink over with jobs in it.
     package var resumed: Bool?
+    /// Tells the batch's journal from those of removed batches that had this place; nil if there were none.
+    package var journal: String?
 
     package init(batch: String, created: Int64, profile: Profile, language: String) {
         self.batch = batch

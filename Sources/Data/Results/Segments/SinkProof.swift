@@ -68,6 +68,8 @@ package struct SinkInventory: SinkFile, Hashable {
     /// Of the batch whose job keys `checksum` covers.
     package let generation: UInt32
     package let jobs: Int
+    /// How many sources they have; nil before version 0.3. The journal has these, but not the further parts of split files.
+    package var files: Int?
     /// `KeyTally.checksum`, hexadecimal; nil where a node of an earlier release answered for some jobs.
     package let checksum: String?
     package let submissions: [SinkSubmission]
@@ -78,6 +80,23 @@ package struct SinkInventory: SinkFile, Hashable {
         self.jobs = jobs
         self.checksum = checksum.map { String($0, radix: 16) }
         self.submissions = submissions
+    }
+}
+
+/// Why a fleet with `exit_when_idle` has shrunk before the batch was complete.
+package struct SinkStall: SinkFile, Hashable {
+    package static let name: String = "stalled.json"
+
+    /// That of the opening during which it happened.
+    package let token: String
+    /// Seconds since 1970.
+    package let time: Int64
+    package let reason: String
+
+    package init(token: String, time: Int64, reason: String) {
+        self.token = token
+        self.time = time
+        self.reason = reason
     }
 }
 
@@ -111,6 +130,15 @@ package struct SinkProof: Hashable, Sendable {
         guard let opening, inventory?.token != token else { return [] }
         let covered = Set(inventory?.submissions ?? [])
         return opening.submissions.filter { !covered.contains($0) }
+    }
+
+    /// The same for a sink that has so many jobs now. If fewer were left in its segments and its journal than it once had, it
+    /// cannot tell whose they were.
+    package func unfinished(holding counts: SinkIndex.Counts) -> [SinkSubmission] {
+        guard let inventory, inventory.files.map({ counts.files < $0 }) ?? (counts.jobs < inventory.jobs) else {
+            return unfinished
+        }
+        return unfinished + inventory.submissions
     }
 
     /// Whether the segments are all of the batch.

@@ -1,5 +1,7 @@
 // Admission to a batch with a sink: each job is looked up there first, so that none runs whose result the sink has
-// (docs/guides/sinks.md#resuming-on-a-new-cluster). Submissions, watches and repairs all come this way.
+// (docs/guides/sinks.md#resuming-on-a-new-cluster). Submissions, watches, repairs and restores all come this way.
+//
+// Invariant: the sink's journal has a job before the job is admitted.
 
 import ClusterModel
 import Coordination
@@ -17,21 +19,26 @@ struct AdoptedChunk: Sendable {
 }
 
 extension AdminService {
-    /// Attaches what the sink has to the entries of a chunk, and admits the jobs that must exist before they do. Throws where
-    /// the sink cannot be read: nothing of the chunk may be admitted then.
+    /// Attaches what the sink has to the entries of a chunk, adds the new ones to its journal, and admits the jobs that must
+    /// exist before they do. Throws where the sink fails: nothing of the chunk may be admitted then.
     func adopt(_ entries: [Submission], of batch: Batch, isDryRun: Bool) async throws -> AdoptedChunk {
-        guard let sink = batch.sink, !entries.isEmpty,
-            let contents = try await using(
-                sink,
-                { place in
-                    try await sinkIndexes.contents(of: try place.child(batch.id.name), isFresh: false)
-                })
-        else { return AdoptedChunk(entries: entries) }
+        guard let sink = batch.sink, !entries.isEmpty else { return AdoptedChunk(entries: entries) }
+        return try await using(sink) { root in
+            try await adopt(entries, of: batch, from: try root.child(batch.id.name), isDryRun: isDryRun)
+        }
+    }
+
+    private func adopt(
+        _ entries: [Submission], of batch: Batch, from place: any SinkStorage, isDryRun: Bool
+    ) async throws -> AdoptedChunk {
+        let contents = try await sinkIndexes.contents(of: place, isFresh: false)
         var chunk = AdoptedChunk(entries: [])
         while chunk.entries.count < entries.count {
             let rest = entries.dropFirst(chunk.entries.count)
             let adoptions = try await sinkIndexes.queue.run { try Self.adoptions(of: rest, contents) }
             if !isDryRun {
+                try await sinkIndexes.append(
+                    adoptions.compactMap(\.acceptance), to: contents.journal, in: place, index: contents.index)
                 try await admitAll(adoptions.flatMap(\.parts))
                 try await admitToReader(adoptions.flatMap(\.unread), of: batch)
             }

@@ -62,6 +62,7 @@ extension AdminService {
         guard case .changed(let count, let found, let missing) = try await reply({ .operate($0, operation) }) else {
             throw OperationError("the node did not confirm the operation", code: "internal")
         }
+        if count > 0 { try await journalOrders(for: selection) }
         var response = Ocr_V1_CountResponse()
         response.count = UInt64(count)
         response.unknownShards = UInt64(missing.count)

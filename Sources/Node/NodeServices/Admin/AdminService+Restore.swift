@@ -75,7 +75,7 @@ extension AdminService {
         do { return try decode() } catch { throw OperationError("the backup is invalid: \(error)") }
     }
 
-    /// What the sink of a batch has; nil if it has no sink, or nothing in it. Throws if the sink does not know the batch.
+    /// What the sink of a batch has; nil if it has no sink. Throws if the sink does not know the batch.
     private func sinkContents(of batch: Batch) async throws -> SinkContents? {
         guard let sink = batch.sink else { return nil }
         return try await using(sink) { root in
@@ -115,12 +115,16 @@ extension AdminService {
         _ jobs: [Ocr_V1_CopyMessage], to batch: Batch, sink: SinkContents?, wasRunning: Bool
     ) async throws -> Int {
         let origin: NodeID = facts.id
-        let (entries, unread, requeued) = try await sinkIndexes.queue.run {
+        let (entries, unread, requeued, superseded) = try await sinkIndexes.queue.run {
             var (entries, unread, requeued): ([Submission], [JobSpecification], Int) = ([], [], 0)
+            var superseded: Set<SourceReference> = []
             for job in jobs {
                 var copy: RecordCopy = try Self.validated { () throws(PacketError) in try BackupCodec.copy(job) }
                 copy = Self.moved(copy, to: batch.id, origin: origin)
-                let isLost: Bool = try batch.sink != nil && Self.isLost(copy, from: sink)
+                let source: SourceReference = copy.record.specification.source
+                let held: [SunkJob] = try sink?.index.jobs(of: source) ?? []
+                if held.contains(where: { $0.supersedes(copy.record) }) { superseded.insert(source) }
+                let isLost: Bool = try batch.sink != nil && Self.isLost(copy, held)
                 if isLost { requeued += 1 }
                 let hasEnded: Bool = copy.record.outcome != .pending && !isLost
                 entries.append(
@@ -131,8 +135,10 @@ extension AdminService {
                     unread += [Adoption.unread(copy)].compactMap(\.self)
                 }
             }
-            return (entries, unread, requeued)
+            return (entries, unread, requeued, superseded)
         }
+        // First, so that no job runs that has ended since the backup was taken.
+        if let sink { try await restore(Array(superseded), of: batch, from: sink.index) }
         try await admitAll(entries)
         try await admitToReader(unread, of: batch)
         return requeued
@@ -152,16 +158,11 @@ extension AdminService {
         return RecordCopy(sequence: 0, record: record, result: copy.result)
     }
 
-    /// Whether the text of a done job is neither in the backup nor in the sink. Blocks.
-    private static func isLost(_ copy: RecordCopy, from sink: SinkContents?) throws -> Bool {
+    /// Whether the text of a done job is neither in the backup nor among the jobs that the sink has of its source.
+    private static func isLost(_ copy: RecordCopy, _ held: [SunkJob]) throws -> Bool {
         guard let stored = copy.result, try !ResultCodec.decode(stored.body, withOutputs: false).isWhole else {
             return false
         }
-        let specification: JobSpecification = copy.record.specification
-        let held: [SunkJob] = try sink?.index.jobs(of: specification.source) ?? []
-        return !held.contains {
-            $0.record.specification.pages == specification.pages
-                && ($0.record.resultDigest == stored.digest || $0.record.epoch > copy.record.epoch)
-        }
+        return !held.contains { $0.accountsFor(copy.record) }
     }
 }

@@ -30,7 +30,7 @@ extension AdminService {
             guard !sinkKeeper.isOpened(id, for: reasons) else { return }
             try await using(sink) { root in
                 let place = try root.child(id.name)
-                let inherited = Self.inherited(try await place.proof(), by: inventory, facts)
+                let inherited = try await self.inherited(from: place, by: inventory)
                 guard inherited.isEmpty else {
                     return try await announce(ClusterModel.Inventory(submissions: inherited), in: id)
                 }
@@ -62,12 +62,19 @@ extension AdminService {
 
     /// What an earlier cluster left unfinished and this one has not been given, as interrupted submissions. Any real run of
     /// one supersedes it.
-    private static func inherited(
-        _ proof: SinkProof, by inventory: ClusterModel.Inventory, _ facts: NodeFacts
-    ) -> [SubmissionRecord] {
+    private func inherited(from place: any SinkStorage, by inventory: ClusterModel.Inventory) async throws
+        -> [SubmissionRecord]
+    {
         // A batch that has forgotten submissions would take its own for those of another cluster.
         guard inventory.horizon == 0 else { return [] }
-        return proof.unfinished.compactMap { submission in
+        let proof = try await place.proof()
+        var unfinished = proof.unfinished
+        let known = Set(Self.listed(inventory).map(\.id))
+        if proof.inventory?.submissions.allSatisfy({ known.contains($0.id) }) == false {
+            let index = try await sinkIndexes.contents(of: place, isFresh: true).index
+            unfinished = proof.unfinished(holding: try await sinkIndexes.queue.run { try index.counts() })
+        }
+        return unfinished.compactMap { submission in
             guard let id = UInt64(submission.id, radix: 16), inventory.submissions[id] == nil else { return nil }
             return SubmissionRecord(
                 id: id, run: 0, state: .interrupted, owner: facts.id, boot: facts.boot, command: submission.command)
@@ -80,7 +87,7 @@ extension AdminService {
         var label = SinkLabel(
             batch: batch.id.name, created: found?.created ?? batch.createdSeconds, profile: batch.profile,
             language: batch.language)
-        label.resumed = found?.resumed
+        (label.resumed, label.journal) = (found?.resumed, found?.journal)
         if label != found { try await place.write(SinkLabel.name, label.json) }
     }
 
@@ -145,7 +152,6 @@ extension AdminService {
 
     private struct SinkState {
         let place: any SinkStorage
-        let label: SinkLabel
         let proof: SinkProof
     }
 
@@ -161,69 +167,39 @@ extension AdminService {
             return nil
         }
         let place = try Sink.storage(sink, stores).child(batch.id.name)
-        guard let label = try await place.label(), label.options != nil else { return nil }
-        return SinkState(place: place, label: label, proof: try await place.proof())
+        guard try await place.label()?.options != nil else { return nil }
+        return SinkState(place: place, proof: try await place.proof())
     }
 
     /// Returns why the sink stays open.
     private func closeSink(of batch: Batch, _ state: SinkState, _ survey: ClusterSurvey) async throws -> String? {
-        let ids = try await [batch.id] + own.secondPasses(of: [batch.id]).map(\.id)
-        guard survey.completeness(of: ids) == .complete, survey.choice.inherited.isEmpty,
-            ids.allSatisfy({ survey.counts[$0]?.pending ?? 0 == 0 }), survey.unsunk[batch.id, default: 0] == 0,
-            own.watchCounts[batch.id, default: 0] == 0
-        else { return "batch \(batch.id.name) has not finished" }
+        guard try await hasFinished(batch, survey) else { return "batch \(batch.id.name) has not finished" }
         let total = survey.counts[batch.id]?.total ?? 0
         let submissions = survey.submissions[batch.id] ?? []
-        let mayHaveMore =
-            state.label.resumed == true || submissions.contains { $0.kind == .repair || $0.state == .accepted }
         let held = survey.held[batch.id] ?? KeyTally()
-        let inventory = SinkInventory(
+        var inventory = SinkInventory(
             token: state.proof.token, generation: batch.id.generation, jobs: total,
             checksum: held.count == total ? held.checksum : nil,
             submissions: Self.listed(ClusterModel.Inventory(submissions: submissions)))
+        inventory.files = state.proof.inventory?.files
         guard inventory != state.proof.inventory else { return nil }
-        if mayHaveMore, try await adoptRest(of: batch, in: state.place, jobCount: total) {
-            return "restoring the jobs of batch \(batch.id.name) that only its sink has"
+        let index = try await sinkIndexes.contents(of: state.place, isFresh: true).index
+        let counts = try await sinkIndexes.queue.run { try index.counts() }
+        if counts.journalled > 0 || counts.jobs != total,
+            let obstacle = try await reconcile(batch, with: state.place, token: inventory.token)
+        {
+            return obstacle
         }
+        inventory.files = counts.files
         try await state.place.write(SinkInventory.name, inventory.json)
         return nil
     }
 
-    /// Adopts the jobs of the sink that no submission to this cluster has named, so that the batch and its sink agree. Returns
-    /// whether there were any.
-    private func adoptRest(of batch: Batch, in place: any SinkStorage, jobCount: Int) async throws -> Bool {
-        guard let index = try await sinkIndexes.contents(of: place, isFresh: true)?.index,
-            try await sinkIndexes.queue.run({ try index.jobCount() }) > jobCount
-        else { return false }
-        var didAdopt = false
-        var last: SourceReference?
-        while true {
-            let after = last
-            let page = try await sinkIndexes.queue.run {
-                try index.sources(after: after, limit: Limits.submissionChunkCount)
-            }
-            guard let end = page.last else { return didAdopt }
-            last = end.source
-            let keys = page.map { source, pages in pages.map { JobKeys.key(batch: batch.id, source: source, pages: $0) }
-            }
-            let known = try await knownKeys(among: keys.flatMap(\.self))
-            let entries = zip(page, keys).filter { !$1.allSatisfy(known.contains) }.map { found, _ in
-                Submission(
-                    key: JobKeys.key(batch: batch.id, source: found.source, pages: .all),
-                    specification: JobSpecification(
-                        batch: batch.id, source: found.source, language: batch.language, origin: facts.id))
-            }
-            try await admitAll(try await adopt(entries, of: batch, isDryRun: false).entries)
-            didAdopt = didAdopt || !entries.isEmpty
-        }
-    }
-
-    private func knownKeys(among keys: [JobKey]) async throws -> Set<JobKey> {
-        var known: Set<JobKey> = []
-        for start in stride(from: 0, to: keys.count, by: Limits.submissionChunkCount) {
-            let chunk = Array(keys[start...].prefix(Limits.submissionChunkCount))
-            known.formUnion(try await questions.details(of: chunk).0.keys)
-        }
-        return known
+    /// Whether every job of a batch has ended and was delivered, and no more will come.
+    func hasFinished(_ batch: Batch, _ survey: ClusterSurvey) async throws -> Bool {
+        let ids = try await [batch.id] + own.secondPasses(of: [batch.id]).map(\.id)
+        return survey.completeness(of: ids) == .complete && survey.choice.inherited.isEmpty
+            && ids.allSatisfy { survey.counts[$0]?.pending ?? 0 == 0 } && survey.unsunk[batch.id, default: 0] == 0
+            && own.watchCounts[batch.id, default: 0] == 0
     }
 }

@@ -40,7 +40,7 @@ extension AdminService {
     }
 
     /// Reads what the sink has of the batch, for its jobs to be adopted. Of a new batch it writes the label, which proves that
-    /// the sink can be written, after checking that results which are there already were made with the same options.
+    /// the sink can be written, after checking that jobs which are there already have the same options.
     func beginSink(_ draft: BatchDraft, existing: Batch?, isDryRun: Bool = false) async throws {
         guard let sink = draft.sink, BatchName.complaint(about: draft.name) == nil else { return }
         try await using(sink) { root in
@@ -51,30 +51,54 @@ extension AdminService {
                 _ = try await sinkIndexes.contents(of: place, isFresh: true)
                 return
             }
-            if let found = try await place.label(), try await !place.segmentNames().isEmpty {
+            let (found, reader) = (try await place.label(), own.reader)
+            let files = found == nil ? [] : try await place.jobFiles(SinkJournal(of: found))
+            let removed = try await own.reads.run { try reader.batches() }
+                .filter { $0.isRemoved && $0.id.name == draft.name && $0.sink == sink }
+            label.journal = removed.isEmpty ? found?.journal : Self.journal(after: removed)
+            // Whoever removes a batch and submits it again may want new results.
+            guard removed.isEmpty || !files.contains(where: { $0.hasSuffix(SegmentWriter.nameEnding) }) else {
+                throw OperationError.refused(
+                    "sink-taken", "\(place.text) has the results of an earlier batch \(draft.name), which was removed",
+                    hint: "submit to another --batch or --sink, or remove them")
+            }
+            if let found, found.journal == label.journal, !files.isEmpty {
                 try await checkTakeOver(of: place, found, draft)
                 label.created = found.created
                 label.resumed = true
             }
-            if !isDryRun { try await place.begin(label.json, name: SinkLabel.name) }
+            if !isDryRun {
+                // Before the label, which says that this was done.
+                if let found, found.journal != label.journal { try await forgetSubmissions(in: place) }
+                try await place.begin(label.json, name: SinkLabel.name)
+            }
             _ = try await sinkIndexes.contents(of: place, isFresh: true)
         }
     }
 
-    /// Throws unless a new batch may continue the results that a place has.
-    private func checkTakeOver(of place: any SinkStorage, _ found: SinkLabel, _ draft: BatchDraft) async throws {
-        let reader = own.reader
-        let known = try await own.reads.run { try reader.batches() }
-        // Whoever removes a batch and submits it again may want new results.
-        guard !known.contains(where: { $0.isRemoved && $0.id.name == draft.name && $0.sink == draft.sink }) else {
-            throw OperationError.refused(
-                "sink-taken", "\(place.text) has the results of an earlier batch \(draft.name), which was removed",
-                hint: "submit to another --batch or --sink, or remove them")
+    /// The name of the journal of a batch that follows removed ones: the same on every node, and new after each removal.
+    private static func journal(after removed: [Batch]) -> String {
+        let sum = removed.reduce(0 as UInt64) { sum, batch in
+            sum
+                &+ batch.allCreations.reduce(batch.version) {
+                    InventoryHash.of($0 &+ $1.nonce, UInt64(bitPattern: $1.seconds))
+                }
         }
+        return String(sum, radix: 16)
+    }
+
+    /// Keeps a new batch from inheriting the submissions of a removed one.
+    private func forgetSubmissions(in place: any SinkStorage) async throws {
+        try await place.write(SinkOpening.name, SinkOpening(token: "removed", submissions: []).json)
+        let none = SinkInventory(token: "", generation: 0, jobs: 0, checksum: nil, submissions: [])
+        try await place.write(SinkInventory.name, none.json)
+    }
+
+    /// Throws unless a new batch may continue the jobs that a place has.
+    private func checkTakeOver(of place: any SinkStorage, _ found: SinkLabel, _ draft: BatchDraft) async throws {
         var differences = found.differences(from: draft.profile, language: draft.language)
-        if differences.isEmpty, found.options == nil,
-            let index = try await sinkIndexes.contents(of: place, isFresh: true)?.index
-        {
+        if differences.isEmpty, found.options == nil {
+            let index = try await sinkIndexes.contents(of: place, isFresh: true).index
             var profile = draft.profile
             profile.reader = nil
             let wanted = profile
@@ -85,7 +109,7 @@ extension AdminService {
         guard differences.isEmpty else {
             throw OperationError.refused(
                 "sink-taken",
-                "\(place.text) has the results of an earlier batch \(draft.name) with other options "
+                "\(place.text) has the jobs of an earlier batch \(draft.name) with other options "
                     + "(\(differences.joined(separator: "; ")))",
                 hint: "submit with the same options to resume it, or to another --batch or --sink")
         }

@@ -222,8 +222,16 @@ extension AdminService {
         // Not asked of self for each entry, which would copy all of it.
         let origin: NodeID = header.isFromRemoteCaller ? .remoteCaller : facts.id
         var olderNode: String??
+        let ownOutput: [UInt8]? =
+            batch.profile.outputs.contains(.pdfLayer)
+            ? batch.sink.map { Array("\($0)/\(batch.id.name)/pdf/".utf8) } : nil
         for entry in entries {
             let given = SourceReference(bytes: Array(entry.source))
+            // The batch's own PDF of a file that it has already. As a job, it would get a PDF in turn, without end.
+            if let ownOutput, given.bytes.starts(with: ownOutput) {
+                progress.knownCount += 1
+                continue
+            }
             var source: SourceReference = given.withoutSecrets
             if source != given || given.remoteScheme == .gs, olderNode == nil {
                 olderNode = .some(await firstReleaseMember())
@@ -427,7 +435,7 @@ private struct SubmissionAnswer: Sendable {
 extension Ocr_V1_SubmitProgress {
     fileprivate mutating func note(_ admission: Admission) {
         newCount = UInt64(admission.new)
-        knownCount = UInt64(admission.known)
+        knownCount += UInt64(admission.known)
         changedCount = UInt64(admission.changed)
         unanswered = UInt64(admission.unanswered)
         copies = UInt32(admission.copies)

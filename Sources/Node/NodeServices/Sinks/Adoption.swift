@@ -1,13 +1,15 @@
 // What is admitted for one submitted source of which the sink has jobs (docs/guides/sinks.md#resuming-on-a-new-cluster).
 //
 // Each job goes to its primary together with the record that the sink has. The primary restores that record if it has lost
-// it, and then treats the submission as it treats any repeated one: the job is known, or its source has changed.
+// it, and then treats the submission as it treats any repeated one: the job is known, or its source has changed. A resume, a
+// repair, a restore and the closing of a sink all decide by this one rule.
 //
 // Invariant: the further parts of a file are admitted before the job that was submitted. So a first part is done only when
 // the others are jobs, and a first part that runs finds those known that the sink has.
 
 import ClusterModel
 import Coordination
+import ImageSources
 import NodeEngine
 import Results
 import Wire
@@ -23,6 +25,16 @@ package struct Adoption: Sendable {
     package private(set) var isAdopted = false
     /// Adopted jobs with low-confidence pages that no fallback engine has read, with the pages that a second pass names.
     package private(set) var unread: [JobSpecification] = []
+    /// What the sink's journal must have before `first` is admitted; nil if the sink knows this version of the source.
+    package private(set) var acceptance: Record?
+
+    /// The newest state that the sink has of one job.
+    private struct Known {
+        let copy: RecordCopy
+        let isJournalled: Bool
+
+        var record: Record { copy.record }
+    }
 
     /// - Parameters:
     ///   - jobs: all that the sink has of the source.
@@ -30,48 +42,90 @@ package struct Adoption: Sendable {
     package init(of entry: Submission, _ jobs: [SunkJob], createdSeconds: Int64) {
         first = entry
         let submitted = entry.specification
-        let copies = jobs.map { Self.restored($0, for: submitted, createdSeconds) }
-        func isCurrent(_ copy: RecordCopy) -> Bool {
-            guard let now = submitted.fingerprint, let then = copy.record.specification.fingerprint else { return true }
+        let known = jobs.map {
+            Known(copy: Self.restored($0, for: submitted, createdSeconds), isJournalled: $0.kind == .journalled)
+        }
+        func isCurrent(_ job: Known) -> Bool {
+            // A rejected input restarts when it is submitted in a form that can run.
+            if job.record.isRejected, entry.rejection == nil, !entry.isRestored { return false }
+            guard let now = submitted.fingerprint, let then = job.record.specification.fingerprint else { return true }
             return !now.isOther(than: then)
         }
-        let head = copies.first { $0.record.specification.pages == .all }
-        var further = copies.filter { $0.record.specification.pages != .all }
-        // Only a job that has begun anew looks for parts beyond the new end of its file.
-        let epoch = head == nil && !further.allSatisfy(isCurrent) ? NextEpoch.changedFile(after: 0) : 0
-        first = Submission(
-            key: entry.key, specification: submitted, fileEpoch: epoch, rejection: entry.rejection, sunk: head)
+        let head = known.first { $0.record.specification.pages == .all }
+        var further = known.filter { $0.record.specification.pages != .all }
 
         if let head, isCurrent(head) {
-            isAdopted = true
-            let result = head.result.flatMap { try? ResultCodec.decode($0.body) }
+            first = Self.submission(submitted, epoch: 0, head, like: entry)
+            isAdopted = !head.isJournalled
+            let result = head.copy.result.flatMap { try? ResultCodec.decode($0.body) }
             let ranges = PageSplit.furtherParts(pageCount: result?.filePageCount ?? 0)
             let byPages = Dictionary(further.map { ($0.record.specification.pages, $0) }) { one, _ in one }
-            parts = ranges.map { Self.part($0, of: head.record, submitted, sunk: byPages[$0]) }
+            parts = ranges.map { Self.part($0, of: head.record, byPages[$0], like: entry) }
             let expected = Set(ranges)
             further.removeAll { expected.contains($0.record.specification.pages) }
+        } else {
+            // Only a job that has begun anew looks for parts beyond the new end of its file.
+            let isChanged = head != nil || !further.allSatisfy(isCurrent)
+            let epoch = isChanged ? NextEpoch.changedFile(after: head?.record.epoch ?? 0) : 0
+            first = Self.submission(submitted, epoch: epoch, head?.isJournalled == true ? nil : head, like: entry)
+            acceptance = Record(
+                key: entry.key, specification: submitted, epoch: epoch,
+                outcome: entry.rejection == nil ? .pending : .failed,
+                lastFailure: entry.rejection.map { AttemptFailure(attempt: 0, failure: $0) })
         }
-        for copy in further {
-            var specification = copy.record.specification
+        for job in further {
+            var specification = job.record.specification
             // Nothing is said of the source's version: the first part's run decides what becomes of these.
             specification.fingerprint = nil
-            parts.append(Submission(key: copy.record.key, specification: specification, sunk: copy))
+            parts.append(Self.submission(specification, epoch: 0, job, like: entry))
         }
-        unread = copies.filter(isCurrent).compactMap(Self.unread)
+        unread = known.filter(isCurrent).map(\.copy).compactMap(Self.unread)
+    }
+
+    /// What stands for a source that nobody has submitted to this cluster, as the sink knows it. Nil if it does not.
+    ///
+    /// - Parameter origin: gets the node through which the source was submitted, and returns the one that reads it now.
+    package static func entry(restoring jobs: [SunkJob], to batch: BatchID, origin: (NodeID?) -> NodeID) -> Submission?
+    {
+        guard var specification = jobs.first?.record.specification else { return nil }
+        (specification.batch, specification.pages) = (batch, .all)
+        // What an API caller has named is never a path of this machine.
+        if specification.origin != .remoteCaller { specification.origin = origin(specification.origin) }
+        return Submission(
+            key: JobKeys.key(batch: batch, source: specification.source, pages: .all), specification: specification,
+            isRestored: true)
+    }
+
+    /// A job of the source of `entry`, with the line that the sink has of it or the order that its journal has.
+    private static func submission(
+        _ specification: JobSpecification, epoch: UInt32, _ known: Known?, like entry: Submission
+    ) -> Submission {
+        var (specification, epoch, sunk, isRestored) = (specification, epoch, known?.copy, entry.isRestored)
+        let rejection = specification.pages == .all ? entry.rejection : nil
+        if let known, known.isJournalled {
+            epoch = max(epoch, known.record.epoch)
+            if known.record.epoch > 0 { specification.language = known.record.specification.language }
+            if known.record.outcome == .pending || known.record.outcome == .failed && rejection != nil {
+                sunk = nil
+            } else {
+                // Like a record of a backup, it has yet to be delivered.
+                isRestored = true
+            }
+        }
+        return Submission(
+            key: JobKeys.key(batch: specification.batch, source: specification.source, pages: specification.pages),
+            specification: specification, fileEpoch: epoch, rejection: rejection, sunk: sunk, isRestored: isRestored)
     }
 
     /// A further part as the run of the first one would submit it.
-    private static func part(
-        _ pages: PageRange, of head: Record, _ submitted: JobSpecification, sunk: RecordCopy?
-    ) -> Submission {
-        var specification = submitted
+    private static func part(_ pages: PageRange, of head: Record, _ known: Known?, like entry: Submission) -> Submission
+    {
+        var specification = entry.specification
         specification.pages = pages
         if NextEpoch.hasBegunAnew(head.epoch) { specification.language = head.specification.language }
         // The start of the first part's block of epochs: a better result of that part says nothing about the others.
         let epoch = NextEpoch.changedFile(after: head.epoch) - NextEpoch.changedFile(after: 0)
-        return Submission(
-            key: JobKeys.key(batch: submitted.batch, source: submitted.source, pages: pages),
-            specification: specification, fileEpoch: epoch, sunk: sunk)
+        return submission(specification, epoch: epoch, known, like: entry)
     }
 
     /// The record of a sink as one of this cluster: under its key, and with the node through which the source is read now.

@@ -1,5 +1,5 @@
-// The indexes of the sinks to which this node submits (docs/guides/sinks.md#resuming-on-a-new-cluster). Only a node that takes a
-// submission has one. It reads each summary once, and lists the sink again now and then for segments that are new.
+// The indexes of the sinks to which this node submits, or which it closes (docs/guides/sinks.md#resuming-on-a-new-cluster). It
+// reads each summary and journal file once, and lists the sink again now and then for new ones.
 
 import ClusterModel
 import FoundationEssentials
@@ -12,12 +12,13 @@ struct SinkContents: Sendable {
     let index: SinkIndex
     /// When the batch was first created, in seconds since 1970.
     let createdSeconds: Int64
+    let journal: SinkJournal
 }
 
 /// Makes, updates and removes the indexes of one node.
 package actor SinkIndexes {
     private struct Entry {
-        /// Nil while the sink has no segment.
+        /// Nil until the sink was listed.
         var contents: SinkContents?
         /// When the latest listing began whose segments are all in the index, and how long the listing took.
         var listed: ContinuousClock.Instant?
@@ -40,7 +41,7 @@ package actor SinkIndexes {
     /// Where the indexes are read and written.
     nonisolated let queue = BlockingQueue("sink-index")
     private let directory: String
-    private let logger: Logger
+    nonisolated let logger: Logger
     private var entries: [String: Entry] = [:]
     private var nextNumber = 1
 
@@ -51,20 +52,35 @@ package actor SinkIndexes {
         try? FileManager.default.removeItem(atPath: directory)
     }
 
-    /// What the place of a batch holds; nil where it has no segment.
+    /// What the place of a batch holds.
     ///
     /// - Parameter isFresh: whether every segment that exists now must be in it. Otherwise it may be some seconds old.
-    func contents(of place: any SinkStorage, isFresh: Bool) async throws -> SinkContents? {
+    func contents(of place: any SinkStorage, isFresh: Bool) async throws -> SinkContents {
         let name = place.text
         let life = max(Self.listingLife, (entries[name]?.listingTime ?? .zero) * Self.listingLifeFactor)
         let oldest = ContinuousClock.now - (isFresh ? .zero : life)
         while true {
             entries[name, default: Entry()].used = .now
-            if let entry = entries[name], let listed = entry.listed, listed >= oldest { return entry.contents }
+            if let contents = entries[name]?.contents, let listed = entries[name]?.listed, listed >= oldest {
+                return contents
+            }
             let update = entries[name]?.update ?? Task { try await self.update(place) }
             entries[name]?.update = update
             try await update.value
         }
+    }
+
+    /// Adds records that are not done to a journal. When this returns, they outlive the cluster.
+    ///
+    /// - Parameter index: gets them too, so that they need not be read back.
+    nonisolated func append(
+        _ records: [Record], to journal: SinkJournal, in place: any SinkStorage, index: SinkIndex?
+    ) async throws {
+        guard !records.isEmpty else { return }
+        let name = journal.name(Bits128(high: .random(in: 0 ... .max), low: .random(in: 0 ... .max)))
+        let bytes = try await queue.run { try SinkJournal.bytes(of: records) }
+        try await place.write(name, bytes)
+        _ = try await queue.run { try index?.add(name, summary: bytes, isListed: false) }
     }
 
     /// Removes the indexes that nobody has used lately.
@@ -82,10 +98,11 @@ package actor SinkIndexes {
             removeUnused()
         }
         let begin = ContinuousClock.now
-        let segments = try await place.segmentNames()
+        let label = try await place.label()
+        let files = try await place.jobFiles(SinkJournal(of: label))
         entries[name]?.listingTime = .now - begin
         do {
-            let contents = try await add(segments, of: place, to: entries[name]?.contents)
+            let contents = try await add(files, of: place, label, to: entries[name]?.contents)
             entries[name]?.contents = contents
             entries[name]?.listed = begin
         } catch let error as SinkError {
@@ -97,35 +114,33 @@ package actor SinkIndexes {
     }
 
     private func add(
-        _ segments: [String], of place: any SinkStorage, to known: SinkContents?
-    ) async throws -> SinkContents? {
-        guard !segments.isEmpty else { return nil }
-        if let index = known?.index {
-            let (missing, count) = try await queue.run { (try index.missing(of: segments), try index.segmentCount()) }
-            // Otherwise somebody has removed segments, and their jobs must not be adopted.
-            if count + missing.count == segments.count {
-                try await read(missing, of: place, into: index)
-                return known
-            }
+        _ files: [String], of place: any SinkStorage, _ label: SinkLabel?, to known: SinkContents?
+    ) async throws -> SinkContents {
+        let (journal, created) = (SinkJournal(of: label), label?.created ?? 0)
+        // The jobs of files that somebody has removed must not be adopted.
+        if let known, known.journal == journal,
+            let missing = try await queue.run({ try known.index.missing(of: files) })
+        {
+            try await read(missing, of: place, into: known.index)
+            return SinkContents(index: known.index, createdSeconds: created, journal: journal)
         }
-        let created = try await place.label()?.created ?? 0
         let (directory, path) = (directory, "\(directory)/\(nextNumber).sqlite")
         nextNumber += 1
         let index = try await queue.run {
             try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
             return try SinkIndex(path: path)
         }
-        let contents = SinkContents(index: index, createdSeconds: created)
+        let contents = SinkContents(index: index, createdSeconds: created, journal: journal)
         // What was read before a transfer fails is not read again.
         entries[place.text]?.contents = contents
         entries[place.text]?.listed = nil
-        try await read(segments, of: place, into: index)
+        try await read(files, of: place, into: index)
         return contents
     }
 
     private func read(_ segments: [String], of place: any SinkStorage, into index: SinkIndex) async throws {
         if segments.count >= Self.manySegmentCount {
-            logger.info("reading which jobs \(segments.count) segments of \(place.text) hold")
+            logger.info("reading which jobs \(segments.count) files of \(place.text) hold")
         }
         let queue = queue
         var unsummarised: [String] = []
@@ -135,7 +150,7 @@ package actor SinkIndexes {
                     unsummarised.append(lacking)
                 }
                 group.addTask {
-                    let file = SegmentSummary.name(ofSegment: name)
+                    let file = name.hasSuffix(SinkJournal.nameEnding) ? name : SegmentSummary.name(ofSegment: name)
                     guard let summary = try await place.contents(file, limit: SegmentSummary.byteLimit) else {
                         return name
                     }
@@ -148,6 +163,11 @@ package actor SinkIndexes {
         }
         // One at a time: each is in memory as a whole.
         for name in unsummarised {
+            guard !name.hasSuffix(SinkJournal.nameEnding) else {
+                throw SinkError(
+                    "\(place.text)/\(name) is damaged",
+                    hint: "restore the file, or remove it and repeat the submissions of the batch")
+            }
             let segment = try await Self.bytes(of: name, in: place)
             do {
                 try await queue.run { try index.add(name, segment: segment) }

@@ -28,6 +28,8 @@ package final class SinkKeeper: Sendable {
         /// Hashes of `Reasons` and `Unclosed`.
         var opened: [BatchID: Int] = [:]
         var closed: [BatchID: Int] = [:]
+        /// The token of the opening during which lost results were last repeated.
+        var repeated: [BatchID: String] = [:]
     }
 
     private static let interval = Duration.seconds(2)
@@ -53,6 +55,17 @@ package final class SinkKeeper: Sendable {
         state.withLock { state in
             state.closed[entry.found.batch.id] = entry.hashValue
             state.opened[entry.found.batch.id] = nil
+        }
+    }
+
+    /// Whether the results that a sink has lost may be recognised again: once for each opening.
+    ///
+    /// - Parameter isLast: false if more of the same loss are to follow.
+    func mayRepeat(_ id: BatchID, token: String, isLast: Bool) -> Bool {
+        state.withLock { state in
+            guard state.repeated[id] != token else { return false }
+            if isLast { state.repeated[id] = token }
+            return true
         }
     }
 

@@ -52,11 +52,11 @@ extension SinkStorage {
             opening: opening.flatMap(SinkOpening.decoded), inventory: inventory.flatMap(SinkInventory.decoded))
     }
 
-    /// The names of the segments here.
-    func segmentNames() async throws -> [String] {
-        var segments: [String] = []
-        try await names { segments += $0.filter { $0.hasSuffix(SegmentWriter.nameEnding) } }
-        return segments
+    /// The names of the segments here, and of the files of a journal.
+    func jobFiles(_ journal: SinkJournal) async throws -> [String] {
+        var files: [String] = []
+        try await names { files += $0.filter { $0.hasSuffix(SegmentWriter.nameEnding) || journal.contains($0) } }
+        return files
     }
 }
 

@@ -89,12 +89,14 @@ struct LostJobs: Sendable {
         return select(chosen)
     }
 
+    /// Counts jobs that exist again.
+    mutating func noteRestored(_ keys: [JobKey]) {
+        for key in keys { lacking[layout.shard(of: key)]? += KeyTally(count: -1, checksum: KeyTally(key).checksum) }
+    }
+
     private mutating func select(_ candidates: [Candidate]) -> [Candidate] {
-        for candidate in candidates {
-            let shard = layout.shard(of: candidate.key)
-            lacking[shard]? += KeyTally(count: -1, checksum: KeyTally(candidate.key).checksum)
-            selected[shard, default: 0] += 1
-        }
+        noteRestored(candidates.map(\.key))
+        for candidate in candidates { selected[layout.shard(of: candidate.key), default: 0] += 1 }
         return candidates.sorted { $0.entry.source.lexicographicallyPrecedes($1.entry.source) }
     }
 

@@ -1,5 +1,5 @@
-// One node's turn at restoring the lost jobs of a batch. Everything goes through normal admission, so results that are in
-// the batch's sink are adopted.
+// One node's turn at restoring the lost jobs of a batch. Everything goes through normal admission, so results and orders
+// that are in the batch's sink are adopted. The sink also restores the jobs whose sources can no longer be listed.
 //
 // Invariant: a waiver is announced only for jobs that are proven to exist again: files by the checksum of their keys, parts
 // because the parts of every finished first part were checked. Waivers date from before the pass, so they cannot cover a
@@ -61,7 +61,7 @@ struct RepairRun: Sendable {
             cursor.problem = ""
             mayRecover = false
             await restoreFiles(of: batch, from: sources, waivers, &lost)
-            await restoreParts(waivers)
+            await restoreParts(of: batch, waivers)
             try Task.checkCancellation()
             guard mayRecover, let pause = pauses.popFirst(), try await !currentLoss().isEmpty else { break }
             checkpoint()
@@ -124,13 +124,24 @@ struct RepairRun: Sendable {
         cells.reduce(into: ShardSet(layout: service.facts.layout)) { $0.insert($1.shard) }
     }
 
-    /// Those of the keys that have no job. Throws if a shard does not answer.
-    private func absent(_ keys: [JobKey]) async throws -> Set<JobKey> {
-        let (found, missing) = try await service.questions.details(of: keys)
-        guard missing.isEmpty else {
-            throw OperationError("\(missing.count) shards did not answer", code: "incomplete")
+    /// Restores what the batch's sink knows of some shards. Returns the keys of the files among those jobs.
+    private mutating func restoreFromSink(_ batch: Batch, in shards: ShardSet) async -> [JobKey] {
+        let serving = service.loop.snapshot?.servingNodes ?? []
+        var (files, restoredCount): ([JobKey], Int) = ([], 0)
+        do {
+            try await service.restoreFromSink(batch, in: shards, withOrders: false) { record in
+                // A file on a machine that is gone stays lost, so that it can be submitted through another.
+                record.outcome != .pending || !record.specification.source.isPath
+                    || serving.contains { $0 == record.specification.origin }
+            } restored: { jobs in
+                files += jobs.filter { $0.pages == .all }.map(\.key)
+                restoredCount += jobs.count
+            }
+        } catch {
+            note(error)
         }
-        return Set(keys.filter { found[$0] == nil })
+        count(restoredCount)
+        return files
     }
 
     // MARK: Files
@@ -145,7 +156,7 @@ struct RepairRun: Sendable {
             do {
                 guard try await isToList(source) else { continue }
                 let isClean = try await source.list(in: id, shards: short, remotes: remotes) { candidates in
-                    let keys = try await absent(candidates.map(\.key))
+                    let keys = try await service.questions.absent(candidates.map(\.key))
                     try await submit(lost.add(candidates.filter { keys.contains($0.key) }), to: batch)
                 }
                 if isClean, source.isFullyListable, !cursor.listed.contains(source.id),
@@ -162,6 +173,7 @@ struct RepairRun: Sendable {
         do {
             try Task.checkCancellation()
             try await submit(lost.finish(), to: batch)
+            lost.noteRestored(await restoreFromSink(batch, in: short))
             guard !hasUnsubmitted else { return }
             // The core recognises restored jobs only if no other admission came between them.
             let restored = lost.restoredShards
@@ -201,7 +213,7 @@ struct RepairRun: Sendable {
     // MARK: Parts
 
     /// Recreates the missing further parts of files whose first part is done. Any other first part creates them when it runs.
-    private mutating func restoreParts(_ waivers: ClusterModel.Inventory) async {
+    private mutating func restoreParts(of batch: Batch, _ waivers: ClusterModel.Inventory) async {
         let cells = waivers.cells.filter { $0.key.holdsParts }
         guard !cells.isEmpty, !Task.isCancelled else { return }
         let short = shards(of: cells.keys)
@@ -216,6 +228,12 @@ struct RepairRun: Sendable {
             request.generation = id.generation
             request.outcomes = [Outcome.done.name]
             request.splitFiles = true
+            // Parts that the sink has must not run again.
+            try await service.restoreFromSink(batch, in: short, withOrders: false) {
+                $0.outcome == .done
+            } restored: {
+                count($0.count)
+            }
             var parts: [Submission] = []
             try await questions.merged(request, questions.chosenNodes(survey)) { row in
                 parts += try Self.furtherParts(of: row).filter { short.contains($0.key) }
@@ -247,7 +265,7 @@ struct RepairRun: Sendable {
     private mutating func submit(_ parts: [Submission]) async throws {
         for start in stride(from: 0, to: parts.count, by: Limits.lookUpCount) {
             let chunk = parts[start...].prefix(Limits.lookUpCount)
-            let keys = try await absent(chunk.map(\.key))
+            let keys = try await service.questions.absent(chunk.map(\.key))
             try await service.admitAll(chunk.filter { keys.contains($0.key) })
             count(keys.count)
         }

@@ -1,0 +1,49 @@
+// The journal of a sink: every job that its batch has accepted, and the orders that changed jobs before they had a line in a
+// segment (docs/internals/completeness.md#the-journal-of-a-sink). Its files have the format of a `SegmentSummary`.
+//
+// Invariant: files are only added. Entries merge with lines like records do, so their order and repetition do not matter.
+
+import ClusterModel
+
+/// The journal files of one batch.
+package struct SinkJournal: Hashable, Sendable {
+    package static let nameEnding: String = ".journal"
+
+    private let prefix: String
+
+    /// - Parameter label: nil where the sink has lost it.
+    package init(of label: SinkLabel?) { prefix = "jobs-\(label?.journal ?? "0")-" }
+
+    /// False for other files, and for the journal of a removed batch of the same name.
+    package func contains(_ name: String) -> Bool { name.hasPrefix(prefix) && name.hasSuffix(Self.nameEnding) }
+
+    /// The name of a new file.
+    package func name(_ random: Bits128) -> String { prefix + random.hex + Self.nameEnding }
+
+    /// The contents of a file with records that are not done.
+    package static func bytes(of records: [Record]) throws(ExportError) -> [UInt8] {
+        var summary = SegmentSummary()
+        for var record in records {
+            // Others can read a sink.
+            record.specification.signedURL = nil
+            try summary.add(SunkJob(kind: .journalled, record: record, remainder: nil))
+        }
+        return try summary.finish()
+    }
+}
+
+extension SunkJob {
+    /// Whether this is a later state of the same pages.
+    package func supersedes(_ other: Record) -> Bool {
+        record.specification.pages == other.specification.pages
+            && (record.epoch, record.outcome) > (other.epoch, other.outcome)
+    }
+
+    /// Whether this is the line of an ended job, or makes that line obsolete. A job's epoch may rise without a new text.
+    package func accountsFor(_ ended: Record) -> Bool {
+        guard record.specification.pages == ended.specification.pages else { return false }
+        if kind == .journalled { return record.epoch > ended.epoch }
+        if ended.outcome == .done, record.resultDigest == ended.resultDigest { return true }
+        return (record.epoch, record.outcome) >= (ended.epoch, ended.outcome)
+    }
+}

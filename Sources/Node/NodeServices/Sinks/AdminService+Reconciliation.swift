@@ -1,0 +1,205 @@
+// Makes a batch and its sink agree (docs/internals/completeness.md#the-journal-of-a-sink): the cluster gets the jobs that
+// only the sink has, and the sink the results that it has lost and the orders that it has not seen.
+
+import ClusterModel
+import Coordination
+import Logging
+import NodeEngine
+import NodeSupport
+import Results
+import SystemSupport
+import Wire
+
+extension AdminService {
+    /// Lost results that are repeated at once. The next attempt to close the sink finds the others.
+    private static let repeatedLimit: Int = 200_000
+    /// Records of one journal file with orders. The longest names keep it below `SegmentSummary.byteLimit`.
+    private static let orderChunkCount: Int = 5_000
+
+    /// Called when a batch has finished and its sink does not have the same jobs. Returns why the sink cannot be closed yet.
+    ///
+    /// - Parameter token: that of the sink's opening.
+    func reconcile(_ batch: Batch, with place: any SinkStorage, token: String) async throws -> String? {
+        let restoring = "restoring the jobs of batch \(batch.id.name) that only its sink has"
+        var isAdded = false
+        try await restoreFromSink(batch, in: .all(facts.layout), withOrders: true) { isAdded = isAdded || !$0.isEmpty }
+        if isAdded { return restoring }
+
+        let index = try await sinkIndexes.contents(of: place, isFresh: false).index
+        var lost: [Record] = []
+        try await records(of: batch, outcomes: []) { records in
+            guard lost.count < Self.repeatedLimit else { return }
+            lost += try await lacking(records, in: index)
+        }
+        // A job that has ended since the listing is not lost.
+        guard try await hasFinished(batch, try await questions.survey()) else { return restoring }
+        let isAll = lost.count < Self.repeatedLimit
+        lost = try await lacking(lost, in: try await sinkIndexes.contents(of: place, isFresh: true).index)
+        guard !lost.isEmpty else { return nil }
+        let loss = "\(place.text) has lost \(HumanText.count(UInt64(lost.count))) results that were delivered to it"
+        // A sink that keeps losing results, or lists them late, must not keep the cluster busy for ever.
+        guard sinkKeeper.mayRepeat(batch.id, token: token, isLast: isAll) else {
+            return "\(loss), for the second time; find out what removes its segments, and submit again"
+        }
+        sinkIndexes.logger.warning("\(loss); their jobs run again", metadata: ["batch": "\(batch.id.name)"])
+        try await admitAll(lost.map(Self.repetition))
+        return "\(loss); their jobs run again"
+    }
+
+    /// The ended jobs for which the sink does not account.
+    private func lacking(_ records: [Record], in index: SinkIndex) async throws -> [Record] {
+        try await sinkIndexes.queue.run {
+            try records.filter { record in
+                try record.outcome != .pending
+                    && !index.jobs(of: record.specification.source).contains { $0.accountsFor(record) }
+            }
+        }
+    }
+
+    /// Has a job delivered again, in a new epoch. The text of a done one is gone, so it must run.
+    private static func repetition(of record: Record) -> Submission {
+        var next = record
+        next.epoch = NextEpoch.retry(after: record.epoch)
+        return Submission(
+            key: record.key, specification: record.specification, fileEpoch: next.epoch,
+            sunk: record.outcome == .done ? nil : RecordCopy(sequence: 0, record: next, result: nil), isRestored: true)
+    }
+
+    // MARK: From the sink to the cluster
+
+    /// Admits the jobs of some shards that the batch's sink has and the cluster lacks.
+    ///
+    /// - Parameters:
+    ///   - withOrders: whether jobs that the cluster has are compared with the journal too.
+    ///   - isWanted: may leave a source out, by the newest state of its first job.
+    ///   - restored: gets the keys and pages of the jobs that the cluster lacked, once it has them.
+    func restoreFromSink(
+        _ batch: Batch, in shards: ShardSet, withOrders: Bool,
+        where isWanted: @escaping @Sendable (Record) -> Bool = { _ in true },
+        restored: ([(key: JobKey, pages: PageRange)]) -> Void
+    ) async throws {
+        guard let sink = batch.sink else { return }
+        let place = try Sink.storage(sink, stores).child(batch.id.name)
+        let index = try await sinkIndexes.contents(of: place, isFresh: true).index
+        var last: SourceReference?
+        while true {
+            let page = try await sinkIndexes.queue.run { [last] in
+                try index.sources(after: last, limit: Limits.lookUpCount)
+            }
+            guard let end = page.last else { return }
+            last = end.source
+            let jobs = page.map { found in
+                found.pages.map { (key: JobKeys.key(batch: batch.id, source: found.source, pages: $0), pages: $0) }
+                    .filter { shards.contains($0.key) }
+            }
+            let absent = try await questions.absent(jobs.joined().map(\.key))
+            let wanted = zip(page, jobs).filter { found, jobs in
+                withOrders && found.isJournalled || jobs.contains { absent.contains($0.key) }
+            }
+            let admitted = try await restore(wanted.map(\.0.source), of: batch, from: index, where: isWanted)
+            restored(wanted.filter { admitted.contains($0.0.source) }.flatMap(\.1).filter { absent.contains($0.key) })
+        }
+    }
+
+    /// Admits sources as the sink knows them. Returns those that it admitted.
+    @discardableResult
+    func restore(
+        _ sources: [SourceReference], of batch: Batch, from index: SinkIndex,
+        where isWanted: @escaping @Sendable (Record) -> Bool = { _ in true }
+    ) async throws -> Set<SourceReference> {
+        let (node, serving) = (facts.id, loop.snapshot?.servingNodes ?? [])
+        let entries = try await sinkIndexes.queue.run {
+            try sources.compactMap { source -> Submission? in
+                let jobs = try index.jobs(of: source)
+                guard let first = jobs.first, isWanted(first.record) else { return nil }
+                return Adoption.entry(restoring: jobs, to: batch.id) { origin in serving.first { $0 == origin } ?? node
+                }
+            }
+        }
+        try await admitAll(try await adopt(entries, of: batch, isDryRun: false).entries)
+        return Set(entries.map(\.specification.source))
+    }
+
+    // MARK: From the cluster to the journal
+
+    /// Adds the effect of `cancel`, `retry` or `relabel` to the journals, so that it outlives the jobs' replicas. The order
+    /// holds without that, because an operator must be able to cancel jobs while their sink is down.
+    func journalOrders(for selection: ClusterModel.Operation.Selection) async throws {
+        for batch in try await own.batches(named: nil) {
+            guard let sink = batch.sink else { continue }
+            func append(_ records: [Record]) async throws {
+                let ordered = records.filter { $0.outcome == .cancelled || $0.outcome == .pending && $0.epoch > 0 }
+                guard !ordered.isEmpty else { return }
+                let place = try Sink.storage(sink, stores).child(batch.id.name)
+                try await sinkIndexes.append(
+                    ordered, to: SinkJournal(of: try await place.label()), in: place, index: nil)
+            }
+            do {
+                switch selection {
+                case .batch(let id) where id != batch.id: continue
+                case .batch, .allBatches: try await records(of: batch, outcomes: [.pending, .cancelled], append)
+                case .jobs(let keys):
+                    for start in stride(from: 0, to: keys.count, by: Limits.lookUpCount) {
+                        let found = try await questions.details(of: Array(keys[start...].prefix(Limits.lookUpCount)))
+                            .found
+                        try await append(found.compactMap { Record(order: $1, key: $0, in: batch.id) })
+                    }
+                }
+            } catch {
+                sinkIndexes.logger.warning(
+                    "the sink of batch \(batch.id) has not recorded an order, which a repair or a new cluster may undo: \(error)",
+                    metadata: ["batch": "\(batch.id.name)"])
+            }
+        }
+    }
+
+    /// Gives the records of a batch, some at a time.
+    ///
+    /// - Parameter outcomes: empty for all.
+    private func records(of batch: Batch, outcomes: [Outcome], _ body: ([Record]) async throws -> Void) async throws {
+        var request = Ocr_V1_PeerExportRequest()
+        (request.batch, request.generation, request.records) = (batch.id.name, batch.id.generation, true)
+        request.outcomes = outcomes.map(\.name)
+        var records: [Record] = []
+        try await questions.merged(request, questions.chosenNodes(try await questions.survey())) { row in
+            guard row.hasRecord else {
+                throw OperationError("a node runs an older version", hint: "upgrade it", code: "older-node")
+            }
+            records.append(try BackupCodec.record(row.record))
+            guard records.count >= Self.orderChunkCount else { return }
+            try await body(records)
+            records = []
+        }
+        try await body(records)
+    }
+}
+
+extension Record {
+    /// What a journal needs of a job that is not done; nil for a job of another batch.
+    fileprivate init?(order detail: Ocr_V1_JobDetail, key: JobKey, in batch: BatchID) {
+        let (line, specification) = (detail.line, JobSpecification(detail, batch: batch))
+        guard let outcome = Outcome(name: line.outcome),
+            key == JobKeys.key(batch: batch, source: specification.source, pages: specification.pages)
+        else { return nil }
+        self.init(key: key, specification: specification, epoch: line.epoch, outcome: outcome)
+        if outcome == .cancelled, let code = Failure.Code.allCases.first(where: { $0.name == line.failure.code }) {
+            lastFailure = AttemptFailure(attempt: 0, failure: Failure(code, line.failure.detail))
+        }
+    }
+}
+
+extension ClusterQuestions {
+    /// Those of the keys that have no job. Throws if a shard does not answer.
+    func absent(_ keys: [JobKey]) async throws -> Set<JobKey> {
+        var absent: Set<JobKey> = []
+        for start in stride(from: 0, to: keys.count, by: Limits.lookUpCount) {
+            let chunk = Array(keys[start...].prefix(Limits.lookUpCount))
+            let (found, missing) = try await details(of: chunk)
+            guard missing.isEmpty else {
+                throw OperationError("\(missing.count) shards did not answer", code: "incomplete")
+            }
+            absent.formUnion(chunk.filter { found[$0] == nil })
+        }
+        return absent
+    }
+}
