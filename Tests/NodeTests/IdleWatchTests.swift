@@ -35,13 +35,51 @@ import Testing
         #expect(Self.decision(Self.fleet { $0.nodes.removeLast(4) }) == .stopCluster)
     }
 
-    @Test func `nobody exits without proof that the work is complete`() {
+    @Test func `without proof that the work is complete, as many nodes stay as there are replicas`() {
         let fleets = [
             Self.fleet { $0.isComplete = false }, Self.fleet { $0.pendingCount = 1 },
-            Self.fleet { $0.unansweredCount = 1 }, Self.fleet { $0.nodes[4].holdings?.pendingCount = 1 },
+            Self.fleet { $0.nodes[4].holdings?.pendingCount = 1 },
         ]
-        #expect(fleets.map(\.obstacle) == [.incomplete, .pendingJobs, .unanswered, .pendingJobs])
-        for fleet in fleets + [Self.fleet { $0.watchCount = 1 }] { #expect(Self.decision(fleet) == .stay) }
+        #expect(fleets.map(\.obstacle) == [.incomplete, .pendingJobs, .pendingJobs])
+        for var fleet in fleets {
+            #expect(Self.decision(fleet, after: 599) == .stay)
+            #expect(Self.decision(fleet, after: 600) == .shrink([Self.id(4), Self.id(5)]))
+            fleet.nodes[0].policy = nil
+            #expect(Self.decision(fleet) == .shrink([Self.id(4), Self.id(5)]))
+            fleet.nodes.removeSubrange(1...2)
+            #expect(Self.decision(fleet) == .shrink([]))
+        }
+    }
+
+    @Test func `nobody exits while a node is silent, a watch runs or the work is paused`() {
+        let fleets = [
+            Self.fleet { $0.unansweredCount = 1 }, Self.fleet { ($0.unansweredCount, $0.pendingCount) = (1, 1) },
+            Self.fleet { $0.watchCount = 1 }, Self.fleet { ($0.isHeld, $0.pendingCount) = (true, 1) },
+            Self.fleet { ($0.isHeld, $0.isComplete) = (true, false) },
+        ]
+        #expect(fleets[0].obstacle == .unanswered)
+        for fleet in fleets { #expect(Self.decision(fleet) == .stay) }
+    }
+
+    @Test func `any progress restarts the time after which a fleet shrinks`() {
+        var (watch, fleet) = (Self.watch(), Self.fleet { $0.pendingCount = 9 })
+        #expect(watch.decide(fleet, at: Self.at(0)) == .stay)
+        fleet.pendingCount = 8
+        #expect(watch.decide(fleet, at: Self.at(600)) == .stay)
+        fleet.receivedCount = 1
+        #expect(watch.decide(fleet, at: Self.at(1_200)) == .stay)
+        watch.noteWork(at: Self.at(1_500))
+        #expect(watch.decide(fleet, at: Self.at(1_800)) == .stay)
+        #expect(watch.decide(fleet, at: Self.at(2_400)) == .shrink([Self.id(4), Self.id(5)]))
+    }
+
+    @Test func `a fleet that cannot close a sink shrinks, and keeps trying to stop`() {
+        var watch = Self.watch()
+        #expect(watch.decide(Self.fleet(), at: Self.at(0)) == .stay)
+        #expect(watch.decide(Self.fleet(), at: Self.at(600)) == .stopCluster)
+        watch.noteRefusedStop()
+        #expect(watch.decide(Self.fleet(), at: Self.at(630)) == .drain([Self.id(4), Self.id(5)]))
+        #expect(watch.decide(Self.fleet { $0.nodes.removeLast(2) }, at: Self.at(660)) == .stopCluster)
     }
 
     @Test(arguments: [NodeHoldings(sinklessCount: 1), NodeHoldings(unsunkCount: 1)])

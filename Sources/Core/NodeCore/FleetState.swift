@@ -78,6 +78,10 @@ package struct FleetState: Hashable, Sendable {
     package var pendingCount: UInt64 = 0
     package var jobCount: UInt64 = 0
     package var batchCount = 0
+    /// Inputs that unfinished submissions have named so far.
+    package var receivedCount: UInt64 = 0
+    /// An operator has paused the work, or a repair is running: pending jobs that do not move are not stalled.
+    package var isHeld: Bool = false
     /// Running watches: more work may come.
     package var watchCount: UInt64 = 0
     /// The replication factor.

@@ -7,6 +7,7 @@
 // - Every node exits by itself and every result is in a sink: all stop together, and nothing is handed over.
 // - Some nodes never exit: the others drain to them.
 // - Every node exits by itself but some results are in no sink: as many nodes stay as there are replicas.
+// - The work is unfinished and does not move, or a sink cannot be closed: the fleet shrinks to the replicas too.
 
 package import ClusterModel
 
@@ -17,14 +18,31 @@ package struct IdleWatch: Sendable {
         case stay
         /// These nodes hand over their records and leave.
         case drain([NodeID])
+        /// The work cannot progress. These nodes hand over their records and leave; there may be none to spare.
+        case shrink([NodeID])
         /// All nodes stop.
         case stopCluster
     }
 
-    /// How much work there was when the cluster was last found complete.
+    /// How much work there was at a check. Progress changes it.
     private struct Extent: Hashable {
         let batchCount: Int
         let jobCount: UInt64
+        let pendingCount: UInt64
+        let receivedCount: UInt64
+    }
+
+    /// Since when the work has been the same.
+    private struct Standstill {
+        let since: Instant
+        let extent: Extent
+        /// The nodes were to stop, but a sink could not be closed.
+        var isStopRefused: Bool = false
+
+        /// The earlier one continues if the extent is the same.
+        init(_ extent: Extent, after earlier: Standstill?, at now: Instant) {
+            if let earlier, earlier.extent == extent { self = earlier } else { (since, self.extent) = (now, extent) }
+        }
     }
 
     /// The time between two checks is a quarter of the idle time, within these bounds.
@@ -33,13 +51,16 @@ package struct IdleWatch: Sendable {
     private static let takeoverIntervalCount = 3
     /// Nodes take over in the order of their ids, this far apart.
     private static let stagger = Duration.milliseconds(250)
+    /// Outlasts the failover of a lost machine, however short the idle time is.
+    private static let shortestStall: Duration = .seconds(30)
 
     package let policy: IdlePolicy
     private let node: NodeID
     private var nextCheck: Instant
     private var isChecker = false
     private var hasSeenWork = false
-    private var idle: (since: Instant, extent: Extent)?
+    private var idle: Standstill?
+    private var stall: Standstill?
 
     package init(node: NodeID, policy: IdlePolicy, at now: Instant) {
         self.node = node
@@ -53,10 +74,10 @@ package struct IdleWatch: Sendable {
             Self.intervalRange.upperBound)
     }
 
-    /// Some node is running or queueing jobs: the idle time restarts.
+    /// Some node is running jobs: the idle time restarts.
     package mutating func noteWork(at now: Instant) {
         hasSeenWork = true
-        idle = nil
+        (idle, stall) = (nil, nil)
         nextCheck = max(nextCheck, now + Self.intervalRange.lowerBound)
     }
 
@@ -77,33 +98,57 @@ package struct IdleWatch: Sendable {
         return true
     }
 
+    /// The nodes have not stopped as decided, because a sink could not be closed.
+    package mutating func noteRefusedStop() { idle?.isStopRefused = true }
+
     /// Takes the result of a check.
     package mutating func decide(_ fleet: FleetState, at now: Instant) -> Decision {
         if fleet.batchCount > 0 { hasSeenWork = true }
-        if fleet.pendingCount > 0 || fleet.watchCount > 0 {
+        if fleet.watchCount > 0 || fleet.isHeld && fleet.pendingCount > 0 {
             noteWork(at: now)
             return .stay
         }
-        let obstacle = fleet.obstacle
+        let (obstacle, serving) = (fleet.obstacle, fleet.nodes.filter { !$0.isLeaving })
+        let extent = Extent(
+            batchCount: fleet.batchCount, jobCount: fleet.jobCount, pendingCount: fleet.pendingCount,
+            receivedCount: fleet.receivedCount)
         switch obstacle {
-        // The timer keeps running: on spot instances some machine is replaced every few minutes.
-        case .unanswered, .incomplete, .pendingJobs: return .stay
-        case .unverifiable, .noSink, .unsunk, nil: break
+        // The timers keep running: on spot instances some machine is replaced every few minutes.
+        case .unanswered: return .stay
+        case .incomplete, .pendingJobs:
+            if fleet.pendingCount > 0 { idle = nil }
+            let stall = Standstill(extent, after: fleet.isHeld ? nil : stall, at: now)
+            self.stall = stall
+            let stalled = due(serving, after: now - stall.since)
+            guard now - stall.since >= Self.shortestStall, !stalled.isEmpty, fleet.unansweredCount == 0 else {
+                return .stay
+            }
+            return .shrink(Self.surplus(stalled, of: serving, keeping: fleet.replicas))
+        case .unverifiable, .noSink, .unsunk, nil: stall = nil
         }
-        let extent = Extent(batchCount: fleet.batchCount, jobCount: fleet.jobCount)
-        let since = idle.flatMap { $0.extent == extent ? $0.since : nil } ?? now
-        idle = (since, extent)
+        let idle = Standstill(extent, after: idle, at: now)
+        self.idle = idle
 
-        let serving = fleet.nodes.filter { !$0.isLeaving }
-        var due = serving.filter { candidate in patience(of: candidate).map { $0 <= now - since } ?? false }
-        if obstacle == nil, due.count == fleet.nodes.count { return .stopCluster }
-        if serving.allSatisfy({ $0.policy != nil }) {
-            // Wait for those that are leaving, then all stop together; a hand-over to the last nodes would be wasted.
-            if obstacle == nil, due.count == serving.count { return .stay }
-            let missingCount = max(0, fleet.replicas - (serving.count - due.count))
-            due = Array(due.sorted { $0.id < $1.id }.dropFirst(missingCount))
+        let due = due(serving, after: now - idle.since)
+        let surplus = Self.surplus(
+            due, of: serving, keeping: serving.allSatisfy { $0.policy != nil } ? fleet.replicas : 0)
+        if obstacle == nil, due.count == fleet.nodes.count {
+            return idle.isStopRefused && !surplus.isEmpty ? .drain(surplus) : .stopCluster
         }
-        return due.isEmpty ? .stay : .drain(due.map(\.id).sorted())
+        // Wait for those that are leaving, then all stop together; a hand-over to the last nodes would be wasted.
+        if obstacle == nil, due.count == serving.count { return .stay }
+        return surplus.isEmpty ? .stay : .drain(surplus)
+    }
+
+    /// The nodes that exit after so much time without work.
+    private func due(_ nodes: [FleetState.Node], after time: Duration) -> [FleetState.Node] {
+        nodes.filter { candidate in patience(of: candidate).map { $0 <= time } ?? false }
+    }
+
+    /// Those of the due nodes that may leave if so many of the serving ones must stay.
+    private static func surplus(_ due: [FleetState.Node], of serving: [FleetState.Node], keeping count: Int) -> [NodeID]
+    {
+        Array(due.map(\.id).sorted().dropFirst(max(0, count - (serving.count - due.count))))
     }
 
     /// How long the cluster must be idle before a node exits; nil if it does not.

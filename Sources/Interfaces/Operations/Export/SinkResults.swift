@@ -60,7 +60,14 @@ struct SinkResults {
             self.merge = merge
             count = try merge.finish()
             isChecked = proof != nil
-            problem = try proof.flatMap { Self.problem($0, try merge.holdings(), place.text) }
+            var problem = try proof.flatMap { Self.problem($0, try merge.holdings(), place.text) }
+            if problem != nil, let json = try await place.contents(SinkStall.name, limit: SinkStall.byteLimit),
+                let stall = SinkStall.decoded(json), stall.token == recorded?.token,
+                stall.token != recorded?.inventory?.token
+            {
+                problem?.0 += "; its fleet stalled at \(HumanText.printable(stall.reason))"
+            }
+            self.problem = problem
         } catch let error as SinkError {
             throw OperationError(error.message, hint: error.hint)
         }

@@ -3,6 +3,7 @@
 import ClusterModel
 import Glibc
 import Operations
+import Reports
 import Results
 import Synchronization
 import Terminal

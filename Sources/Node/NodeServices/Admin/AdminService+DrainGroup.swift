@@ -215,6 +215,10 @@ extension AdminService {
         fleet.jobCount = status.work.total
         fleet.batchCount = status.batches.count
         fleet.watchCount = status.work.watches
+        fleet.receivedCount = status.work.completeness.unfinished.reduce(0) { $0 &+ $1.count }
+        fleet.isHeld =
+            status.work.clusterPaused || status.nodes.filter(\.hasPaused).allSatisfy(\.paused)
+            || status.work.completeness.unfinished.contains { $0.repair && $0.active }
         return fleet
     }
 

@@ -2,12 +2,14 @@
 
 import ClusterModel
 import Coordination
+import FoundationEssentials
 import Logging
 import Membership
 import NodeCluster
 import NodeCore
 import NodeEngine
 import NodeSupport
+import Results
 import Synchronization
 import Wire
 
@@ -15,6 +17,8 @@ import Wire
 package final class IdleExit: Sendable {
     private struct State {
         var watch: IdleWatch?
+        /// What this node has last written to the sink of each stalled batch.
+        var reasons: [BatchID: String] = [:]
     }
 
     /// How often the members' loads are read. That costs no message.
@@ -55,9 +59,7 @@ package final class IdleExit: Sendable {
         guard service.departure.stage == .serving else { return await stayIfNeeded(service) }
         guard let members = await service.cluster.value?.loop.inspect({ core, _ in core.members }) else { return }
         let present = members.filter(\.status.isPresent)
-        let isBusy = present.contains { member in
-            member.load.map { $0.figures.busy > 0 || $0.figures.backlog > 0 } ?? false
-        }
+        let isBusy = present.contains { $0.load?.figures.busy ?? 0 > 0 }
         let (rank, begin) = (present.count { $0.identity.id < node }, loop.now)
         let isDue = state.withLock { state in
             if isBusy { state.watch?.noteWork(at: begin) }
@@ -66,11 +68,37 @@ package final class IdleExit: Sendable {
         guard isDue, let fleet = try? await service.fleetState(asIdleCheck: true) else { return }
         let end = loop.now
         switch state.withLock({ $0.watch?.decide(fleet, at: end) }) {
-        case .stay, nil: break
-        case .drain(let nodes): await drain(Set(nodes), service)
+        case .stay, nil: state.withLock { $0.reasons = [:] }
+        case .drain(let nodes): await drain(Set(nodes), service, because: "is idle")
+        case .shrink(let nodes):
+            await recordStalls(service)
+            if !nodes.isEmpty { await drain(Set(nodes), service, because: "cannot progress") }
         case .stopCluster:
-            if let obstacle = await service.closeSinks() { return logger.warning("not exiting yet: \(obstacle)") }
+            if let obstacle = await service.closeSinks() {
+                state.withLock { $0.watch?.noteRefusedStop() }
+                return logger.warning("not exiting yet: \(obstacle)")
+            }
             await stopCluster(service)
+        }
+    }
+
+    /// Logs why each unfinished batch does not move, and writes that to its sink, which outlives the logs.
+    private func recordStalls(_ service: AdminService) async {
+        // The next check tries again.
+        guard let stalls = try? await service.questions.stalls() else { return }
+        for (batch, reason) in stalls where state.withLock({ $0.reasons[batch.id] }) != reason {
+            logger.warning("batch \(batch.id) cannot progress: \(reason)", metadata: ["batch": "\(batch.id.name)"])
+            do {
+                if let sink = batch.sink {
+                    let place = try Sink.storage(sink, service.stores).child(batch.id.name)
+                    let stall = SinkStall(
+                        token: try await place.proof().token, time: Int64(Date().timeIntervalSince1970), reason: reason)
+                    try await place.write(SinkStall.name, stall.json)
+                }
+                state.withLock { $0.reasons[batch.id] = reason }
+            } catch {
+                logger.warning("that cannot be written to the sink of batch \(batch.id): \(error)")
+            }
         }
     }
 
@@ -91,8 +119,8 @@ package final class IdleExit: Sendable {
         return order
     }
 
-    private func drain(_ nodes: Set<NodeID>, _ service: AdminService) async {
-        logger.info("the cluster is idle: draining \(nodes.count) of its nodes; the others keep the results")
+    private func drain(_ nodes: Set<NodeID>, _ service: AdminService, because state: String) async {
+        logger.info("the cluster \(state): draining \(nodes.count) of its nodes; the others keep the results")
         var order = Self.order
         order.allowFewerReplicas = true
         let others = await service.questions.otherNodes().filter { nodes.contains($0.member.identity.id) }

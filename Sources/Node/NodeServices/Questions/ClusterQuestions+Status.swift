@@ -275,6 +275,22 @@ extension ClusterQuestions {
         return progress
     }
 
+    /// The batches that have not finished, each with what `wait` and `status` would say of it.
+    func stalls() async throws -> [(batch: Batch, reason: String)] {
+        let survey = try await survey()
+        var stalls: [(batch: Batch, reason: String)] = []
+        for batch in try await own.batches(named: nil) where batch.improves == nil {
+            var progress = try await progress(survey, batch.id.selector)
+            guard !progress.finished else { continue }
+            if progress.obstacle.isEmpty {
+                let needs = Set(survey.nodes.values.flatMap(\.node.waits).map { "\($0.kind) \($0.what)" })
+                progress.obstacle = needs.min().map { "waiting for \($0)" } ?? ""
+            }
+            stalls.append((batch, progress.summary))
+        }
+        return stalls
+    }
+
     /// Unhealthy nodes that one progress message names.
     private static let nodeProblemLimit = 5
 
