@@ -43,6 +43,11 @@ write_files:
       PACKAGE=s3://CHANGE-ME/ocr-cluster/ocr-cluster.deb
       # Models of other languages: tesseract-ocr-deu …
       LANGUAGES="tesseract-ocr-eng"
+      # The models that your batches' options need: "yes" for --quality best and --reader paddle, and the languages for
+      # --model best, such as "deu eng". They are downloaded from PyPI, Hugging Face and GitHub.
+      QUALITY_BEST=no
+      READER_PADDLE=no
+      MODEL_BEST=""
       PATH="$PATH:/snap/bin"
       again() {
           what=$1
@@ -73,9 +78,20 @@ write_files:
       chmod 400 /etc/ocr-cluster/cluster.key
       fetch "$PACKAGE" /run/ocr-cluster.deb
       # The configuration above stays instead of the package's.
+      # shellcheck disable=SC2086 # One word per package.
       again "the package cannot be installed" apt-get install -y -o Dpkg::Options::=--force-confold \
           /run/ocr-cluster.deb $LANGUAGES
       rm -f /run/ocr-cluster.deb
+      # The service's user must be able to read the models.
+      umask 022
+      if [ "$QUALITY_BEST" = yes ]; then again "the line model cannot be installed" ocr-node models install lines; fi
+      # shellcheck disable=SC2086 # One word per language.
+      if [ -n "$MODEL_BEST" ]; then again "tessdata_best cannot be installed" ocr-node models install best $MODEL_BEST osd; fi
+      if [ "$READER_PADDLE" = yes ]; then
+          again "python3-venv cannot be installed" apt-get install -y python3-venv
+          again "PaddleOCR cannot be installed" ocr-node readers install paddle
+          systemctl restart ocr-node
+      fi
 
 runcmd:
   - [/usr/local/sbin/ocr-node-setup]

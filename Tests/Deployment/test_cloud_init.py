@@ -1,0 +1,49 @@
+"""The setup script of the cloud-init template, with stubs for every command that it calls."""
+
+import re
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+import yaml
+
+USER_DATA = Path(__file__).resolve().parents[2] / "packaging/cloud-init/user-data.yaml"
+
+
+def script(**settings: str) -> str:
+    """The setup script, with these variables edited as a user would."""
+    files = {file["path"]: file["content"] for file in yaml.safe_load(USER_DATA.read_text())["write_files"]}
+    text: str = files["/usr/local/sbin/ocr-node-setup"]
+    for name, value in settings.items():
+        text = re.sub(rf"(?m)^{name}=.*", f'{name}="{value}"', text)
+    return text
+
+
+class SetupTests(unittest.TestCase):
+    def set_up(self, node: str = "", **settings: str) -> tuple[int, list[str]]:
+        """The script's exit status, and what it calls once the package is installed. `node` is the body of ocr-node."""
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="setup-")))
+        for program in "apt-get", "aws", "chmod", "chown", "ocr-node", "rm", "sleep", "systemctl":
+            body = node if program == "ocr-node" else ""
+            (folder / program).write_text(f'#!/bin/sh\necho {program} "$@" >>{folder}/calls\n{body}\n')
+            (folder / program).chmod(0o755)
+        ran = subprocess.run(
+            ["/bin/sh", "-c", script(**settings)], env={"PATH": str(folder)}, capture_output=True, check=False)
+        calls = (folder / "calls").read_text().splitlines()
+        return ran.returncode, calls[calls.index("rm -f /run/ocr-cluster.deb") + 1:]
+
+    def test_shellcheck_finds_nothing(self) -> None:
+        subprocess.run(["shellcheck", "-"], input=script(), text=True, check=True)
+
+    def test_no_optional_model_is_installed_by_default(self) -> None:
+        self.assertEqual(self.set_up(), (0, []))
+
+    def test_the_chosen_models_are_installed_so_that_the_service_can_read_them(self) -> None:
+        self.assertEqual(
+            self.set_up('[ "$(umask)" = 0022 ]', QUALITY_BEST="yes", MODEL_BEST="deu eng", READER_PADDLE="yes"),
+            (0, ["ocr-node models install lines", "ocr-node models install best deu eng osd",
+                 "apt-get install -y python3-venv", "ocr-node readers install paddle", "systemctl restart ocr-node"]))
+
+    def test_a_model_that_cannot_be_installed_fails_the_setup(self) -> None:
+        self.assertEqual(self.set_up("exit 1", QUALITY_BEST="yes")[0], 1)
