@@ -120,7 +120,10 @@ class MockAWS:
         groups = self.client("autoscaling").describe_auto_scaling_groups(AutoScalingGroupNames=[STACK])
         return groups["AutoScalingGroups"][0]
 
-    def user_data(self) -> str:
+    def launch_data(self) -> Any:
         versions = self.client("ec2").describe_launch_template_versions(
             LaunchTemplateId=self.resource("LaunchTemplate"))
-        return base64.b64decode(versions["LaunchTemplateVersions"][0]["LaunchTemplateData"]["UserData"]).decode()
+        return versions["LaunchTemplateVersions"][0]["LaunchTemplateData"]
+
+    def user_data(self) -> str:
+        return base64.b64decode(self.launch_data()["UserData"]).decode()

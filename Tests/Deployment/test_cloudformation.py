@@ -13,20 +13,31 @@ import sys
 import tempfile
 import time
 import unittest
+from collections.abc import Callable
 from contextlib import ExitStack, suppress
+from fnmatch import fnmatchcase
 from pathlib import Path
+from typing import Any
 
+import boto3
 import yaml
 
-from mock_aws import ROOT, STACK, TEMPLATE, MockAWS, as_list, template
+from mock_aws import REGION, ROOT, STACK, TEMPLATE, MockAWS, as_list, template
 
 NODE = Path(os.environ.get("NODE_UNDER_TEST", ROOT / ".build/quick/debug/node")).resolve()
 TOOLS = Path(sys.executable).parent
 PARAMETERS = {"Source": "s3://scans/box 1/", "Sink": "s3://texts/results", "Package": "s3://scans/ocr-cluster.deb"}
 SCANS = ["box 1/a.webp", "box 1/b.webp", "box 1/deeper/c.webp"]
+# Instances install models from these folders. scripts/get-test-models.py fills the first, and the standard models stand
+# in for tessdata_best.
+MODELS = {"lines": ROOT / ".build/test-models/tiny/lines", "best": Path("/usr/share/tesseract-ocr/5/tessdata")}
 USER_DATA_BYTE_LIMIT = 16_384
 TIMEOUT_SECONDS = 300
 POLL_SECONDS = 0.5
+
+
+def accepts(parameter: str, value: str) -> bool:
+    return re.fullmatch(template()["Parameters"][parameter]["AllowedPattern"], value) is not None
 
 
 class Instance:
@@ -47,18 +58,19 @@ class Instance:
         with socket.socket() as probe:
             probe.bind(("127.0.0.1", 0))
             address = f"127.0.0.1:{probe.getsockname()[1]}"
-        install = f"ln -s '{NODE}' {root}/bin/ocr-node && ocr-node start --detach --workers 1 --listen {address}"
+        offline = "".join(
+            f'[ "$1 $3" != "models {name}" ] || set -- "$@" --from "{folder}"\n' for name, folder in MODELS.items())
+        self.write("node", f'#!/bin/sh\n{offline}exec "{NODE}" "$@"\n', 0o755)
+        install = f"ln -s {root}/node {root}/bin/ocr-node && ocr-node start --detach --workers 1 --listen {address}"
         stubs = {
             "apt-get": f'echo "apt-get $*"; case "$*" in *.deb*) {install} ;; esac' if apt_works else "exit 100",
             "aws": f'exec "{TOOLS}/aws" "$@"', "journalctl": f"cat {root}/log", "useradd": "", "chown": "",
+            "systemctl": "",
             # Retries and polls are fast, and the timer for slow submissions never fires.
             "sleep": f'[ "$1" -lt 600 ] && exec /bin/sleep {POLL_SECONDS}; exec /bin/sleep infinity',
         }
         for program, body in stubs.items():
             self.write(f"bin/{program}", f"#!/bin/sh\n{body}\n", 0o755)
-        # The test must not find a node that is installed on this machine.
-        script = root / "usr/local/sbin/ocr-fleet"
-        script.write_text(script.read_text().replace("command -v ocr-node", f"command -v {root}/bin/ocr-node"))
         self.cleanup = cleanup
 
     def write(self, path: str, content: str, mode: int = 0o644) -> None:
@@ -67,10 +79,11 @@ class Instance:
         file.write_text(content)
         file.chmod(mode)
 
-    def boot(self) -> None:
+    def boot(self, exit_when_idle: str = "2s") -> None:
         text = self.configuration.read_text()
+        text += f'[ocr]\nmodel_dir = "{self.root}/models"\ntessdata_best = "{self.root}/models/best"\n'
         self.configuration.write_text(
-            re.sub(r'exit_when_idle = ".*"', 'exit_when_idle = "2s"', text).replace('"ec2"', '"none"'))
+            re.sub(r'exit_when_idle = ".*"', f'exit_when_idle = "{exit_when_idle}"', text).replace('"ec2"', '"none"'))
         unit = (self.root / "etc/systemd/system/ocr-fleet.service").read_text()
         command = re.findall(r"^ExecStart=(.*)", unit, re.MULTILINE)[0].split()
         with (self.root / "log").open("w") as log:
@@ -80,13 +93,36 @@ class Instance:
             with suppress(ProcessLookupError):
                 os.killpg(process.pid, signal.SIGKILL)
             process.wait()
-            # The node may be gone, and its process ID reused.
-            with suppress(OSError, ValueError):
-                node = int((self.root / "data/lock").read_text())
-                if str(self.root) in Path(f"/proc/{node}/environ").read_text(errors="replace"):
-                    os.kill(node, signal.SIGKILL)
+            self.kill_node()
 
         self.cleanup.callback(power_off)
+
+    def kill_node(self) -> None:
+        # The node may be gone, and its process ID reused.
+        with suppress(OSError, ValueError):
+            node = int((self.root / "data/lock").read_text())
+            if str(self.root) in Path(f"/proc/{node}/environ").read_text(errors="replace"):
+                os.kill(node, signal.SIGKILL)
+
+    def calls(self, replacing: dict[str, str] | None = None, **stubs: str) -> list[str]:
+        """Runs the boot script to its end with stubs for everything, and returns the commands that it called.
+
+        `replacing` edits the script for this run. `stubs` are bodies by command, with _ for -. By default, the node
+        never answers, and all else succeeds.
+        """
+        log = self.root / "calls"
+        log.write_text("")
+        defaults = {"ocr_node": '[ "$1" != status ]', "aws": "", "apt_get": "", "systemctl": "", "sleep": "", "rm": ""}
+        for name, body in (defaults | stubs).items():
+            program = name.replace("_", "-")
+            self.write(f"bin/{program}", f'#!/bin/sh\necho {program} "$@" >>{log}\n{body}\n', 0o755)
+        script = (self.root / "usr/local/sbin/ocr-fleet").read_text()
+        for old, new in (replacing or {}).items():
+            script = script.replace(old, new)
+        (self.root / "log").touch()
+        subprocess.run(["sh", "-c", script, "ocr-fleet", "boot"], env=self.environment, capture_output=True,
+                       timeout=TIMEOUT_SECONDS, check=False)
+        return log.read_text().splitlines()
 
     def logs(self) -> str:
         return "".join(file.read_text() for file in (self.root / "log", self.root / "data/node.log") if file.exists())
@@ -100,15 +136,31 @@ class TemplateTests(unittest.TestCase):
         self.assertEqual(lint.returncode, 0, lint.stdout + lint.stderr)
 
     def test_parameters_cannot_break_out_of_the_script_or_widen_the_policy(self) -> None:
-        def accepts(name: str, value: str) -> bool:
-            return re.fullmatch(template()["Parameters"][name]["AllowedPattern"], value) is not None
-
         for name, value in (PARAMETERS | {"Languages": "deu+chi_sim", "SubmitOptions": "--outputs pdf,hocr"}).items():
             self.assertTrue(accepts(name, value), name)
             for character in "'\"$*\n":
                 self.assertFalse(accepts(name, value[:-2] + character + value[-2:]), (name, character))
         # Without the slash, the policy would also cover s3://scans/box-private/.
         self.assertFalse(accepts("Source", "s3://scans/box"))
+
+    def test_options_that_no_instance_can_serve_are_refused_before_anything_boots(self) -> None:
+        for options in ("", "--reader paddle", "--reader=paddle --deskew", "--reader  paddle", "--reader= --deskew",
+                        "--quality best --model best", "--watch"):
+            self.assertTrue(accepts("SubmitOptions", options), options)
+        for options in ("--reader qwen", "--deskew --reader=paddle2", "--reader paddle --reader qwen",
+                        "--user-words words", "--user-patterns=patterns", "--manifest list.csv"):
+            self.assertFalse(accepts("SubmitOptions", options), options)
+        for languages in "eng", "auto", "auto+deu+frk", "chi_sim+chi_sim_vert+srp_latn":
+            self.assertTrue(accepts("Languages", languages), languages)
+        for languages in "", "ger", "german", "eng+fre", "eng+", "+eng", "engdeu", "all":
+            self.assertFalse(accepts("Languages", languages), languages)
+
+    def test_flex_instance_types_are_excluded(self) -> None:
+        policy = template()["Resources"]["Group"]["Properties"]["MixedInstancesPolicy"]
+        (override,) = policy["LaunchTemplate"]["Overrides"]
+        patterns = override["InstanceRequirements"].get("ExcludedInstanceTypes", [])
+        types = ["c7i-flex.xlarge", "m8i-flex.large", "c7i.xlarge", "m6a.large"]
+        self.assertEqual([name for name in types if any(fnmatchcase(name, item) for item in patterns)], types[:2])
 
     def test_the_lifecycle_hook_outlasts_a_drain(self) -> None:
         (hook,) = template()["Resources"]["Group"]["Properties"]["LifecycleHookSpecificationList"]
@@ -127,20 +179,40 @@ class StackTests(unittest.TestCase):
         for key in [*SCANS, "private/d.webp"]:
             self.s3.put_object(Bucket="scans", Key=key, Body=(ROOT / "Samples/eng_notice.webp").read_bytes())
 
-    def run_until_scaled_to_zero(self, *, apt_works: bool = True) -> list[Instance]:
-        names = [instance["InstanceId"] for instance in self.aws.group()["Instances"]]
+    def boot(self, *, apt_works: bool = True, exit_when_idle: str = "2s") -> list[Instance]:
+        """Boots the group's instances. The first one submits."""
+        names = sorted(instance["InstanceId"] for instance in self.aws.group()["Instances"])
         instances = [Instance(self.aws, name, self.cleanup, apt_works=apt_works) for name in names]
         self.assertTrue(instances)
         for instance in instances:
-            instance.boot()
+            instance.boot(exit_when_idle)
+        return instances
+
+    def size(self) -> tuple[int, int]:
+        """The group's desired capacity, and its number of instances."""
+        group = self.aws.group()
+        return group["DesiredCapacity"], len(group["Instances"])
+
+    def wait(self, instances: list[Instance], condition: Callable[[], object]) -> None:
         deadline = time.monotonic() + TIMEOUT_SECONDS
-        while (group := self.aws.group())["Instances"] or group["DesiredCapacity"]:
+        while not condition():
             logs = "\n".join(instance.logs() for instance in instances)
             self.assertEqual(self.aws.denied, [], logs)
             self.assertLess(time.monotonic(), deadline, logs)
             time.sleep(POLL_SECONDS)
         self.assertEqual(self.aws.denied, [])
+
+    def run_until_scaled_to_zero(self, *, apt_works: bool = True) -> list[Instance]:
+        instances = self.boot(apt_works=apt_works)
+        self.wait(instances, lambda: self.size() == (0, 0))
         return instances
+
+    def export(self, instance: Instance) -> list[Any]:
+        export = subprocess.run(
+            [NODE, "export", "--from", PARAMETERS["Sink"], "--batch", "archive"], cwd=instance.root,
+            env=self.aws.environment | {"AWS_ACCESS_KEY_ID": "testing"}, capture_output=True, text=True, check=False)
+        self.assertEqual(export.returncode, 0, export.stderr)
+        return [json.loads(line) for line in export.stdout.splitlines()]
 
     def uploaded_logs(self) -> str:
         listing = self.s3.list_objects_v2(Bucket="texts", Prefix=f"results.fleet/{STACK}/logs/")
@@ -179,13 +251,10 @@ class StackTests(unittest.TestCase):
         instances = self.run_until_scaled_to_zero()
         self.assertEqual(set(self.aws.signals), {f"{STACK} Group SUCCESS"}, self.uploaded_logs())
         self.assertIn("tesseract-ocr-eng tesseract-ocr-deu tesseract-ocr-osd", instances[0].logs())
-        # Least privilege: the run needed every action that the role allows.
-        self.assertEqual(self.aws.used, {action for item in self.aws.statements for action in as_list(item["Action"])})
-        export = subprocess.run(
-            [NODE, "export", "--from", PARAMETERS["Sink"], "--batch", "archive"], cwd=instances[0].root,
-            env=self.aws.environment | {"AWS_ACCESS_KEY_ID": "testing"}, capture_output=True, text=True, check=False)
-        self.assertEqual(export.returncode, 0, export.stderr)
-        rows = [json.loads(line) for line in export.stdout.splitlines()]
+        # Least privilege: the run needed every action that the role allows, except the one for failed uploads.
+        allowed = {action for item in self.aws.statements for action in as_list(item["Action"])}
+        self.assertEqual(self.aws.used, allowed - {"s3:AbortMultipartUpload"})
+        rows = self.export(instances[0])
         self.assertEqual([row["source"] for row in rows], [f"s3://scans/{key}" for key in SCANS])
         truth = (ROOT / "Samples/truth/eng_notice.webp.txt").read_text().split()
         self.assertEqual([row["text"].split() for row in rows], [truth] * len(SCANS))
@@ -201,3 +270,78 @@ class StackTests(unittest.TestCase):
         self.run_until_scaled_to_zero(apt_works=False)
         self.assertEqual(self.aws.signals, [f"{STACK} Group FAILURE"])
         self.assertIn("cannot install the node", self.uploaded_logs())
+
+    def test_an_instance_whose_node_stays_down_leaves_the_group(self) -> None:
+        self.aws.deploy(**PARAMETERS, Size="3")
+        instances = self.boot(exit_when_idle="1h")
+        self.wait(instances, lambda: self.aws.signals and all("the node is up" in item.logs() for item in instances))
+        # One that waits to become the submitter, and then the one that has submitted.
+        instances[2].kill_node()
+        self.wait(instances, lambda: self.size() == (2, 2))
+        instances[0].kill_node()
+        self.wait(instances, lambda: self.size() == (1, 1))
+        self.assertEqual(self.uploaded_logs().count("the node has been down"), 2)
+
+    def test_an_instance_that_is_already_being_replaced_does_not_shrink_the_group(self) -> None:
+        self.aws.deploy(**PARAMETERS)
+        instance = Instance(self.aws, "i-0", self.cleanup)
+        calls = instance.calls(
+            ocr_node=f'[ "$1" != status ] || mkdir {instance.root}/answered-once',
+            aws='case "$*" in *describe*) echo i-1 ;; esac',
+            sleep=f'[ "$(grep -c "sleep 60" {instance.root}/calls)" -lt 3 ] || kill "$PPID"')
+        self.assertEqual(calls.count("sleep 60"), 3)
+        self.assertEqual([call for call in calls if "terminate" in call or "submit" in call], [])
+
+    def test_each_option_gets_its_models(self) -> None:
+        self.aws.deploy(**PARAMETERS, Languages="auto+chi_sim", SubmitOptions="OPTIONS")
+        paddle = ["apt-get install -qy python3-venv", "ocr-node readers install paddle", "systemctl restart ocr-node"]
+        for options, packages, expected in (
+            ("--quality better --model fast --include best", "chi-sim osd", []),
+            ("--quality best", "chi-sim osd", ["ocr-node models install lines"]),
+            ("--deskew  --model=best", "chi-sim osd", ["ocr-node models install best chi_sim osd"]),
+            ("--model best -l fra --language-for=a.tif=deu --lang German", "chi-sim fra deu osd",
+             ["ocr-node models install best chi_sim fra deu osd"]),
+            ("--reader paddle --quality=best", "chi-sim osd", ["ocr-node models install lines", *paddle]),
+        ):
+            with self.subTest(options):
+                instance = Instance(self.aws, "i-0", self.cleanup)
+                calls = instance.calls({"OPTIONS": options})
+                (start,) = (index for index, call in enumerate(calls) if "--force-confold" in call)
+                self.assertEqual(re.findall(r"tesseract-ocr-(\S+)", calls[start]), packages.split())
+                self.assertEqual(calls[start + 2:calls.index("ocr-node status")], expected)
+                # After a reboot, everything is there.
+                self.assertEqual(instance.calls({"OPTIONS": options})[0], "ocr-node status")
+
+    def test_a_model_that_cannot_be_installed_fails_the_stack(self) -> None:
+        self.aws.deploy(**PARAMETERS, SubmitOptions="--quality best --model best")
+        calls = Instance(self.aws, "i-0", self.cleanup).calls(ocr_node='[ "$3" != lines ] && [ "$1" != status ]')
+        self.assertNotIn("ocr-node status", calls)
+        self.assertRegex("\n".join(calls[-2:]), "--status FAILURE\n.*terminate-instance")
+
+    def test_the_fleet_recognises_with_the_optional_models(self) -> None:
+        self.aws.deploy(**PARAMETERS, Size="1", Languages="auto", SubmitOptions="--quality best --model best")
+        (instance,) = self.run_until_scaled_to_zero()
+        self.assertEqual(self.aws.signals, [f"{STACK} Group SUCCESS"], self.uploaded_logs())
+        rows = self.export(instance)
+        self.assertEqual([row["outcome"] for row in rows], ["done"] * len(SCANS))
+        self.assertIn("lines:", json.dumps(rows[0]))
+
+    def test_instances_may_abort_their_uploads(self) -> None:
+        self.aws.deploy(**PARAMETERS, Size="1")
+        upload = {"Bucket": "texts", "Key": "results/archive/pdf/a.pdf"}
+        s3 = boto3.session.Session().client("s3", REGION)
+        s3.abort_multipart_upload(**upload, UploadId=s3.create_multipart_upload(**upload)["UploadId"])
+        self.assertIn("s3:AbortMultipartUpload", self.aws.used)
+        self.assertEqual(self.aws.denied, [])
+
+    def test_public_addresses_follow_the_subnet_by_default(self) -> None:
+        self.aws.deploy(**PARAMETERS, Size="1")
+        (interface,) = self.aws.launch_data()["NetworkInterfaces"]
+        self.assertEqual(interface["Groups"], [self.aws.resource("SecurityGroup")])
+        self.assertNotIn("AssociatePublicIpAddress", interface)
+        # EC2 refuses security groups in both places.
+        self.assertNotIn("SecurityGroupIds", self.aws.launch_data())
+
+    def test_public_addresses_can_be_requested(self) -> None:
+        self.aws.deploy(**PARAMETERS, Size="1", PublicAddress="true")
+        self.assertIs(self.aws.launch_data()["NetworkInterfaces"][0]["AssociatePublicIpAddress"], True)

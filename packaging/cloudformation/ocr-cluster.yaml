@@ -20,8 +20,16 @@ Parameters:
     Type: String
     Description: Tesseract language codes, such as eng or deu+fra. Instances install the matching Debian packages.
     Default: eng
-    AllowedPattern: ^[a-z_]{3,}(\+[a-z_]{3,})*$
-    ConstraintDescription: must be three-letter Tesseract codes joined by +, such as deu+fra
+    # The languages that Debian packages. Any other would fail only after the whole fleet has booted.
+    AllowedPattern: "^((\
+      auto|afr|amh|ara|asm|aze|aze_cyrl|bel|ben|bod|bos|bre|bul|cat|ceb|ces|chi_sim|chi_sim_vert|chi_tra|\
+      chi_tra_vert|chr|cos|cym|dan|deu|div|dzo|ell|eng|enm|epo|est|eus|fao|fas|fil|fin|fra|frk|frm|fry|gla|gle|\
+      glg|grc|guj|hat|heb|hin|hrv|hun|hye|iku|ind|isl|ita|ita_old|jav|jpn|jpn_vert|kan|kat|kat_old|kaz|khm|kir|\
+      kmr|kor|kor_vert|lao|lat|lav|lit|ltz|mal|mar|mkd|mlt|mon|mri|msa|mya|nep|nld|nor|oci|ori|osd|pan|pol|por|\
+      pus|que|ron|rus|san|sin|slk|slv|snd|spa|spa_old|sqi|srp|srp_latn|sun|swa|swe|syr|tam|tat|tel|tgk|tha|tir|\
+      ton|tur|uig|ukr|urd|uzb|uzb_cyrl|vie|yid|yor\
+      )([+](?!$)|$))+$"
+    ConstraintDescription: must be Tesseract codes joined by +, such as deu+fra; `apt-cache search tesseract-ocr-` lists them
   Size:
     Type: Number
     Description: The number of spot instances
@@ -40,6 +48,13 @@ Parameters:
     Description: >-
       Subnets of that VPC with internet access, ideally in three or more availability zones. Replicas are spread across
       zones.
+  PublicAddress:
+    Type: String
+    Description: >-
+      Whether instances get a public IPv4 address, which they need unless the subnets have a NAT gateway. By default, each
+      subnet's own setting applies.
+    Default: subnet
+    AllowedValues: [subnet, "true", "false"]
   Batch:
     Type: String
     Description: The name of the batch in the sink. A batch that the sink already has is resumed.
@@ -48,12 +63,17 @@ Parameters:
     MaxLength: 63
   SubmitOptions:
     Type: String
-    Description: More flags for `ocr-node submit`, such as --outputs pdf-layer --rotate-pages
+    Description: >-
+      More flags for `ocr-node submit`, such as --outputs pdf-layer --rotate-pages. Instances download the models for
+      --quality best, --model best and --reader paddle.
     Default: ""
-    AllowedPattern: ^[A-Za-z0-9 ,.=_-]*$
+    AllowedPattern: ^(?!.*--(reader(=| +)(?!paddle( |$))[^ ]|user-words|user-patterns|manifest))[A-Za-z0-9 ,.=_-]*$
+    ConstraintDescription: >-
+      must consist of letters, digits, spaces and , . = _ - and cannot use what instances lack: a reader other than paddle,
+      or the file of --user-words, --user-patterns or --manifest
   Cpus:
     Type: Number
-    Description: vCPUs per instance. Any current x86-64 instance type with 2 to 4 GiB per vCPU qualifies.
+    Description: vCPUs per instance. Any current x86-64 instance type with 2 to 4 GiB per vCPU qualifies, except flex types.
     Default: 4
     AllowedValues: [2, 4, 8, 16, 32]
   DiskSize:
@@ -77,6 +97,7 @@ Parameters:
 
 Conditions:
   HasKeyName: !Not [!Equals [!Ref KeyName, ""]]
+  SubnetDecidesAddress: !Equals [!Ref PublicAddress, subnet]
   HasSsh: !Not [!Equals [!Ref SshFrom, ""]]
 
 Resources:
@@ -153,7 +174,7 @@ Resources:
                   - !Sub ["arn:${AWS::Partition}:s3:::${Path}", {Path: !Select [1, !Split ["s3://", !Ref Package]]}]
               - Sid: WriteResults
                 Effect: Allow
-                Action: [s3:GetObject, s3:PutObject]
+                Action: [s3:GetObject, s3:PutObject, s3:AbortMultipartUpload]
                 Resource: !Sub
                   - arn:${AWS::Partition}:s3:::${Path}/${Batch}/*
                   - Path: !Select [1, !Split ["s3://", !Ref Sink]]
@@ -193,7 +214,11 @@ Resources:
         ImageId: !Ref Image
         KeyName: !If [HasKeyName, !Ref KeyName, !Ref AWS::NoValue]
         IamInstanceProfile: {Name: !Ref InstanceProfile}
-        SecurityGroupIds: [!Ref SecurityGroup]
+        NetworkInterfaces:
+          - DeviceIndex: 0
+            Groups: [!Ref SecurityGroup]
+            AssociatePublicIpAddress: !If [SubnetDecidesAddress, !Ref AWS::NoValue, !Ref PublicAddress]
+            DeleteOnTermination: true
         MetadataOptions: {HttpTokens: required}
         BlockDeviceMappings:
           - DeviceName: /dev/xvda
@@ -220,12 +245,14 @@ Resources:
               - path: /etc/systemd/system/ocr-fleet.service
                 content: |
                   [Unit]
-                  Description=Install the OCR node and submit the batch
+                  Description=Install the OCR node, submit the batch, and leave the group if the node stays down
                   After=network-online.target
                   Wants=network-online.target
 
                   [Service]
                   ExecStart=/usr/local/sbin/ocr-fleet boot
+                  Restart=on-failure
+                  RestartSec=300
 
                   [Install]
                   WantedBy=multi-user.target
@@ -233,13 +260,15 @@ Resources:
                 permissions: "0755"
                 content: |
                   #!/bin/sh
-                  # ocr-fleet boot    installs the node and makes sure that the batch is submitted
+                  # ocr-fleet boot    installs the node, makes sure that the batch is submitted, and watches the node
                   # ocr-fleet leave   terminates this instance and shrinks the group by one
                   set -u
                   export AWS_DEFAULT_REGION='${AWS::Region}' DEBIAN_FRONTEND=noninteractive
                   stack='${AWS::StackName}'
                   instance=$(cat /var/lib/cloud/data/instance-id)
                   key=/etc/ocr-cluster/cluster.key
+                  installed=/var/lib/ocr-fleet.installed
+                  options='${SubmitOptions}'
 
                   # Keeps trying for longer than an interruption notice lasts, so that an interrupted instance never gets to `fail`.
                   retry() {
@@ -267,8 +296,16 @@ Resources:
                       leave
                       exit 1
                   }
+                  # values FLAG prints each value that the options give to a flag, which is a regular expression.
+                  values() { echo " $options" | grep -oE -- " ($1)(=| +)[^ ]+" | sed 's/.*[ =]//'; }
+                  asks_for() { [ "$(values "$1" | tail -n 1)" = "$2" ]; }
+                  # Flags may also name a language in words, which only selects among those that are installed.
+                  languages() {
+                      { echo '${Languages}' && values '-l|--lang|--language|--language-for'; } | tr + '\n' |
+                          grep -xE '[a-z]{3}(_[a-z]+)*'
+                  }
                   install_node() {
-                      models=$(echo '${Languages}+osd' | tr '+_' '\n-' | sed '/^auto$/d; s/^/tesseract-ocr-/')
+                      models=$({ languages; echo osd; } | sed 's/_/-/g; s/^/tesseract-ocr-/')
                       # The package starts the node at once, so its user and the key must exist first.
                       id ocr >/dev/null 2>&1 || useradd --system --user-group --home-dir /var/lib/ocr --shell /usr/sbin/nologin ocr
                       # shellcheck disable=SC2086 # One word per package.
@@ -279,23 +316,54 @@ Resources:
                           apt-get install -qy -o Dpkg::Options::=--force-confold /run/ocr-cluster.deb $models &&
                           rm /run/ocr-cluster.deb
                   }
+                  install_models() {
+                      if asks_for --quality best; then ocr-node models install lines || return; fi
+                      if asks_for --model best; then
+                          # `auto` alone has only English to pick. It detects the script with the osd model of the same set.
+                          # shellcheck disable=SC2046 # One word per language.
+                          ocr-node models install best $(languages || echo eng) osd || return
+                      fi
+                      if asks_for --reader paddle; then
+                          apt-get install -qy python3-venv && ocr-node readers install paddle && systemctl restart ocr-node
+                      fi
+                  }
+                  # The IDs of the group's instances that are not being terminated, in ascending order.
+                  in_service() {
+                      aws autoscaling describe-auto-scaling-groups --auto-scaling-group-names "$stack" --output text \
+                          --query "sort(AutoScalingGroups[0].Instances[?LifecycleState=='InService'].InstanceId)" | tr '\t' '\n'
+                  }
                   # One submitter is enough: the instance with the lowest ID. If it goes, the next one submits again, which adds
                   # only what the cluster and the sink lack.
-                  is_submitter() {
-                      [ "$(aws autoscaling describe-auto-scaling-groups --auto-scaling-group-names "$stack" --output text \
-                          --query "min(AutoScalingGroups[0].Instances[?LifecycleState=='InService'].InstanceId)")" = "$instance" ]
+                  is_submitter() { [ "$(in_service | head -n 1)" = "$instance" ]; }
+                  submit() {
+                      # A submission that is still running after ten minutes was accepted, and has a large prefix to list.
+                      { sleep 600 && signal SUCCESS; } &
+                      # shellcheck disable=SC2086 # One word per option.
+                      retry ocr-node submit '${Source}' --language '${Languages}' --batch '${Batch}' --sink '${Sink}' \
+                          $options || fail "cannot submit the batch"
+                      signal SUCCESS
                   }
                   # Status 2 means that the node is up and data is moving.
                   answers() { ocr-node status >/dev/null || [ $? = 2 ]; }
                   boot() {
-                      command -v ocr-node >/dev/null || retry install_node || fail "cannot install the node"
+                      if [ ! -e "$installed" ]; then
+                          retry install_node || fail "cannot install the node"
+                          retry install_models || fail "cannot install the models"
+                          touch "$installed"
+                      fi
                       retry answers || fail "the node does not start"
-                      until is_submitter; do sleep 60; done
-                      # A submission that is still running after ten minutes was accepted, and has a large prefix to list.
-                      { sleep 600 && signal SUCCESS; } &
-                      retry ocr-node submit '${Source}' --language '${Languages}' --batch '${Batch}' --sink '${Sink}' \
-                          ${SubmitOptions} || fail "cannot submit the batch"
-                      signal SUCCESS
+                      echo "ocr-fleet: the node is up"
+                      submitted=false
+                      while true; do
+                          if ! retry answers; then
+                              # An instance that is already being terminated must not shrink the group: it may have a replacement.
+                              if in_service | grep -qxF "$instance"; then fail "the node has been down for five minutes"; fi
+                          elif ! $submitted && is_submitter; then
+                              submit
+                              submitted=true
+                          fi
+                          sleep 60
+                      done
                   }
                   case "$*" in
                   boot) boot ;;
@@ -336,6 +404,8 @@ Resources:
                 CpuManufacturers: [amd, intel]
                 InstanceGenerations: [current]
                 AcceleratorCount: {Max: 0}
+                # Flex types are not marked as burstable, but may be throttled under sustained load.
+                ExcludedInstanceTypes: ["*-flex.*"]
       # A node sees the termination in its instance metadata and drains within 120 seconds.
       LifecycleHookSpecificationList:
         - LifecycleHookName: drain
@@ -350,5 +420,5 @@ Outputs:
     Description: Run this on any machine after the group has scaled to zero
     Value: !Sub ocr-node export --from ${Sink} --batch ${Batch} --format text -o text
   Logs:
-    Description: Where instances that cannot start or submit leave their logs
+    Description: Where instances that fail leave their logs
     Value: !Sub ${Sink}.fleet/${AWS::StackName}/logs/
