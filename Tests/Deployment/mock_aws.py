@@ -1,14 +1,18 @@
 """Deploys the CloudFormation template on moto, a mock of AWS, in this process and on loopback.
 
 moto lacks two things that the template uses, so this module adds them: the Secrets Manager resource and SignalResource.
-It also checks each request of an instance against the stack's role.
+It also checks each request of an instance or a function against its role. moto would run a function in Docker, and
+has no timers, so `run_schedule` runs it here.
 """
 
 import base64
+import io
 import json
 import logging
 import os
+import zipfile
 from contextlib import ExitStack
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 from unittest import mock
@@ -16,7 +20,9 @@ from unittest import mock
 import boto3
 import yaml
 from cfnlint.decode import cfn_yaml
+from moto.awslambda.models import lambda_backends
 from moto.cloudformation.responses import CloudFormationResponse
+from moto.core import DEFAULT_ACCOUNT_ID
 from moto.core.authorization import ActionAuthenticatorMixin
 from moto.iam.access_control import IAMPolicy, PermissionResult
 from moto.moto_api._internal.models import moto_api_backend
@@ -94,7 +100,7 @@ class MockAWS:
 
     def deploy(self, **parameters: str) -> None:
         body = template()
-        secrets, ec2, iam = self.client("secretsmanager"), self.client("ec2"), self.client("iam")
+        secrets, ec2 = self.client("secretsmanager"), self.client("ec2")
         rules = body["Resources"].pop("ClusterKey")["Properties"]["GenerateSecretString"]
         key = secrets.create_secret(Name="key", SecretString=secrets.get_random_password(**rules)["RandomPassword"])
         body["Parameters"]["ClusterKey"] = {"Type": "String", "Default": key["ARN"]}
@@ -107,9 +113,30 @@ class MockAWS:
         self.client("cloudformation").create_stack(
             StackName=STACK, TemplateBody=json.dumps(body), Capabilities=["CAPABILITY_IAM"],
             Parameters=[{"ParameterKey": name, "ParameterValue": value} for name, value in parameters.items()])
-        policy = iam.get_role_policy(RoleName=self.resource("Role"), PolicyName="ocr-cluster")["PolicyDocument"]
+        self.statements = self.policy(self.resource("Role"))
+
+    def policy(self, role: str) -> list[Any]:
+        """The statements of the role with this name."""
+        policy = self.client("iam").get_role_policy(RoleName=role, PolicyName="ocr-cluster")["PolicyDocument"]
         # moto returns the policy as a Python literal, which is YAML.
-        self.statements = yaml.safe_load(str(policy))["Statement"]
+        return list(yaml.safe_load(str(policy))["Statement"])
+
+    def run_schedule(self, hours_from_now: float) -> None:
+        """Runs the function that the stack's schedule invokes, with its own role and a clock that is ahead."""
+        (rule,) = self.client("events").list_rules()["Rules"]
+        (target,) = self.client("events").list_targets_by_rule(Rule=rule["Name"])["Targets"]
+        function = lambda_backends[DEFAULT_ACCOUNT_ID][REGION].get_function(target["Arn"])
+        with zipfile.ZipFile(io.BytesIO(function.code_bytes)) as code:
+            source = code.read(code.namelist()[0])
+        module: dict[str, Any] = {}
+        statements = self.policy(function.role.rpartition("/")[2])
+        # Unlike CloudFormation, moto leaves numeric parameters as numbers.
+        variables = {name: str(value) for name, value in function.environment_vars.items()}
+        with (mock.patch.object(self, "statements", statements),
+              mock.patch.dict(os.environ, variables, AWS_DEFAULT_REGION=REGION)):
+            exec(source, module)
+            module["datetime"] = mock.Mock(now=lambda _: datetime.now(UTC) + timedelta(hours=hours_from_now))
+            module[function.handler.removeprefix("index.")]({}, None)
 
     def resource(self, name: str) -> str:
         """The physical ID of a resource of the stack."""

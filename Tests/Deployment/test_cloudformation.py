@@ -162,6 +162,22 @@ class TemplateTests(unittest.TestCase):
         types = ["c7i-flex.xlarge", "m8i-flex.large", "c7i.xlarge", "m6a.large"]
         self.assertEqual([name for name in types if any(fnmatchcase(name, item) for item in patterns)], types[:2])
 
+    def test_the_time_limit_exists_for_as_long_as_the_group(self) -> None:
+        resources = template()["Resources"]
+        self.assertIn("TimeLimitPermission", resources["Group"]["DependsOn"])
+        permission = resources["TimeLimitPermission"]["Properties"]
+        self.assertEqual(
+            (permission["FunctionName"], permission["Principal"], permission["SourceArn"]),
+            ({"Ref": "TimeLimit"}, "events.amazonaws.com", {"Fn::GetAtt": ["TimeLimitSchedule", "Arn"]}))
+
+    def test_the_guide_deploys_with_a_time_limit_and_names_every_optional_parameter(self) -> None:
+        guide = (ROOT / "docs/start/spot-instances.md").read_text()
+        (command,) = re.findall(r"aws cloudformation deploy (?:.*\\\n)*.*", guide)
+        given = set(re.findall(r" ([A-Z]\w+)=", command))
+        self.assertIn("MaxHours", given)
+        for name in template()["Parameters"].keys() - given:
+            self.assertIn(f"`{name}`", guide)
+
     def test_the_lifecycle_hook_outlasts_a_drain(self) -> None:
         (hook,) = template()["Resources"]["Group"]["Properties"]["LifecycleHookSpecificationList"]
         self.assertEqual(hook["LifecycleTransition"], "autoscaling:EC2_INSTANCE_TERMINATING")
@@ -270,6 +286,35 @@ class StackTests(unittest.TestCase):
         self.run_until_scaled_to_zero(apt_works=False)
         self.assertEqual(self.aws.signals, [f"{STACK} Group FAILURE"])
         self.assertIn("cannot install the node", self.uploaded_logs())
+
+    def test_the_group_is_emptied_after_max_hours_and_stays_empty(self) -> None:
+        self.aws.deploy(**PARAMETERS, Size="3", MaxHours="1.5")
+        (rule,) = self.aws.client("events").list_rules()["Rules"]
+        self.assertEqual((rule["ScheduleExpression"], rule["State"]), ("rate(5 minutes)", "ENABLED"))
+        self.aws.run_schedule(hours_from_now=1.4)
+        self.assertEqual((self.size(), self.uploaded_logs()), ((3, 3), ""))
+        self.aws.run_schedule(hours_from_now=1.6)
+        self.assertEqual(self.size(), (0, 0))
+        self.assertIn("MaxHours=1.5", self.uploaded_logs())
+        # A stack update or its rollback can restore the capacity in the template.
+        self.aws.client("autoscaling").update_auto_scaling_group(AutoScalingGroupName=STACK, DesiredCapacity=3)
+        self.aws.run_schedule(hours_from_now=1.7)
+        self.assertEqual((self.size(), self.aws.denied), ((0, 0), []))
+
+    def test_a_run_that_has_finished_is_not_reported_as_stopped(self) -> None:
+        self.aws.deploy(**PARAMETERS, Size="1")
+        self.aws.client("autoscaling").set_desired_capacity(AutoScalingGroupName=STACK, DesiredCapacity=0)
+        self.aws.run_schedule(hours_from_now=100)
+        # The schedule also runs before the group is created and after it is deleted.
+        self.aws.client("autoscaling").delete_auto_scaling_group(AutoScalingGroupName=STACK)
+        self.aws.run_schedule(hours_from_now=100)
+        self.assertEqual(self.uploaded_logs(), "")
+
+    def test_the_time_limit_is_a_day_by_default(self) -> None:
+        self.aws.deploy(**PARAMETERS, Size="1")
+        for hours, size in (23.9, (1, 1)), (24.1, (0, 0)):
+            self.aws.run_schedule(hours_from_now=hours)
+            self.assertEqual(self.size(), size)
 
     def test_an_instance_whose_node_stays_down_leaves_the_group(self) -> None:
         self.aws.deploy(**PARAMETERS, Size="3")

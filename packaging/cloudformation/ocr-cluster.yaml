@@ -36,6 +36,13 @@ Parameters:
     Default: 10
     MinValue: 1
     MaxValue: 200
+  MaxHours:
+    Type: Number
+    Description: >-
+      Hours from the creation of the stack after which all instances are terminated, even if work remains. A new stack
+      resumes from the sink.
+    Default: 24
+    MinValue: 1
   Package:
     Type: String
     Description: The Debian package from `make package`, such as s3://my-archive/ocr-cluster/ocr-cluster.deb
@@ -373,9 +380,87 @@ Resources:
             runcmd:
               - [systemctl, enable, --now, ocr-fleet]
 
+  # MaxHours is checked every five minutes instead of once. A scheduled action of the group would not exist while the
+  # group is being created, and a stack update or rollback after its time would restore the capacity for good.
+  TimeLimitRole:
+    Type: AWS::IAM::Role
+    Properties:
+      AssumeRolePolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          - Effect: Allow
+            Principal: {Service: lambda.amazonaws.com}
+            Action: sts:AssumeRole
+      Policies:
+        - PolicyName: ocr-cluster
+          PolicyDocument:
+            Version: "2012-10-17"
+            Statement:
+              - Sid: ReadAge
+                Effect: Allow
+                Action: autoscaling:DescribeAutoScalingGroups
+                Resource: "*"
+              - Sid: EmptyGroup
+                Effect: Allow
+                Action: autoscaling:SetDesiredCapacity
+                Resource: !Sub
+                  arn:${AWS::Partition}:autoscaling:${AWS::Region}:${AWS::AccountId}:autoScalingGroup:*:autoScalingGroupName/${AWS::StackName}
+              - Sid: SayWhy
+                Effect: Allow
+                Action: s3:PutObject
+                Resource: !Sub
+                  - arn:${AWS::Partition}:s3:::${Path}.fleet/${AWS::StackName}/logs/max-hours.log
+                  - Path: !Select [1, !Split ["s3://", !Ref Sink]]
+  TimeLimit:
+    Type: AWS::Lambda::Function
+    Properties:
+      Description: Scales the group to zero once it is MaxHours old
+      Role: !GetAtt TimeLimitRole.Arn
+      Runtime: python3.13
+      Handler: index.handler
+      Timeout: 60
+      Environment:
+        Variables:
+          GROUP: !Ref AWS::StackName
+          MAX_HOURS: !Ref MaxHours
+          LOG: !Sub ${Sink}.fleet/${AWS::StackName}/logs/max-hours.log
+      Code:
+        ZipFile: |
+          import os
+          from datetime import UTC, datetime
+
+          import boto3
+
+
+          def handler(event: object, context: object) -> None:
+              name, limit, now = os.environ["GROUP"], os.environ["MAX_HOURS"], datetime.now(UTC)
+              scaling = boto3.client("autoscaling")
+              for group in scaling.describe_auto_scaling_groups(AutoScalingGroupNames=[name])["AutoScalingGroups"]:
+                  hours = (now - group["CreatedTime"]).total_seconds() / 3600
+                  if hours >= float(limit) and group["DesiredCapacity"] > 0:
+                      scaling.set_desired_capacity(AutoScalingGroupName=name, DesiredCapacity=0, HonorCooldown=False)
+                      bucket, key = os.environ["LOG"].removeprefix("s3://").split("/", 1)
+                      note = f"{now:%Y-%m-%dT%H:%MZ} MaxHours={limit} has passed; terminating all instances\n"
+                      boto3.client("s3").put_object(Bucket=bucket, Key=key, Body=note.encode())
+  TimeLimitSchedule:
+    Type: AWS::Events::Rule
+    Properties:
+      ScheduleExpression: rate(5 minutes)
+      State: ENABLED
+      Targets:
+        - {Id: TimeLimit, Arn: !GetAtt TimeLimit.Arn}
+  TimeLimitPermission:
+    Type: AWS::Lambda::Permission
+    Properties:
+      FunctionName: !Ref TimeLimit
+      Action: lambda:InvokeFunction
+      Principal: events.amazonaws.com
+      SourceArn: !GetAtt TimeLimitSchedule.Arn
+
   Group:
     Type: AWS::AutoScaling::AutoScalingGroup
-    DependsOn: [NodeTcp, NodeUdp]
+    # No instance runs without the time limit, even while the stack is being created or deleted.
+    DependsOn: [NodeTcp, NodeUdp, TimeLimitPermission]
     # The stack is created once the batch is submitted. If that fails, the rollback terminates every instance.
     CreationPolicy:
       ResourceSignal: {Count: 1, Timeout: PT30M}
@@ -420,5 +505,5 @@ Outputs:
     Description: Run this on any machine after the group has scaled to zero
     Value: !Sub ocr-node export --from ${Sink} --batch ${Batch} --format text -o text
   Logs:
-    Description: Where instances that fail leave their logs
+    Description: Where instances that fail leave their logs, and where reaching MaxHours is recorded
     Value: !Sub ${Sink}.fleet/${AWS::StackName}/logs/
