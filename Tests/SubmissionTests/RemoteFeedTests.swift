@@ -167,6 +167,8 @@ private final class FakeListing: RemoteListing {
         #expect(entries.map(\.source.text) == ["s3://src/a ü+.png", "s3://src/cold.png", "s3://src/b.png"])
         let known = SourceFingerprint(byteCount: 12, modifiedNanoseconds: 0, tag: Array("\"9b2c\"".utf8))
         #expect(entries.map(\.fingerprint) == [known, known, nil])
+        let classes: [StorageClass?] = [.standard, .glacierFlexibleRetrieval, .standard]
+        #expect(entries.map(\.storageClass) == classes)
         #expect(
             skipped == [
                 "s3://src/notes.txt: not named like an image",

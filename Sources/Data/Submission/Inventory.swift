@@ -69,7 +69,6 @@ package struct Inventory: Hashable, Sendable {
         let key = FormEncoding.decode(fields[index])
         if key.last == UInt8(ascii: "/") { return nil }
         let source = SourceReference(bytes: Array("s3://\(field("bucket") ?? sourceBucket)/".utf8) + key)
-        // The storage class says nothing: a restored object keeps that of the archive. The store refuses what is in one.
         var fingerprint: SourceFingerprint?
         if let byteCount = field("size").flatMap({ Int64($0) }), byteCount >= 0 {
             // Listings have the quotes that belong to an ETag, inventories leave them out.
@@ -77,12 +76,13 @@ package struct Inventory: Hashable, Sendable {
             fingerprint = SourceFingerprint(
                 byteCount: byteCount, modifiedNanoseconds: 0, tag: tag.map { Array($0.utf8) })
         }
-        return .object(source, fingerprint)
+        // An archived object is still an entry: it keeps its class when it is restored.
+        return .object(source, fingerprint, field("storageclass").map { StorageClass(listed: $0) })
     }
 }
 
 enum InventoryEntry: Hashable, Sendable {
-    case object(SourceReference, SourceFingerprint?)
+    case object(SourceReference, SourceFingerprint?, StorageClass?)
     case skipped(SourceReference, String)
 }
 

@@ -6,11 +6,10 @@ package import ClusterModel
 package struct RemoteObject: Hashable, Sendable {
     package let source: SourceReference
     package let fingerprint: SourceFingerprint
-    /// Whether it is in an archive storage class, such as Glacier.
-    package let isArchived: Bool
+    package let storageClass: StorageClass
 
-    package init(source: SourceReference, fingerprint: SourceFingerprint, isArchived: Bool = false) {
-        self.isArchived = isArchived
+    package init(source: SourceReference, fingerprint: SourceFingerprint, storageClass: StorageClass = .standard) {
+        self.storageClass = storageClass
         self.source = source
         self.fingerprint = fingerprint
     }

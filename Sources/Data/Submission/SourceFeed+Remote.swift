@@ -75,7 +75,7 @@ extension SourceFeed {
             let prefix: SourceReference = prefixes[index]
             guard let item = Self.item(for: object, below: prefix, rules: rules, filter: filter) else { return true }
             if case .entry = item {
-                if object.isArchived { archivedCount += 1 }
+                if object.storageClass.isArchived { archivedCount += 1 }
                 let rest: ArraySlice<UInt8> = object.source.bytes.dropFirst(prefix.bytes.count)
                 if prefix.bytes.last != RawPath.slash, rest.first != RawPath.slash, rest.contains(RawPath.slash) {
                     hasNeighbours[index] = true
@@ -117,7 +117,8 @@ extension SourceFeed {
             }
         }
         let entry = SourceEntry(
-            source: object.source, language: rules.language(for: bytes), priority: nil, fingerprint: object.fingerprint)
+            source: object.source, language: rules.language(for: bytes), priority: nil, fingerprint: object.fingerprint,
+            storageClass: object.storageClass)
         return filter.applied(to: .entry(entry))
     }
 
@@ -139,14 +140,17 @@ extension SourceFeed {
                 case nil: return true
                 case .skipped(let row, let reason):
                     return body(.failed(source: row, Failure(.sourceUnreadable, reason)))
-                case .object(let source, let fingerprint):
+                case .object(let source, let fingerprint, let storageClass):
                     guard ImageFormat.hasExtension(RawPath.name(of: source.bytes)) || filter.names(source) else {
                         return body(.skipped(source: source, reason: LeftOut.noImageName))
                     }
                     guard source.bytes.count <= Limits.sourceByteCount, !source.bytes.contains(0) else {
                         return body(.failed(source: source, Failure(.objectMissing, "not the name of an object")))
                     }
-                    return body(.entry(entry(source.bytes, fingerprint, language: nil, priority: nil)))
+                    let found = SourceEntry(
+                        source: source, language: rules.language(for: source.bytes), priority: nil,
+                        fingerprint: fingerprint, storageClass: storageClass)
+                    return body(.entry(found))
                 }
             }
             while true {

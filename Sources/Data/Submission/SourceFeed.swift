@@ -11,12 +11,18 @@ package struct SourceEntry: Hashable, Sendable {
     package let priority: Int?
     /// Nil where the source was not looked at.
     package let fingerprint: SourceFingerprint?
+    /// Nil unless a listing or an inventory has named it.
+    package let storageClass: StorageClass?
 
-    package init(source: SourceReference, language: String?, priority: Int?, fingerprint: SourceFingerprint?) {
+    package init(
+        source: SourceReference, language: String?, priority: Int?, fingerprint: SourceFingerprint?,
+        storageClass: StorageClass? = nil
+    ) {
         self.source = source
         self.language = language
         self.priority = priority
         self.fingerprint = fingerprint
+        self.storageClass = storageClass
     }
 }
 

@@ -7,11 +7,10 @@ import SystemSupport
 package struct ListedObject: Hashable, Sendable {
     package let key: [UInt8]
     package let fingerprint: SourceFingerprint
-    /// Whether its storage class must be restored before it can be read.
-    package let isArchived: Bool
+    package let storageClass: StorageClass
 
-    package init(key: [UInt8], fingerprint: SourceFingerprint, isArchived: Bool = false) {
-        self.isArchived = isArchived
+    package init(key: [UInt8], fingerprint: SourceFingerprint, storageClass: StorageClass = .standard) {
+        self.storageClass = storageClass
         self.key = key
         self.fingerprint = fingerprint
     }
@@ -73,8 +72,7 @@ package struct ListedPage: Hashable, Sendable {
                 key: isEncoded ? PercentEncoding.decode(key) : key,
                 fingerprint: SourceFingerprint(
                     byteCount: byteCount, modifiedNanoseconds: modified ?? 0, tag: fields["ETag"]),
-                isArchived: ["GLACIER", "DEEP_ARCHIVE"].contains(
-                    String(decoding: fields["StorageClass"] ?? [], as: UTF8.self)))
+                storageClass: StorageClass(listed: String(decoding: fields["StorageClass"] ?? [], as: UTF8.self)))
         }
     }
 }

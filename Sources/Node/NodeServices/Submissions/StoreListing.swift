@@ -44,7 +44,8 @@ package struct StoreListing: RemoteListing {
             running.append((index, pages))
             for object in page.objects {
                 let source = locations[index].with(key: object.key).source
-                let found = RemoteObject(source: source, fingerprint: object.fingerprint, isArchived: object.isArchived)
+                let found = RemoteObject(
+                    source: source, fingerprint: object.fingerprint, storageClass: object.storageClass)
                 guard body(found, index) else { return }
             }
         }
