@@ -13,6 +13,8 @@ package struct PlanLevel: Sendable {
     package var forecast: PlanForecast?
     /// Nil without transcriptions.
     package var accuracy: PlanAccuracy?
+    /// Of each file of the sample, in its order; 0 for one that failed. Empty without a forecast.
+    var pageCounts: [Int] = []
 
     /// "better", or "plain + paddle".
     package var name: String { quality + (reader.map { " + \($0)" } ?? "") }

@@ -94,8 +94,11 @@ private struct PlanOperation {
             readings[language] = specification
             return specification
         }
+        var inS3 = S3Sources()
+        inS3.prefixCount = feed.sources.filter { SourceReference(bytes: $0).remoteScheme == .s3 }.count
         var shown = ContinuousClock.now
         try feed.read { item in
+            inS3.add(item)
             switch item {
             case .skipped(let source, let reason):
                 skipped += 1
@@ -140,6 +143,7 @@ private struct PlanOperation {
         var trials = PlanTrials(
             images: images, truths: pairs?.map(\.truth), report: report, settings: settings, context: context,
             stores: try StoreAccess.stores(settings, environment: context.environment))
+        var measured: PlanLevel?
         for var models in sets {
             // The reader reads the sample once: the pages that are doubtful with the ordinary models.
             let reader: ReaderDefinition? = report.forecasts.isEmpty ? asked : nil
@@ -148,7 +152,14 @@ private struct PlanOperation {
             }
             models.complaint = models.complaint ?? level?.complaint
             report.forecasts.append((models, level?.forecast))
+            if measured == nil, level?.forecast != nil { measured = level }
         }
+        let files = zip(images, measured?.pageCounts ?? []).compactMap {
+            (image: PlanImage, pageCount: Int) -> S3Forecast.File? in
+            guard image.source.remoteScheme == .s3 else { return nil }
+            return S3Forecast.File(byteCount: image.fingerprint?.byteCount ?? 0, pageCount: pageCount)
+        }
+        report.s3 = S3Forecast(inS3, sample: files, machines: machines, hours: measured?.forecast?.hours?.value)
         guard let ordinary = sets.first?.directory else { return report }
         for quality in Profile.Quality.allCases {
             var profile: Profile = profile
@@ -217,6 +228,7 @@ private struct PlanTrials {
         level.forecast = PlanForecast(
             measurements, imageCount: report.imageCount, slots: report.slots, machines: report.machines,
             costPerHour: report.costPerHour)
+        level.pageCounts = measurements.map { $0.filePageCount ?? $0.pageCount }
         level.accuracy = truths.map { PlanAccuracy(images, $0, measurements) }
         return level
     }

@@ -27,6 +27,8 @@ package struct PlanReport: Sendable {
     package var levels: [PlanLevel] = []
     /// Nil without transcriptions.
     package var unmatched: (images: UnmatchedFiles, transcriptions: UnmatchedFiles)?
+    /// Nil unless some sources are in S3.
+    package var s3: S3Forecast?
 
     /// Whether there is a prediction at all, and with transcriptions a score.
     package var hasForecast: Bool {
@@ -45,7 +47,12 @@ package struct PlanReport: Sendable {
                 ("cost_per_hour", costPerHour.map { .double($0) } ?? .null),
                 ("profiles", .array(forecasts.map { Self.json($0.models, $0.forecast) })),
                 ("levels", .array(levels.map(Self.json))),
-            ] + readerMembers + truthMembers)
+            ] + optionalMembers)
+    }
+
+    private var optionalMembers: [(String, JSONValue)] {
+        let bill: [(String, JSONValue)] = [("s3", s3?.json ?? JSONValue.null)]
+        return readerMembers + truthMembers + bill
     }
 
     private var truthMembers: [(String, JSONValue)] {

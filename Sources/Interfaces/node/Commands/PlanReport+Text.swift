@@ -26,6 +26,10 @@ extension PlanReport {
         if !levels.isEmpty {
             lines += [""] + Self.estimates("QUALITY", levels.map { ($0.name, $0.forecast, $0.complaint) })
         }
+        if let s3 {
+            lines.append("")
+            lines += s3.lines(recognitionDollars: forecasts.first?.forecast?.dollars?.value)
+        }
         if let unmatched {
             lines += [""] + accuracyLines
             lines += Self.listed("images without a transcription", unmatched.images.names, of: unmatched.images.count)
