@@ -301,6 +301,11 @@ class StackTests(unittest.TestCase):
         self.aws.run_schedule(hours_from_now=1.7)
         self.assertEqual((self.size(), self.aws.denied), ((0, 0), []))
 
+    def test_a_stack_without_max_hours_keeps_running(self) -> None:
+        self.aws.deploy(**PARAMETERS, Size="3")
+        self.aws.run_schedule(hours_from_now=1000)
+        self.assertEqual(self.size(), (3, 3))
+
     def test_a_run_that_has_finished_is_not_reported_as_stopped(self) -> None:
         self.aws.deploy(**PARAMETERS, Size="1")
         self.aws.client("autoscaling").set_desired_capacity(AutoScalingGroupName=STACK, DesiredCapacity=0)

@@ -40,9 +40,9 @@ Parameters:
     Type: Number
     Description: >-
       Hours from the creation of the stack after which all instances are terminated, even if work remains. A new stack
-      resumes from the sink.
-    Default: 24
-    MinValue: 1
+      resumes from the sink. 0 sets no limit.
+    Default: 0
+    MinValue: 0
   Package:
     Type: String
     Description: The Debian package from `make package`, such as s3://my-archive/ocr-cluster/ocr-cluster.deb
@@ -437,7 +437,7 @@ Resources:
               scaling = boto3.client("autoscaling")
               for group in scaling.describe_auto_scaling_groups(AutoScalingGroupNames=[name])["AutoScalingGroups"]:
                   hours = (now - group["CreatedTime"]).total_seconds() / 3600
-                  if hours >= float(limit) and group["DesiredCapacity"] > 0:
+                  if 0 < float(limit) <= hours and group["DesiredCapacity"] > 0:
                       scaling.set_desired_capacity(AutoScalingGroupName=name, DesiredCapacity=0, HonorCooldown=False)
                       bucket, key = os.environ["LOG"].removeprefix("s3://").split("/", 1)
                       note = f"{now:%Y-%m-%dT%H:%MZ} MaxHours={limit} has passed; terminating all instances\n"
