@@ -66,14 +66,14 @@ class S3PlanTests(unittest.TestCase):
             output: [s3[output][f"{kind}_requests"] for kind in ("list", "get", "put")]
             for output in ("text", "pdf_layer")
         }
-        self.assertEqual(counts, {"text": [1, 4, 4], "pdf_layer": [1, 8, 10]})
+        self.assertEqual(counts, {"text": [1, 4, 5], "pdf_layer": [1, 10, 11]})
         self.assertGreater(s3["pdf_layer"]["retrieval_dollars"], s3["text"]["retrieval_dollars"])
         self.assertEqual(
             [(row["storage_class"], row["objects"], row["bytes"], row["needs_restore"]) for row in s3["cold_storage"]],
             [("GLACIER_IR", 1, len(book), False), ("DEEP_ARCHIVE", 1, len(SCAN), True)],
         )
         text = plan("s3://bucket/scans/")
-        self.assertRegex(text, r"\npdf-layer +1 +8 +10 ")
+        self.assertRegex(text, r"\npdf-layer +1 +10 +11 ")
         self.assertRegex(text, "warning: objects in Glacier Instant Retrieval: 1 .*retrieval fees")
         self.assertRegex(text, "warning: objects in Glacier Deep Archive: 1 .*without a restore")
         self.assertIsNone(json.loads(plan("local.gif", "--json"))["s3"])

@@ -58,13 +58,13 @@ import Testing
             let found = sources(1_000_000, row.storageClass, byteCount: Self.mebibyte)
             let sample = [S3Forecast.File(byteCount: Self.mebibyte, pageCount: 1)]
             let forecast = try #require(S3Forecast(found, sample: sample, machines: 20, hours: 1))
-            // 20 machines write 12 segments each, with their summaries.
+            // 20 machines write 12 segments each, with their summaries, and the journal has a file for each 1,000 jobs.
             #expect(
-                [forecast.text.listCount, forecast.text.getCount, forecast.text.putCount] == [1_000, 1_000_000, 480])
-            #expect([forecast.pdfLayer.getCount, forecast.pdfLayer.putCount] == [1_000_000, 1_000_480])
-            #expect(isClose(forecast.text.requestDollars, to: row.gets + 0.0074))
+                [forecast.text.listCount, forecast.text.getCount, forecast.text.putCount] == [1_000, 1_000_000, 1_480])
+            #expect([forecast.pdfLayer.getCount, forecast.pdfLayer.putCount] == [2_000_000, 1_001_480])
+            #expect(isClose(forecast.text.requestDollars, to: row.gets + 0.0124))
             #expect(isClose(forecast.text.retrievalDollars, to: row.retrieval))
-            #expect(isClose(forecast.pdfLayer.dollars, to: forecast.text.dollars + 5))
+            #expect(isClose(forecast.pdfLayer.dollars, to: forecast.text.dollars + 5 + row.gets + row.retrieval))
             let coldCount = row.storageClass == .standard ? 0 : 1
             #expect(forecast.coldStorage.count == coldCount)
         }
@@ -77,10 +77,10 @@ import Testing
             S3Forecast.File(byteCount: 1_024 * Self.mebibyte, pageCount: 40),
         ]
         let forecast = try #require(S3Forecast(found, sample: sample, machines: 4, hours: nil))
-        #expect([forecast.text.getCount, forecast.text.putCount] == [5, 8])
+        #expect([forecast.text.getCount, forecast.text.putCount] == [5, 9])
         #expect(isClose(forecast.text.retrievalDollars, to: 0.04), "all bytes are in the file that four machines read")
-        // GET: 6 downloads and 10 layers. PUT: 8 for segments, 10 layers, the small PDF, and 64 + 2 for the large one.
-        #expect([forecast.pdfLayer.getCount, forecast.pdfLayer.putCount] == [16, 85])
+        // GET: 7 downloads and 10 layers. PUT: 9 for the text, 10 layers, the small PDF, and 64 + 2 for the large one.
+        #expect([forecast.pdfLayer.getCount, forecast.pdfLayer.putCount] == [17, 86])
         #expect(isClose(forecast.pdfLayer.retrievalDollars, to: 0.05))
         let large = try #require(S3Forecast(found, sample: sample, machines: 200, hours: nil))
         #expect(large.text.getCount == 11, "ten parts keep only ten machines busy")
@@ -89,7 +89,7 @@ import Testing
     @Test func `without a sample or a duration, files are single pages and segments are full`() throws {
         let found = sources(100_000, .standard, byteCount: 0)
         let forecast = try #require(S3Forecast(found, sample: [], machines: 1, hours: nil))
-        #expect([forecast.text.getCount, forecast.text.putCount] == [100_000, 10])
+        #expect([forecast.text.getCount, forecast.text.putCount] == [100_000, 110])
     }
 
     @Test func `the text warns of retrieval fees, of archives, and when S3 costs more than the machines`() throws {

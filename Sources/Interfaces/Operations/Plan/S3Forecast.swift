@@ -73,7 +73,8 @@ package struct S3Forecast: Hashable, Sendable {
         let periods = max(1, ((hours ?? 0) * Self.segmentsPerHour).rounded(.up))
         let timedSegments = min(jobCount, Double(machines) * periods)
         let fullSegments = (jobCount / Double(Limits.segmentRecordCount)).rounded(.up)
-        let segmentPuts = max(timedSegments, fullSegments) * Self.putsPerSegment
+        let journalFiles = (Double(sources.objectCount) / Double(Limits.submissionChunkCount)).rounded(.up)
+        let segmentPuts = max(timedSegments, fullSegments) * Self.putsPerSegment + journalFiles
 
         text = Self.bill(sources, textUsage, segmentPuts: segmentPuts)
         pdfLayer = Self.bill(sources, pdfUsage, segmentPuts: segmentPuts)
@@ -138,11 +139,9 @@ package struct S3Forecast: Hashable, Sendable {
                 var fileDownloads = min(partCount, machines)
                 if makesPDFs {
                     uploadCount += Self.requests(toUpload: file.byteCount)
-                    // Each part's text layer goes through the sink to the node that assembles the PDF from the original.
-                    if partCount > 1 {
-                        layerCount += partCount
-                        fileDownloads += 1
-                    }
+                    // The node that assembles the PDF fetches the original, and the text layers of its parts from the sink.
+                    fileDownloads += 1
+                    if partCount > 1 { layerCount += partCount }
                 }
                 jobCount += partCount
                 downloadCount += fileDownloads
