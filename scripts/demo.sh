@@ -37,9 +37,11 @@ data=$(mktemp -d /tmp/ocr-demo.XXXXXX)
 # shellcheck disable=SC2317 # The trap calls it.
 stop_nodes() {
     local nodes
-    mapfile -t nodes < <(jobs -pr)
     # A signal would make each node drain to the others.
-    node 1 drain --cluster --deadline 1s || [ $? = 2 ] || kill -KILL "${nodes[@]}" || true
+    node 1 drain --cluster --deadline 1s || true
+    # That does not reach a node that has not joined yet.
+    mapfile -t nodes < <(jobs -pr)
+    kill -KILL "${nodes[@]}" || true
     wait
     rm -rf "$data"
 }
@@ -100,7 +102,7 @@ for file in "${files[@]:0:shown_file_count}"; do
 done
 ((${#files[@]} <= shown_file_count)) || printf '\n… and %d more files\n' $((${#files[@]} - shown_file_count))
 
-printf '\nThe whole text is in %s/.\n' "${text#"$root/"}"
+((${#files[@]} == 0)) || printf '\nThe whole text is in %s/.\n' "${text#"$root/"}"
 [ "$status" = 0 ] || echo "Some input could not be read: see the output of 'node run' above."
 echo "For large jobs, use the optimised binary from 'make build', 'make install' or 'make package'."
 

@@ -27,6 +27,15 @@ import Testing
         }
     }
 
+    @Test(.systemTier) func `a node that has not joined is stopped too`() throws {
+        let home = try RunCommandTests.Home(["unused.tif": "zxx_blank.tif"])
+        let wrapper = home.path + "/node"
+        try "#!/bin/sh\n[ \"$1\" != join ] || exit 9\nexec '\(Places.binary)' \"$@\"\n".write(
+            toFile: wrapper, atomically: true, encoding: .utf8)
+        try FileManager.default.setAttributes([.posixPermissions: 0o755], ofItemAtPath: wrapper)
+        #expect(try demo(in: home, ["NODE_BIN": wrapper]).exitCode == 9)
+    }
+
     @Test(.systemTier)
     func `a folder with an unreadable file gives the other text and fails, whatever the desktop's language`()
         throws
