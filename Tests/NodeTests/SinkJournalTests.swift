@@ -76,6 +76,31 @@ import Testing
         #expect(rows == ["done eng", "failed eng", "cancelled eng", "done deu"])
     }
 
+    @Test func `a new cluster withdraws the failure of a manifest row that was corrected`() throws {
+        let manifest = site.directory + "/list.csv"
+        let submit = ["submit", "--manifest", manifest, "--batch", "b", "--sink", site.sink]
+        try "path\nin/a.pbm\nin/typo.pbm\n".write(toFile: manifest, atomically: true, encoding: .utf8)
+        let old = try node("old", isPaused: true)
+        #expect(old.command(submit).exitCode == 1)
+        old.kill(SIGKILL)
+        try "path\nin/a.pbm\nin/b.pbm\n".write(toFile: manifest, atomically: true, encoding: .utf8)
+        let new = try node("new")
+        #expect(new.command(submit).exitCode == 0 && wait(new) == 0, "\(new.log)")
+        #expect(try site.verdict() == "0 true")
+    }
+
+    @Test func `a sink is open while jobs that were relabelled have not run again`() throws {
+        let node = try node("one")
+        #expect(
+            node.command(site.submit + ["--dry-run"]).json["new"] as? Int == 2, "a dry run needs no folder of the batch"
+        )
+        #expect(node.command(site.submit).exitCode == 0 && wait(node) == 0 && node.command("pause").exitCode == 0)
+        #expect(node.command("relabel", "--language", "deu", "--redo", "--match", "*").exitCode == 0)
+        #expect(try site.verdict() == "2 false")
+        #expect(node.command("resume").exitCode == 0 && wait(node) == 0, "\(node.log)")
+        #expect(site.export().lines.map { $0["language"] as? String } == ["deu", "deu"])
+    }
+
     @Test func `a batch inherits nothing from a removed one of its name`() throws {
         let node = try node("one", isPaused: true)
         #expect(submit("a", to: node) == 0 && node.command("batch", "rm", "b", "--yes").exitCode == 0)

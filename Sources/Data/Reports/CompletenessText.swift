@@ -72,7 +72,8 @@ extension Ocr_V1_CompletenessStatus {
         }
     }
 
-    private static func list(_ commands: [String]) -> String {
+    /// The first few commands of some submissions, for a hint.
+    package static func list(_ commands: [String]) -> String {
         let known = commands.filter { !$0.isEmpty }
         guard !known.isEmpty else { return "the same `node submit` command" }
         let rest = known.count > commandCount ? " and the other submissions of the batch" : ""

@@ -171,6 +171,21 @@ package final class SinkIndex: Sendable {
         }
     }
 
+    /// The sources whose first job has failed without an attempt, at most `limit`.
+    package func rejectedSources(limit: Int) throws -> [SourceReference] {
+        try use { database in
+            // The outcome follows the epoch in a rank.
+            let row = try database.query(
+                "SELECT entry FROM jobs WHERE first_page = 0 AND substr(rank, 5, 1) = ?", [[Outcome.failed.rawValue]])
+            var sources: [SourceReference] = []
+            while sources.count < limit, try row.step() {
+                let record = try SunkJob(bytes: row.bytes(0)[...]).record
+                if record.attempts == 0 { sources.append(record.specification.source) }
+            }
+            return sources
+        }
+    }
+
     /// A source with the pages of its jobs.
     package struct Source: Sendable {
         package let source: SourceReference

@@ -3,8 +3,10 @@
 import ClusterConfiguration
 import ClusterModel
 import NodeServices
+import Reports
 import Results
 import Submission
+import Wire
 
 /// Every job that the segments of a batch have, by its newest line.
 struct SinkResults {
@@ -83,7 +85,7 @@ struct SinkResults {
         case .short(let count):
             return (
                 "\(place) is short by \(HumanText.count(UInt64(count))) \(count == 1 ? "job" : "jobs"); it has \(found)",
-                "restore the segments that were removed, or submit again on a new cluster; \(accept)"
+                "restore the segments that were removed, or submit again; \(accept)"
             )
         case .unknown(.inventoryStale):
             return (
@@ -91,10 +93,9 @@ struct SinkResults {
                 "run `node wait` on its cluster, or \(accept)"
             )
         case .unknown:
-            let command = proof.unfinished.map(\.command).first { !$0.isEmpty }
+            let commands = proof.unfinished.map(\.command).filter { !$0.isEmpty }
             let again =
-                command.map { "`\(HumanText.printable($0))` and the same --sink and options" }
-                ?? "the same `node submit`"
+                Ocr_V1_CompletenessStatus.list(commands) + (commands.isEmpty ? "" : " and the same --sink and options")
             return (
                 "\(place) has \(found) jobs, and its batch is not known to have finished",
                 "stop its watches and run `node wait`; if the cluster is gone, resume with \(again); or \(accept)"

@@ -54,6 +54,20 @@ extension AdminService {
         checkpoint(record, in: id)
     }
 
+    /// Opens the sink of a batch whose jobs an operator has restarted, because its results are no longer the latest.
+    func reopenSink(afterOrderFor id: BatchID) async throws {
+        // Only a change of the inventory tells the other nodes to close the sink again.
+        guard
+            var record = try await inventory(of: id).orderedSubmissions.last(where: {
+                $0.kind != .repair && $0.state != .open
+            })
+        else { return }
+        sinkKeeper.forgetOpening(of: id)
+        try await openSink(of: id)
+        record.step += 1
+        try await announce(record, in: id)
+    }
+
     private static func listed(_ inventory: ClusterModel.Inventory) -> [SinkSubmission] {
         inventory.submissions.values.filter { $0.kind != .repair }.sorted { $0.id < $1.id }.map(SinkSubmission.init)
     }

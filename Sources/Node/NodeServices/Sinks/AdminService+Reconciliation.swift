@@ -11,7 +11,7 @@ import SystemSupport
 import Wire
 
 extension AdminService {
-    /// Lost results that are repeated at once. The next attempt to close the sink finds the others.
+    /// Jobs that are repeated or restored from one list in memory. The next attempt to close the sink finds the others.
     private static let repeatedLimit: Int = 200_000
     /// Records of one journal file with orders. The longest names keep it below `SegmentSummary.byteLimit`.
     private static let orderChunkCount: Int = 5_000
@@ -101,6 +101,19 @@ extension AdminService {
         }
     }
 
+    /// Admits the inputs that the sink knows as rejected by one submission, so that a new run of it can withdraw them.
+    func restoreRejections(labelled label: String, in id: BatchID) async throws {
+        guard let batch = try await own.batches(named: nil).first(where: { $0.id == id }), let sink = batch.sink else {
+            return
+        }
+        let index = try await sinkIndexes.contents(of: try Sink.storage(sink, stores).child(id.name), isFresh: false)
+            .index
+        let sources = try await sinkIndexes.queue.run { try index.rejectedSources(limit: Self.repeatedLimit) }
+        try await restore(sources, of: batch, from: index) {
+            $0.reason.flatMap { RejectedInput.label(in: $0.detail) } == label
+        }
+    }
+
     /// Admits sources as the sink knows them. Returns those that it admitted.
     @discardableResult
     func restore(
@@ -127,9 +140,14 @@ extension AdminService {
     func journalOrders(for selection: ClusterModel.Operation.Selection) async throws {
         for batch in try await own.batches(named: nil) {
             guard let sink = batch.sink else { continue }
+            var isReopened = false
             func append(_ records: [Record]) async throws {
                 let ordered = records.filter { $0.outcome == .cancelled || $0.outcome == .pending && $0.epoch > 0 }
                 guard !ordered.isEmpty else { return }
+                if !isReopened, ordered.contains(where: { $0.outcome == .pending }) {
+                    isReopened = true
+                    try await reopenSink(afterOrderFor: batch.id)
+                }
                 let place = try Sink.storage(sink, stores).child(batch.id.name)
                 try await sinkIndexes.append(
                     ordered, to: SinkJournal(of: try await place.label()), in: place, index: nil)

@@ -33,6 +33,10 @@ struct SinkFolder: SinkStorage {
             .filter { !$0.hasPrefix(".") }.sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
     }
 
+    private static func parent(of path: String) -> String {
+        String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])
+    }
+
     func children(limit: Int) async throws(SinkError) -> [String] {
         let path = path
         return try await queue.run { () throws(SinkError) in
@@ -43,7 +47,12 @@ struct SinkFolder: SinkStorage {
 
     func names(_ body: ([String]) async throws -> Void) async throws {
         let path = path
-        try await body(try await queue.run { () throws(SinkError) in try Self.entries(of: path) })
+        let names: [String] = try await queue.run { () throws(SinkError) in
+            // As in a bucket, the place of a batch that has not begun is empty.
+            let isUnused = access(path, F_OK) != 0 && errno == ENOENT && access(Self.parent(of: path), F_OK) == 0
+            return isUnused ? [] : try Self.entries(of: path)
+        }
+        try await body(names)
     }
 
     func contents(_ name: String, limit: Int) async throws(SinkError) -> [UInt8]? {
@@ -163,7 +172,7 @@ struct SinkFolder: SinkStorage {
     func begin(_ label: [UInt8], name: String) async throws(SinkError) {
         let path = path
         try await queue.run { () throws(SinkError) in
-            let parent = String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])
+            let parent = Self.parent(of: path)
             // Not made: a mount that is missing would be filled as a folder of this machine.
             guard access(parent, F_OK) == 0 else {
                 throw SinkError(

@@ -57,6 +57,7 @@ extension AdminService {
             stale.withLock { $0.append(key) }
         }
         do {
+            try await restoreRejections(labelled: label, in: batch)
             let survey = try await questions.survey()
             for (node, shards) in questions.chosenNodes(survey) {
                 var request = Ocr_V1_PeerListRequest()
