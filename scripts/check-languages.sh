@@ -28,7 +28,7 @@ if is_there shellcheck "shell scripts are"; then
 fi
 
 mapfile -d '' -t python < <(files -name '*.py')
-modules=(Benchmarks Benchmarks/tests Sources/Recognition/Readers/Paddle Tests/API Tests/Deployment)
+modules=(Benchmarks Benchmarks/tests Sources/Recognition/Readers/Paddle Tests/API Tests/Deployment scripts)
 
 if is_there ruff "the style of Python is"; then
     # Dashes and times signs in texts are meant as they are.

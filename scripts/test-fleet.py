@@ -3,11 +3,15 @@
 
     scripts/test-fleet.py [--node BINARY] growth scale-in lost-machines
     scripts/test-fleet.py [--node BINARY] --scans DIR --weed PATH bucket
+    scripts/test-fleet.py [--node BINARY] model [--seeds 1-200] [--jobs 3] [--without KIND,...]
 
 `bucket` is the main job from end to end: copies of the scans in DIR (with a manifest.csv) on SeaweedFS, a fleet that
 grows and loses half and then all of its machines, and a new fleet that finishes from the sink and exits by itself.
 
-Everything listens on loopback. Exits with status 1 at the first check that fails.
+`model` draws inputs, orders and faults from seeds, and compares every answer of the fleet with a model. It needs the
+Python package `requests`, poppler, qpdf and zstd. It runs all its seeds, and prints a command to replay each failure.
+
+Everything listens on loopback. Exits with status 1 if a check fails.
 """
 
 from __future__ import annotations
@@ -23,169 +27,17 @@ import socket
 import subprocess
 import sys
 import tempfile
-import time
 import urllib.error
 import urllib.parse
 import urllib.request
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any
+
+from fleet import campaign
+from fleet.checks import PATIENCE_SECONDS, CheckFailed, Row, check, say, until
+from fleet.nodes import Fleet
 
 ROOT = Path(__file__).resolve().parent.parent
-#: Bounds every wait. It is generous, because it only turns a hang into a failure.
-PATIENCE_SECONDS = 600.0
-POLL_SECONDS = 0.25
-
-Row = dict[str, Any]
-
-
-class CheckFailed(Exception):
-    """A promise of the product does not hold."""
-
-
-def check(condition: object, message: str) -> None:
-    """Fails the scenario unless the condition holds."""
-    if not condition:
-        raise CheckFailed(message)
-
-
-def until(what: str, condition: Callable[[], object], seconds: float = PATIENCE_SECONDS) -> None:
-    """Polls until the condition holds."""
-    deadline = time.monotonic() + seconds
-    while not condition():
-        check(time.monotonic() < deadline, f"timed out waiting until {what}")
-        time.sleep(POLL_SECONDS)
-
-
-def say(text: str) -> None:
-    """Prints a line of progress."""
-    print(time.strftime("%H:%M:%S"), text, flush=True)
-
-
-class Fleet:
-    """Nodes with one key that find each other through a shared folder or a bucket."""
-
-    def __init__(self, binary: Path, folder: Path) -> None:
-        self.binary = binary
-        self.folder = folder
-        self.processes: dict[str, subprocess.Popen[bytes]] = {}
-        self.started = 0
-        self.environment = {name: value for name, value in os.environ.items() if not name.startswith(("NODE_", "AWS_"))}
-        self.environment |= {"NODE_CONFIG": str(folder / "cluster.conf"), "AWS_EC2_METADATA_DISABLED": "true"}
-        (folder / "seeds").mkdir()
-        self.configure()
-        check(self.run("keygen", str(folder / "key")).returncode == 0, "keygen failed")
-
-    def configure(self, work: str = "", rest: str = "", seeds: str = "") -> None:
-        """Writes the configuration of the nodes that start from now on."""
-        (self.folder / "cluster.conf").write_text(
-            f'[cloud]\nprovider = "none"\n[cluster]\nseeds = {json.dumps([seeds or str(self.folder / "seeds")])}\n'
-            f'[work]\nworkers = 1\nreuse = "off"\n{work}\n{rest}\n'
-        )
-
-    def run(self, *words: str, text: str = "") -> subprocess.CompletedProcess[str]:
-        """Runs a command of the binary."""
-        return subprocess.run(
-            [self.binary, *words],
-            env=self.environment,
-            cwd=self.folder,
-            input=text,
-            text=True,
-            capture_output=True,
-            timeout=PATIENCE_SECONDS + 60,
-            check=False,
-        )
-
-    def ask(self, *words: str, text: str = "") -> subprocess.CompletedProcess[str]:
-        """Runs a command against the oldest node that is left."""
-        return self.run(*words, "--data-dir", str(self.folder / next(iter(self.processes))), text=text)
-
-    def add(self, count: int) -> None:
-        """Starts nodes with empty disks."""
-        for _ in range(count):
-            self.started += 1
-            name = f"n{self.started}"
-            with (self.folder / f"{name}.log").open("wb") as log:
-                self.processes[name] = subprocess.Popen(
-                    [
-                        self.binary,
-                        "start",
-                        "--data-dir",
-                        self.folder / name,
-                        "--name",
-                        name,
-                        "--key",
-                        self.folder / "key",
-                        "--listen",
-                        "127.0.0.1:0",
-                    ],
-                    env=self.environment,
-                    stdin=subprocess.DEVNULL,
-                    stdout=log,
-                    stderr=log,
-                    start_new_session=True,
-                )
-
-    def destroy(self, names: list[str]) -> None:
-        """Kills nodes at the same moment and deletes their disks."""
-        for name in names:
-            if self.processes[name].poll() is None:
-                os.killpg(self.processes[name].pid, signal.SIGKILL)
-        for name in names:
-            self.processes.pop(name).wait()
-            shutil.rmtree(self.folder / name, ignore_errors=True)
-
-    def status(self) -> Row:
-        """The status document; empty while the node does not answer. Its exit status must match its verdict."""
-        answer = self.ask("status", "--json", "--timeout", "60s")
-        status: Row = json.loads(answer.stdout) if answer.stdout.startswith("{") else {}
-        check(
-            not status or status["work"]["complete"] == (answer.returncode == 0), "status contradicts its exit status"
-        )
-        return status
-
-    def settle(self) -> None:
-        """Waits until all nodes are members and every shard has all its replicas."""
-
-        def is_settled() -> bool:
-            status = self.status()
-            return bool(
-                status
-                and status["cluster"]["nodes_alive"] == len(self.processes)
-                and not status["cluster"]["under_replicated_shards"]
-                and status["work"]["complete"]
-            )
-
-        until(f"{len(self.processes)} nodes have settled", is_settled)
-
-    def export(self, *flags: str) -> tuple[bool, list[Row]]:
-        """Whether the export of the batch claims to be complete, and its rows."""
-        with tempfile.TemporaryDirectory(dir=self.folder) as folder:
-            path = Path(folder) / "out.jsonl"
-            words = ("export", "--batch", "b", "-o", str(path), *flags)
-            answer = self.run(*words) if "--from" in flags else self.ask(*words)
-            if not path.exists():
-                check(answer.returncode != 0, "an export exited with 0 and wrote nothing")
-                return False, []
-            is_complete = bool(json.loads(Path(f"{path}.manifest.json").read_text())["complete"])
-            check("--partial" in flags or is_complete or answer.returncode != 0, "an incomplete export exited with 0")
-            return is_complete, [json.loads(line) for line in path.read_text().splitlines()]
-
-    def submit_blank_pages(self, count: int, batch: str = "b") -> None:
-        """Submits a list, which the cluster cannot read again by itself."""
-        pages = self.folder / f"pages-{batch}"
-        pages.mkdir(exist_ok=True)
-        paths = [pages / f"{number}.pbm" for number in range(count)]
-        for path in paths:
-            if not path.exists():
-                path.write_bytes(b"P4\n32 32\n" + bytes(128))
-        # Repeating a submission is safe, and is what a user does when a busy cluster has not answered in time.
-        until(
-            "the submission is accepted",
-            lambda: (
-                self.ask("submit", "-", "--batch", batch, text="".join(f"{path}\n" for path in paths)).returncode == 0
-            ),
-        )
 
 
 def growth(fleet: Fleet, _options: argparse.Namespace) -> None:
@@ -391,7 +243,7 @@ def run_bucket(fleet: Fleet, store: Store, options: argparse.Namespace) -> None:
     ]
     fleet.environment |= {"AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test"}
     s3 = f'[s3]\nendpoint = "{store.url}"\nregion = "us-east-1"\npath_style = true\n[membership]\nforget_after = "1m"'
-    fleet.configure(rest=s3, seeds="s3://fleet/seeds")
+    fleet.configure(rest=s3, seeds=["s3://fleet/seeds"])
     submit = ("submit", "s3://fleet/scans/", "--batch", "b", "--sink", "s3://fleet/text", *rules)
     total = options.copies * len(scans)
 
@@ -429,7 +281,7 @@ def run_bucket(fleet: Fleet, store: Store, options: argparse.Namespace) -> None:
     check(0 < len(sunk) < total, f"the sink has {len(sunk)} of {total} jobs: choose more --copies")
     check(not fleet.export("--from", "s3://fleet/text")[0], "the unfinished sink passes for complete")
     say(f"the sink has {len(sunk)} jobs; a new fleet gets the same command")
-    fleet.configure(work='exit_when_idle = "10s"', rest=s3, seeds="s3://fleet/seeds")
+    fleet.configure(work='exit_when_idle = "10s"', rest=s3, seeds=["s3://fleet/seeds"])
     fleet.add(3)
     fleet.settle()
     answer = fleet.ask(*submit)
@@ -467,15 +319,20 @@ SCENARIOS: dict[str, Callable[[Fleet, argparse.Namespace], None]] = {
 def main() -> int:
     """Runs the named scenarios, each with a fleet of its own."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("scenarios", nargs="+", choices=SCENARIOS)
+    parser.add_argument("scenarios", nargs="+", choices=[*SCENARIOS, "model"])
     parser.add_argument("--node", type=Path, default=ROOT / ".build/quick/debug/node", help="the binary")
     parser.add_argument("--weed", type=Path, default=shutil.which("weed"), help="the SeaweedFS binary")
     parser.add_argument("--scans", type=Path, default=ROOT / "Samples", help="a folder with a manifest.csv")
     parser.add_argument("--copies", type=int, default=40, help="copies of the scans in the bucket")
     parser.add_argument("--nodes", type=int, default=20, help="the size to which the first fleet grows")
+    campaign.add_arguments(parser)
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     for name in options.scenarios:
+        if name == "model":
+            if not campaign.run(options):
+                return 1
+            continue
         with tempfile.TemporaryDirectory(prefix="fleet-") as folder:
             fleet = Fleet(options.node.resolve(), Path(folder))
             try:
