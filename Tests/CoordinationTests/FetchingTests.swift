@@ -111,6 +111,21 @@ import Testing
         #expect(try world.record(0)?.failures == 0)
     }
 
+    @Test func `a file that was unreachable and is then denied runs out of attempts`() throws {
+        var world = try Self.world()
+        try world.step(.submit(world.request(), [Self.submission(0, "http://down/0")]))
+        try world.step(.fetched(world.fetching.removeFirst(), Failure(.sourceUnreachable, "connection refused")))
+        var denials: UInt32 = 0
+        for _ in 0..<60 {
+            try world.advance(.seconds(30))
+            guard let next = world.fetching.popLast() else { continue }
+            try world.step(.fetched(next, Failure(.sourceUnreadable, "access is denied")))
+            denials += 1
+        }
+        #expect(try world.counts().failed == 1)
+        #expect(denials == world.coordinator.configuration.maximumFailures)
+    }
+
     @Test func `the jobs of a place that is gone for good are failed after a while, and others not`() throws {
         let patience = Duration.seconds(7_200)
         var world = try World {

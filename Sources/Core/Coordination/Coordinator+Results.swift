@@ -113,7 +113,11 @@ extension Coordinator {
                 || !(assignment.profile.reader.map(configuration.hasReader) ?? true)
                 || current.lastFailure?.failure.code != .languageUnavailable)
         let isCounted = failure.code != .sourceUnreachable && !isLacking
-        if isCounted { record.failures = min(record.failures + 1, record.attempts) }
+        if isCounted {
+            record.failures = min(record.failures + 1, record.attempts)
+            // A fetch that fails has used its number although no slot has marked it. Reusing it would count no further failure.
+            unusedMarks[record.key] = nil
+        }
         let mayHelp = failure.code.isTransient || failure.code.maySucceedElsewhere
         if failure.code.mayBeOfMachine { machineDoubt.noteFailure(record.key, failure) }
         let needsSecondNode = failure.code.mayBeOfMachine && record.failures <= 1 && hasOtherRunner
