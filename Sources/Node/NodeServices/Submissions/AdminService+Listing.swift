@@ -56,7 +56,7 @@ extension AdminService {
         var record = nextRun(follower.key.id, after: earlier, kind: .listing)
         record.command = recipe.command(batch: batch.name)
         record.recipe = bytes
-        record.position.mayHaveFailures = earlier.map { $0.isUnfinished || $0.position.mayHaveFailures } ?? false
+        record.position.mayHaveFailures = try await mayHaveFailures(record.id, after: earlier, in: batch)
         try await announce(record, in: batch)
         tasks.wake()
         return follower

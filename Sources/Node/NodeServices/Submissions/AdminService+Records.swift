@@ -6,6 +6,7 @@ import FoundationEssentials
 import Ledger
 import NodeEngine
 import NodeSupport
+import Results
 import Synchronization
 import SystemSupport
 import Transport
@@ -41,6 +42,15 @@ extension AdminService {
     /// A new run of a submission, owned by this node.
     func nextRun(_ id: UInt64, after earlier: SubmissionRecord?, kind: SubmissionRecord.Kind) -> SubmissionRecord {
         SubmissionRecord(id: id, run: earlier?.nextRun ?? 1, kind: kind, owner: facts.id, boot: facts.boot)
+    }
+
+    /// Whether earlier runs of a submission may have rejected inputs, in this cluster or in one that had the batch's sink.
+    func mayHaveFailures(_ submission: UInt64, after earlier: SubmissionRecord?, in id: BatchID) async throws -> Bool {
+        // An unfinished run may have rejected inputs after its last checkpoint.
+        if let earlier { return earlier.isUnfinished || earlier.position.mayHaveFailures }
+        guard let sink = try await own.batches(named: nil).first(where: { $0.id == id })?.sink else { return false }
+        let proof = try await using(sink) { try await $0.child(id.name).proof() }
+        return proof.opening?.submissions.contains { UInt64($0.id, radix: 16) == submission } ?? false
     }
 
     /// Withdraws the failures of inputs that earlier runs of a submission rejected and its latest run did not name.

@@ -75,8 +75,7 @@ actor SubmissionIntake {
         record.count = required
         record.command = recipe.command(batch: batch.id.name)
         record.recipe = recipe.bytes
-        // An unfinished run may have rejected inputs after its last checkpoint.
-        let hadFailures = earlier.map { $0.isUnfinished || $0.position.mayHaveFailures } ?? false
+        let hadFailures = try await service.mayHaveFailures(id, after: earlier, in: batch.id)
         record.position.mayHaveFailures = hadFailures
         parts.append(Part(record: record, recipe: recipe, required: required, hadFailures: hadFailures))
         try await service.announce(record, in: batch.id)
