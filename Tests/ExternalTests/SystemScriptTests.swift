@@ -19,6 +19,17 @@ import Testing
         try ExternalSuite.run("scripts/test-kernels.sh")
     }
 
+    @Test func `the model of a fleet`() throws { try ExternalSuite.unittest(APIModules.python, in: "Tests/Fleet") }
+
+    @Test func `a fleet agrees with its model`() throws {
+        // Losing nodes takes two minutes. With the others, the product does not agree with the model yet.
+        let unsupported = "pdfs,replace,refuse-one,refuse-pdfs,one-webhook,other-language,lose-nodes,miscounted"
+        try ExternalSuite.run(
+            APIModules.python, "scripts/test-fleet.py", "--node", Checkout.node, "model", "--seeds", "1-3", "--jobs",
+            "1",
+            "--without", unsupported)
+    }
+
     @Test(.runsAlone, arguments: ["growth", "scale-in", "lost-machines"])
     func `a fleet`(scenario: String) throws {
         try ExternalSuite.run("scripts/test-fleet.py", "--node", Checkout.node, scenario)
