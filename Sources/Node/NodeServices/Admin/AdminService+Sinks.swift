@@ -48,7 +48,11 @@ extension AdminService {
             var label = SinkLabel(
                 batch: draft.name, created: draft.createdSeconds, profile: draft.profile, language: draft.language)
             if existing != nil {
-                _ = try await sinkIndexes.contents(of: place, isFresh: true)
+                // Each upload is a submission and adds a journal file, so it must not list the whole sink as well.
+                let journal = SinkJournal(of: try await place.label())
+                if try await sinkIndexes.contents(of: place, isFresh: false).journal != journal {
+                    _ = try await sinkIndexes.contents(of: place, isFresh: true)
+                }
                 return
             }
             let (found, reader) = (try await place.label(), own.reader)
