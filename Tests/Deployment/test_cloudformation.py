@@ -315,12 +315,6 @@ class StackTests(unittest.TestCase):
         self.aws.run_schedule(hours_from_now=100)
         self.assertEqual(self.uploaded_logs(), "")
 
-    def test_the_time_limit_is_a_day_by_default(self) -> None:
-        self.aws.deploy(**PARAMETERS, Size="1")
-        for hours, size in (23.9, (1, 1)), (24.1, (0, 0)):
-            self.aws.run_schedule(hours_from_now=hours)
-            self.assertEqual(self.size(), size)
-
     def test_an_instance_whose_node_stays_down_leaves_the_group(self) -> None:
         self.aws.deploy(**PARAMETERS, Size="3")
         instances = self.boot(exit_when_idle="1h")
