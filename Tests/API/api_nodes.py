@@ -169,6 +169,15 @@ class Node:
         return cluster.get("nodes_alive") == count and not cluster["under_replicated_shards"]
 
 
+def start_server(handler: type[BaseHTTPRequestHandler], add_cleanup: Callable[..., object]) -> int:
+    """Serves on loopback until the cleanup, and returns the port."""
+    server = ThreadingHTTPServer(("127.0.0.1", 0), handler)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    add_cleanup(server.server_close)
+    add_cleanup(server.shutdown)
+    return server.server_port
+
+
 class WebServer:
     """Serves the scan, redirects `/to?URL`, and records POSTs, of which it fails the first `failures`."""
 
@@ -201,11 +210,8 @@ class WebServer:
             def log_message(self, *_: Any) -> None:
                 pass
 
-        server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self.url = f"http://127.0.0.1:{server.server_port}"
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        add_cleanup(server.server_close)
-        add_cleanup(server.shutdown)
+        port = start_server(Handler, add_cleanup)
+        self.url = f"http://127.0.0.1:{port}"
 
 
 class APITest(unittest.TestCase):

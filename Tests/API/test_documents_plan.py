@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import json
-import threading
 import unittest
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import BaseHTTPRequestHandler
 from typing import Any
 
-from api_nodes import SCAN, command, scratch
+from api_nodes import SCAN, command, scratch, start_server
 from documents import WORDS, archive, image
 
 
@@ -37,11 +36,8 @@ class S3PlanTests(unittest.TestCase):
             def log_message(self, *_: Any) -> None:
                 pass
 
-        server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        self.addCleanup(server.server_close)
-        self.addCleanup(server.shutdown)
-        return f"http://127.0.0.1:{server.server_port}"
+        port = start_server(Handler, self.addCleanup)
+        return f"http://127.0.0.1:{port}"
 
     def test_requests_are_counted_and_cold_storage_is_named(self) -> None:
         # Nine pages are three jobs.

@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import base64
 import os
-import threading
 from collections.abc import Callable
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import BaseHTTPRequestHandler
 from pathlib import Path
 from typing import Any
 from unittest import mock
 
-from api_nodes import ENVIRONMENT, SCAN, SCAN_WORD, Node, until
+from api_nodes import ENVIRONMENT, SCAN, SCAN_WORD, Node, start_server, until
 from documents import DocumentTest, tool, typeset
 
 LISTING = (
@@ -39,11 +38,8 @@ def guarded(add_cleanup: Callable[..., object], *secrets: str) -> str:
         def log_message(self, *_: Any) -> None:
             pass
 
-    server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    add_cleanup(server.server_close)
-    add_cleanup(server.shutdown)
-    return f"127.0.0.1:{server.server_port}"
+    port = start_server(Handler, add_cleanup)
+    return f"127.0.0.1:{port}"
 
 
 class SourceTests(DocumentTest):
