@@ -252,8 +252,8 @@ let package = Package(
             "Sources/Interfaces/Dashboard",
             uses:
                 """
-                ClusterModel HTTPTypes Hummingbird HummingbirdCore HummingbirdTLS Logging NIOCore NIOSSL
-                ServiceLifecycle SystemSupport
+                ClusterModel HTTPTypes Hummingbird HummingbirdCore HummingbirdTLS Logging NIOCore NIOHTTPTypes NIOSSL
+                Results ServiceLifecycle SystemSupport
                 """, resources: webFiles.map { .embedInCode("Web/\($0)") }),
         library("Sources/Interfaces/Terminal", uses: "ClusterModel Reports Results Wire"),
         library(
@@ -269,7 +269,7 @@ let package = Package(
             uses:
                 """
                 ClusterConfiguration ClusterModel Crypto Dashboard GRPCCore GRPCNIOTransportHTTP2 HTTPTypes Hummingbird
-                HummingbirdCore ImageSources Logging NIOCore NIOHTTPTypes NodeCluster NodeEngine NodeRuntime NodeServices
+                HummingbirdCore ImageSources Logging NIOCore NodeCluster NodeCore NodeEngine NodeRuntime NodeServices
                 NodeSupport ObjectStorage Operations Reports Results Submission SwiftProtobuf SystemPackage SystemSupport
                 Wire WorkerPool
                 """),

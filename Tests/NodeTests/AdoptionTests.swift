@@ -2,6 +2,7 @@
 
 import ClusterModel
 import Coordination
+import NodeCore
 @testable import NodeServices
 import Results
 import TestHarness
@@ -46,7 +47,7 @@ import Wire
             key: JobKeys.key(batch: Self.batch, source: Self.source, pages: .all),
             specification: JobSpecification(
                 batch: Self.batch, source: Self.source, language: "eng", fingerprint: Self.version(version)))
-        return Adoption(of: entry, jobs, createdSeconds: 100)
+        return Adoption(of: entry, jobs, createdSeconds: 100, formats: .standard)
     }
 
     @Test func `a first part that is done brings all further parts, under this cluster's keys`() throws {

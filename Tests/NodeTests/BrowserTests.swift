@@ -1,5 +1,6 @@
 // The web page of running nodes in a real browser.
 
+import ClusterModel
 import Foundation
 import Glibc
 import TestHarness

@@ -1,5 +1,6 @@
 // Search, status and the table of files count what users count: files and pages, not jobs.
 
+import ClusterModel
 import Foundation
 import PageFiles
 import TestHarness

@@ -77,7 +77,7 @@ import Testing
         var watch = Self.watch()
         #expect(watch.decide(Self.fleet(), at: Self.at(0)) == .stay)
         #expect(watch.decide(Self.fleet(), at: Self.at(600)) == .stopCluster)
-        watch.noteRefusedStop()
+        watch.noteRefusedStop(at: Self.at(600))
         #expect(watch.decide(Self.fleet(), at: Self.at(630)) == .drain([Self.id(4), Self.id(5)]))
         #expect(watch.decide(Self.fleet { $0.nodes.removeLast(2) }, at: Self.at(660)) == .stopCluster)
     }

@@ -2,6 +2,7 @@
 // command as an operator fills it, or by plain requests where it matters only what is there: the command needs a second for
 // each. Nothing here asks any other host.
 
+import ClusterModel
 import Foundation
 import Glibc
 import NodeObservation

@@ -42,13 +42,13 @@ struct OperationTests {
         #expect(throws: OperationError.self) { try submitted.shortfall(isDryRun: false) }
 
         let waited = try await context.wait(batch: "b")
-        #expect(waited.progress.done == 1 && waited.shortfall == .failed)
+        #expect(waited.progress.done == 1 && waited.verdict == .lacksPages)
 
         let output = BufferedOutput()
         let plan = ExportPlan(format: .jsonl, path: nil)
         let tally = try await context.export(
             ExportRequest(batch: "b", plan: plan, acceptsPartial: false), stream: output)
-        #expect(tally.total == 2 && tally.lackingCount == 1 && output.bytes.count { $0 == 0x0A } == 2)
+        #expect(tally.total == 2 && tally.verdict == .lacksPages && output.bytes.count { $0 == 0x0A } == 2)
 
         do {
             _ = try await context.submit(request([Self.scan], ["word_list": "names"]))

@@ -27,7 +27,7 @@ import Testing
     }
 
     private func record(
-        _ source: String, _ text: String?, outcome: String = "done", pages: (Int, Int)? = nil, of count: Int? = nil
+        _ source: String, _ text: String?, outcome: Outcome = .done, pages: (Int, Int)? = nil, of count: Int? = nil
     ) -> ExportRecord {
         let result = text.map { text in
             JobResult(
@@ -77,7 +77,7 @@ import Testing
 
     @Test func `a pass adds what has ended, and a second command writes only what changed`() throws {
         let place = Place()
-        let pending = record("/scans/b.png", nil, outcome: "pending")
+        let pending = record("/scans/b.png", nil, outcome: .pending)
         #expect(
             try run(
                 place, [record("/scans/a.png", "a"), pending],
@@ -93,7 +93,7 @@ import Testing
         let first = record("/scans/book.pdf", "one", pages: (1, 1), of: 2)
         try run(place, [first])
         #expect(place.names.isEmpty)
-        try run(place, [first, record("/scans/book.pdf", nil, outcome: "pending", pages: (2, 2))])
+        try run(place, [first, record("/scans/book.pdf", nil, outcome: .pending, pages: (2, 2))])
         #expect(place.names.isEmpty)
         try run(place, [first, record("/scans/book.pdf", "two", pages: (2, 2), of: 2)])
         #expect(place.text("book.pdf.txt") == "one\u{0C}two")
@@ -157,8 +157,8 @@ import Testing
         try log.write(contentsOf: Data("torn\0/sc".utf8))
         let folder = try DocumentFolder(Array(place.path.utf8), kinds: [.text], base: Array("scans".utf8))
         for (name, reason) in [("away", "source-unreadable: no"), ("corrupt", "undecodable: no")] {
-            var failed = record("/scans/\(name)", nil, outcome: "failed")
-            failed.reason = reason
+            var failed = record("/scans/\(name)", nil, outcome: .failed)
+            failed.failure = Failure(text: reason)
             try folder.write(failed)
         }
         try folder.endPass()
@@ -189,8 +189,8 @@ import Testing
     @Test func `a summary names reasons with their cures, and the worst pages first`() {
         var summary = RunSummary()
         for number in 0..<5 {
-            var failed = record("/scans/\(number).png", nil, outcome: "failed")
-            failed.reason = "empty-file: no bytes"
+            var failed = record("/scans/\(number).png", nil, outcome: .failed)
+            failed.failure = Failure(text: "empty-file: no bytes")
             summary.add(failed)
         }
         var poor = record("/scans/poor.png", "x")

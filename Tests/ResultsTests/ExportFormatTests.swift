@@ -17,7 +17,7 @@ import Wire
         ExportRecord(
             job: "000102030405060708090a0b0c0d0e0f", source: SourceReference(path: "/scans/a/one, \"1\".png"),
             batch: "b",
-            outcome: "done", language: "deu", attempts: 1, node: "n1",
+            outcome: .done, language: "deu", attempts: 1, node: "n1",
             result: JobResult(
                 pages: [
                     PageResult(
@@ -32,7 +32,7 @@ import Wire
         ExportRecord(
             job: "100102030405060708090a0b0c0d0e0f",
             source: SourceReference(bytes: Array("/scans/a/b\u{0A}".utf8) + [0xFF] + Array(".png".utf8)), batch: "b",
-            outcome: "failed", language: "eng", attempts: 3, reason: "undecodable: no"),
+            outcome: .failed, language: "eng", attempts: 3, failure: Failure(.undecodable, "no")),
     ]
 
     private func export(_ format: ExportFormat, _ name: String, _ records: [ExportRecord] = records) throws -> [UInt8] {
@@ -164,7 +164,7 @@ import Wire
         ]
         let records = names.enumerated().map { index, name in
             ExportRecord(
-                job: "\(index)", source: SourceReference(bytes: name), batch: "b", outcome: "failed", language: "eng",
+                job: "\(index)", source: SourceReference(bytes: name), batch: "b", outcome: .failed, language: "eng",
                 attempts: 1)
         }
         let lines = try scratch.text(export(.jsonl, "n.jsonl", records)).utf8.split(separator: 0x0A)

@@ -33,11 +33,11 @@ enum ExportSamples {
                 var record = ExportRecord(
                     job: name + String(repeating: "0", count: 24) + "\(part)",
                     source: SourceReference(path: "/scans/\(name.suffix(3))/\(name).tif"), batch: "b",
-                    page: parts == 1 ? nil : part * 4 + 1, lastPage: parts == 1 ? nil : part * 4 + 1, outcome: "done",
+                    page: parts == 1 ? nil : part * 4 + 1, lastPage: parts == 1 ? nil : part * 4 + 1, outcome: .done,
                     language: number % 2 == 0 ? "eng" : "deu", attempts: 1, node: "n\(number % 3)")
                 if number % 7 == 6 {
-                    record.outcome = number % 2 == 0 ? "failed" : "cancelled"
-                    record.reason = record.outcome == "failed" ? "undecodable: no" : nil
+                    record.outcome = number % 2 == 0 ? .failed : .cancelled
+                    record.failure = record.outcome == .failed ? Failure(.undecodable, "no") : nil
                     return record
                 }
                 let page = PageResult(

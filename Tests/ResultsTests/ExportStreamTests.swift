@@ -37,13 +37,13 @@ import Testing
 
     @Test func `failures are a manifest, a line a source`() throws {
         var records = ExportSamples.records(14)
-        records[1].outcome = "failed"
+        records[1].outcome = .failed
         records[1].result = nil
         var odd = records[9]
         odd.source = SourceReference(bytes: [0x2F, 0xFF, 0x0A])
-        odd.outcome = "failed"
+        odd.outcome = .failed
         odd.result = nil
-        odd.reason = "undecodable: \"no\""
+        odd.failure = Failure(text: "undecodable: \"no\"")
         _ = try scratch.export(.csv, "x.csv", records + [odd])
         let lines = try scratch.output("jq -c '[.source, .language, .reason]' x.csv.failures.jsonl").split(
             separator: "\n")
@@ -72,7 +72,7 @@ import Testing
     @Test func `a document for training is a source, whatever its parts`() throws {
         var records = ExportSamples.records(5)
         records[0].result = nil
-        records[0].outcome = "failed"
+        records[0].outcome = .failed
         _ = try scratch.export(.dolma, "x.jsonl", records)
         let rows = try scratch.output(
             "jq -c '[(keys_unsorted | join(\",\")), .text, .metadata.path, .metadata.missing_parts, .added]' x.jsonl")

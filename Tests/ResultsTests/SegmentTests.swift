@@ -88,7 +88,7 @@ import Wire
         let all = records.indices.map { line($0, epoch: 1, text: "new") }
         let older = records.indices.filter { $0 % 2 == 0 }.map { line($0, epoch: 0, text: "old", digest: 9) }
         var lost = line(0, epoch: 1, text: "")
-        lost.record.outcome = "failed"
+        lost.record.outcome = .failed
         lost.record.result = nil
         lost.digest = nil
         let other = line(1, epoch: 1, text: "greater digest", digest: 2)
@@ -104,7 +104,7 @@ import Wire
                 guard let text = record.result?.pages[0].text else { continue }
                 #expect(text == (record.job == records[1].job ? "greater digest" : "new"))
             }
-            #expect(found.first { $0.job == records[0].job }?.outcome == "done")
+            #expect(found.first { $0.job == records[0].job }?.outcome == .done)
         }
     }
 
@@ -155,8 +155,8 @@ import Wire
         let all = try sources + index.sources(after: sources.last?.source, limit: 100)
         let jobs = try all.flatMap { try index.jobs(of: $0.source) }
         #expect(sources.count == 5 && all.flatMap(\.pages) == records.map(\.pageRange))
-        #expect(jobs.map(\.record.outcome.name) == records.map(\.outcome))
-        #expect(jobs.map(\.record.reason?.text) == records.map(\.reason))
+        #expect(jobs.map(\.record.outcome) == records.map(\.outcome))
+        #expect(jobs.map(\.record.reason) == records.map(\.failure))
 
         var summary = SegmentSummary()
         var (newer, older) = (jobs[2], jobs[3])

@@ -43,7 +43,7 @@ import Wire
         }
         let journalled = merged.values.count { !lines.contains($0) }
         let counts = try index.counts()
-        #expect(counts.jobs == merged.count && counts.files == merged.count && counts.journalled == journalled)
+        #expect(counts.jobs == merged.count && counts.files == merged.count && counts.undelivered == journalled)
         #expect(try index.sources(after: nil, limit: 99).count(where: \.isJournalled) == journalled)
     }
 

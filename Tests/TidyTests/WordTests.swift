@@ -70,14 +70,14 @@ import Testing
             "rate of checks for batches that have finished"
         ),
         (
-            "Sources/Node/NodeServices/Submissions/AdminService+Listing.swift", "Task.sleep",
+            "Sources/Node/NodeServices/Submissions/Admissions+Listing.swift", "Task.sleep",
             "rate of progress messages and of retries, and the time limit of a probe"
         ),
         (
             "Sources/Node/NodeServices/Submissions/RepairRun.swift", "Task.sleep",
             "pause between passes and between surveys"
         ),
-        ("Sources/Node/NodeServices/Submissions/SubmissionTasks.swift", "Task.sleep", "pause before a task restarts"),
+        ("Sources/Node/NodeServices/Sinks/SinkWriter+PDFs.swift", "Task.sleep", "rate of searches for owed PDFs"),
         (
             "Sources/Node/NodeServices/Sinks/SinkWriter.swift", "Task.sleep",
             "rate of looks at what is not in a sink yet"
@@ -108,7 +108,7 @@ import Testing
         ),
         ("Sources/Interfaces/Dashboard/Serving/DashboardServer.swift", "Task.sleep", "bounds the end of open requests"),
         ("Sources/Interfaces/NodeWeb/API/API+Jobs.swift", "Task.sleep", "polls the nodes that hold a job"),
-        ("Sources/Interfaces/NodeWeb/WebhookSender.swift", "Task.sleep", "polls batches, and backs off"),
+        ("Sources/Interfaces/NodeWeb/WebhookSender.swift", "Task.sleep", "polls batches"),
         ("Sources/Interfaces/Operations/Remote/FileUploader.swift", "Task.sleep", "backs off from a busy node"),
         ("Sources/Interfaces/Operations/Remote/NodeTransport.swift", "Task.sleep", "rate of heartbeats"),
         ("Sources/Interfaces/Operations/Wait/BatchState.swift", "Task.sleep", "bounds a long poll"),

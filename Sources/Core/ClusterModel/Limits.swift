@@ -105,6 +105,9 @@ package enum Limits {
     package static let stealHintCount = 3
     /// Jobs that are looked up in one call between nodes.
     package static let lookUpCount = 1_000
+    /// Epochs of one version and language of a job (`NextEpoch`). There are 262,144 such blocks: a file may change every
+    /// minute for half a year.
+    package static let epochBlockSize: UInt32 = 1 << 14
     /// Pages that a file may have whatever is configured.
     package static let filePageCount = 100_000
     /// Pages of the largest file that is one job; pages of each part of a larger one.
@@ -128,6 +131,12 @@ package enum Limits {
     /// Unsunk records of a batch for which a node writes a segment at once; and batches that it writes at the same time.
     package static let segmentRecordCount = 20_000
     package static let sinkWriterCount = 2
+    /// Results of one batch whose PDFs a node keeps track of. The text of further ones may be written more than once.
+    package static let owedPDFCount: Int = 500_000
+    /// Fetched files that are kept in memory for their PDFs, their bytes, and for how long.
+    package static let keptOriginalCount: Int = 256
+    package static let keptOriginalByteCount: Int = 256 << 20
+    package static let keptOriginalTime: Duration = .seconds(30)
     /// Longest line of a segment: a result with all outputs, in Base64.
     package static let segmentLineByteCount = 256 << 20
 

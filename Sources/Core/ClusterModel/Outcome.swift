@@ -56,6 +56,12 @@ package struct Failure: Error, Hashable, Comparable, Sendable {
         /// Nobody who has the source can be reached now: the job waits, and no attempt is counted.
         case sourceUnreachable = 111
 
+        /// The code with this `name`.
+        package init?(name: some StringProtocol) {
+            guard let match = Self.allCases.first(where: { $0.name == name }) else { return nil }
+            self = match
+        }
+
         /// Whether the job is tried again with backoff, up to `max_attempts`.
         package var isTransient: Bool {
             switch self {
@@ -138,6 +144,16 @@ package struct Failure: Error, Hashable, Comparable, Sendable {
             }
             self.detail = cut + "…"
         }
+    }
+
+    /// Reads what `text` wrote. A code of a later version stays in the detail.
+    package init(text: String) {
+        let name: Substring = text.prefix { $0 != ":" }
+        guard let code = Code(name: name) else {
+            self.init(.engineError, text)
+            return
+        }
+        self.init(code, String(decoding: text.utf8.dropFirst(name.utf8.count + 2), as: UTF8.self))
     }
 
     /// "undecodable: libpng: CRC error".

@@ -5,6 +5,8 @@ package struct PageNotes: Hashable, Sendable {
     package static let none = PageNotes()
     /// Begins the `damage` of a page that could not be read. Records keep these words, and no other mark of such pages.
     package static let unreadMark = "not read: "
+    /// Begins the `remark` of a job's first page, and the damage of its record, if the sink could not be given its PDF.
+    package static let noPDFMark: String = "no PDF: "
 
     /// What of the page is damaged or why it was not read, for people; nil where nothing is: "5 of 940 rows are damaged:
     /// Fax4Decode: …".
@@ -114,6 +116,9 @@ package struct PageCare: Hashable, Sendable {
 }
 
 extension PageNotes {
+    /// Adds to `remark`.
+    package mutating func add(remark text: String) { remark = remark.map { "\($0); \(text)" } ?? text }
+
     /// Whether the damage of a job has the mark of a page that was not read.
     package static func marksUnreadPages(_ damage: String) -> Bool { damage.contains(unreadMark) }
 }

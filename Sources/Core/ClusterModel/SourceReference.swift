@@ -102,6 +102,12 @@ package struct SourceFingerprint: Hashable, Comparable, Sendable {
         return byteCount != earlier.byteCount || tag != before
     }
 
+    /// A hash of what `isOther` compares. The parts of one version of a file have the same.
+    package var version: UInt64 {
+        tag.map { InventoryHash.of($0, seed: UInt64(bitPattern: byteCount)) }
+            ?? InventoryHash.of(UInt64(bitPattern: byteCount), UInt64(bitPattern: modifiedNanoseconds))
+    }
+
     package static func < (left: SourceFingerprint, right: SourceFingerprint) -> Bool {
         let (first, second) = ((left.byteCount, left.modifiedNanoseconds), (right.byteCount, right.modifiedNanoseconds))
         if first != second { return first < second }

@@ -149,7 +149,8 @@ extension Coordinator {
         submissions.byRequest[request]?.deadline = deadline
         submissions.byRequest[request]?.isExtended = false
         submissions.byRequest[request]?.add(
-            new: answer.new, known: answer.known, changed: answer.changed, copies: answer.copies)
+            new: answer.new, known: answer.known, changed: answer.changed, otherLanguage: answer.otherLanguage,
+            copies: answer.copies)
         if let refusal = answer.refusal { submissions.byRequest[request]?.admission.refusal = refusal }
         settle(request, in: &step)
     }
@@ -211,6 +212,7 @@ extension Coordinator {
                 record.specification.signedURL = signed
                 guard let epoch = Self.nextEpoch(of: existing, for: entry) else {
                     admission.known += 1
+                    if existing.specification.language != entry.specification.language { admission.otherLanguage += 1 }
                     let isRenewed: Bool = signed != existing.specification.signedURL
                     if isRenewed {
                         // A pending copy of the same epoch changes nothing but the specification.
@@ -344,13 +346,14 @@ extension Coordinator {
             }
             submissions.byRequest[request]?.ownParts -= 1
             submissions.byRequest[request]?.add(
-                new: admission.new, known: admission.known, changed: admission.changed, copies: admission.copies)
+                new: admission.new, known: admission.known, changed: admission.changed,
+                otherLanguage: admission.otherLanguage, copies: admission.copies)
             settle(request, in: &step)
         case .peer(let peer, let number):
             var answer = AdmitAnswer(
                 number: number, new: admission.new, known: admission.known, changed: admission.changed,
                 copies: admission.copies)
-            answer.marks = pending.marks
+            (answer.marks, answer.otherLanguage) = (pending.marks, admission.otherLanguage)
             submissions.keep(answer, to: peer)
             send(.admitted(answer), to: peer, in: &step)
         case .secondPass(let runner, let number): answerImprovement(number, of: runner, in: &step)

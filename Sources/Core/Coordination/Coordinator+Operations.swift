@@ -143,13 +143,14 @@ extension Coordinator {
             withdraw(record.key, from: [.queue, .lease], in: &step)
         case .retry(let onlyFailed):
             // A rejected input has no valid form to run: only submitting it again gives it one.
-            guard !record.isRejected,
+            guard !record.isRejected, !record.part.isBeyondEnd,
                 record.outcome == .failed || record.outcome == .cancelled && !onlyFailed || record.hasUnreadPages
             else { return false }
             changed = Record(
                 key: record.key, specification: record.specification, epoch: NextEpoch.retry(after: record.epoch))
         case .relabel(let language, let pattern, let redo):
-            guard record.outcome == .pending || redo, record.specification.language != language,
+            guard record.outcome == .pending || redo, !record.part.isBeyondEnd,
+                record.specification.language != language,
                 PathPattern(pattern, brackets: .literal).matches(record.specification.source.bytes)
             else { return false }
             changed = Record(

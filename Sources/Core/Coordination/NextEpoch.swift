@@ -8,9 +8,10 @@
 //   better result of before hides that;
 // - within its block, a better result has a place by its quality: of two second passes on two sides the better one stays.
 
+import ClusterModel
+
 package enum NextEpoch {
-    /// 262,144 blocks: a file may change every minute for half a year.
-    private static let blockSize: UInt32 = 1 << 14
+    private static let blockSize: UInt32 = Limits.epochBlockSize
 
     /// Languages are told apart by a hash.
     private static let languageCount: UInt32 = 1_021

@@ -25,7 +25,8 @@ struct PendingSubmission: Sendable {
     static let postponementCount: Int = 5
 
     /// A primary has admitted some of the jobs. The part with the fewest copies counts.
-    mutating func add(new: Int, known: Int, changed: Int, copies: Int) {
+    mutating func add(new: Int, known: Int, changed: Int, otherLanguage: Int, copies: Int) {
+        admission.otherLanguage += otherLanguage
         admission.new += new
         admission.known += known
         admission.changed += changed

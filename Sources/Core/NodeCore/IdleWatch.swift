@@ -98,8 +98,15 @@ package struct IdleWatch: Sendable {
         return true
     }
 
-    /// The nodes have not stopped as decided, because a sink could not be closed.
-    package mutating func noteRefusedStop() { idle?.isStopRefused = true }
+    /// The nodes have not stopped as decided, because a sink could not be closed. If that happens again, another node gets
+    /// the time to take over: the fault may be with this one's credentials.
+    package mutating func noteRefusedStop(at now: Instant) {
+        if idle?.isStopRefused == true {
+            isChecker = false
+            nextCheck = now + interval * (2 * Self.takeoverIntervalCount)
+        }
+        idle?.isStopRefused = true
+    }
 
     /// Takes the result of a check.
     package mutating func decide(_ fleet: FleetState, at now: Instant) -> Decision {

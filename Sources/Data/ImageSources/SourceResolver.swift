@@ -94,6 +94,7 @@ package struct SourceResolver: Sendable {
     let ownFiles = VanishedFolders()
     /// Where fetched files go that are too large for memory; nil keeps them there all the same.
     package var overflowFolder: String?
+    package let kept = KeptOriginals()
     /// For files that are fetched outside of any job.
     private let originals = MemoryBudget(limit: MemoryFile.byteLimit)
 
@@ -119,11 +120,21 @@ package struct SourceResolver: Sendable {
     package var neighbourhoodName: @Sendable (NodeID) -> String { neighbourhood.name }
 
     /// Gives the file of a job that has ended, for its delivery. Blocks.
-    package func original(of key: JobKey, _ specification: JobSpecification, cancellation: SourceCancellation)
-        -> Result<ResolvedSource, Failure>
-    {
+    ///
+    /// - Parameter recogniser: the node that ran the job, which may still have the file in memory.
+    package func original(
+        of key: JobKey, _ specification: JobSpecification, recogniser: NodeID? = nil, cancellation: SourceCancellation
+    ) -> Result<ResolvedSource, Failure> {
+        if let file = kept.take(key, specification.fingerprint) { return .success(ResolvedSource(file, way: .local)) }
         let ticket = FetchTicket(order: 0, cancellation: cancellation)
-        return resolve(key, specification, cancellation: cancellation) { originals.grant($0, to: ticket) { _, _ in } }
+        let grant: (Int) -> MemoryGrant? = { originals.grant($0, to: ticket) { _, _ in } }
+        if let recogniser, recogniser != node, specification.source.remoteScheme != nil,
+            case .file(let source) = fetch(
+                SourceRequest(key: key, specification), from: recogniser, cancellation: cancellation, grant: grant)
+        {
+            return .success(source)
+        }
+        return resolve(key, specification, cancellation: cancellation, grant: grant)
     }
 
     /// Gives the bytes of a job's source, blocking.

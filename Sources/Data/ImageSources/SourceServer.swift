@@ -2,7 +2,7 @@
 //
 // Who asks is a member of the cluster (mutual TLS); what is asked for must be the source of a job that this node knows:
 // one that was submitted here, one whose copy is in the spool, or one whose record is here and whose path is proven to be
-// shared with its origin. A path alone opens nothing.
+// shared with its origin. An object of a store is given only while it is in memory for its PDF. A path alone opens nothing.
 
 package import ClusterModel
 import Glibc
@@ -86,7 +86,10 @@ package struct SourceServer: Sendable {
     /// - Parameter request: its key must have been computed from its other fields by the caller, never taken from the
     ///   other node.
     package func open(_ request: SourceRequest) -> Result<ServedSource, Refusal> {
-        guard request.source.isPath else { return .failure(.notHere("the source is not a path")) }
+        guard request.source.isPath else {
+            return resolver.kept.take(request.key, request.fingerprint).map { serve($0, request) }
+                ?? .failure(.notHere("the source is not a path"))
+        }
         if request.fingerprint?.isUpload == true {
             return resolver.spool?.open(request.key, request.fingerprint).map { serve($0, request) }
                 ?? .failure(.notHere("it has no copy of the upload"))

@@ -16,7 +16,11 @@ extension SourceFingerprint {
 
     /// The fingerprint of an upload. 62 bits of the digest take the place of the time, so equal fingerprints mean equal bytes.
     package init(uploadOf byteCount: Int64, digest: SourceDigest) {
-        let bits: UInt64 = digest.bytes.prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
+        self.init(uploadOf: byteCount, digestPrefix: digest.bytes.prefix(8).reduce(0) { $0 << 8 | UInt64($1) })
+    }
+
+    /// The same from the first 64 bits of the digest.
+    package init(uploadOf byteCount: Int64, digestPrefix bits: UInt64) {
         self.init(byteCount: byteCount, modifiedNanoseconds: Int64.min + max(1, Int64(bits >> 2)))
     }
 
@@ -25,6 +29,12 @@ extension SourceFingerprint {
 }
 
 extension JobSpecification {
+    /// The origin that the job has when it is read through `node` from now on. What an API caller has named is never a
+    /// path of a machine.
+    package static func origin(_ origin: NodeID?, movedTo node: NodeID) -> NodeID {
+        origin == .remoteCaller ? .remoteCaller : node
+    }
+
     /// Whether the source is a name for bytes in the spool.
     package var isUpload: Bool { origin == .remoteCaller && source.isPath }
 }

@@ -12,6 +12,8 @@ package struct RunSummary: Sendable {
         var areRejected = true
     }
 
+    /// The verdict on all files.
+    package private(set) var verdict: FileVerdict = .whole
     package private(set) var done: UInt64 = 0
     /// Of the done jobs, those that an earlier run finished.
     package private(set) var unchanged: UInt64 = 0
@@ -38,12 +40,16 @@ package struct RunSummary: Sendable {
     package init() {}
 
     /// Counts jobs that have not ended and have no record, as in a sink.
-    package mutating func addPending(_ count: UInt64) { pending += count }
+    package mutating func addPending(_ count: UInt64) {
+        pending += count
+        if count > 0 { verdict = .unfinished }
+    }
 
     /// - Parameter isUnchanged: whether the job was done before this run began.
     package mutating func add(_ record: ExportRecord, isUnchanged: Bool = false) {
+        verdict = max(verdict, record.part.verdict)
         switch record.outcome {
-        case "done":
+        case .done:
             done += 1
             if isUnchanged {
                 unchanged += 1
@@ -52,22 +58,22 @@ package struct RunSummary: Sendable {
             } else if let node = record.node, nodes.count < Self.nodeLimit {
                 nodes.insert(node)
             }
-        case "cancelled": cancelled += 1
-        case "failed":
+        case .cancelled: cancelled += 1
+        case .failed:
             failed += 1
-            let reason = record.reason ?? ""
-            var group = failures[Self.code(reason)] ?? Group()
+            let code: String = record.failure?.code.name ?? ""
+            var group = failures[code] ?? Group()
             group.count += 1
             group.areRejected = group.areRejected && record.isRejected
             if group.sources.count < Self.namedSourceCount {
                 let source = HumanText.printable(record.source.text)
-                let detail = HumanText.printable(String(reason.drop { $0 != ":" }.dropFirst(2)))
+                let detail = HumanText.printable(record.failure?.detail ?? "")
                 // Some reasons name the file themselves.
                 group.sources.append(
                     detail.isEmpty ? source : detail.contains(source) ? detail : "\(source) (\(detail))")
             }
-            failures[Self.code(reason)] = group
-        default: pending += 1
+            failures[code] = group
+        case .pending: pending += 1
         }
         damage.add(record)
         for page in record.result?.poorPages(below: Limits.poorConfidence) ?? [] {
@@ -82,8 +88,6 @@ package struct RunSummary: Sendable {
             if worst.count > Self.namedPageCount { worst.removeLast() }
         }
     }
-
-    private static func code(_ reason: String) -> String { String(reason.prefix { $0 != ":" }) }
 
     /// "71 done, 7 failed".
     package var counts: String {
@@ -109,7 +113,7 @@ package struct RunSummary: Sendable {
         let lines = groups.flatMap { name, group in
             let cure =
                 group.areRejected
-                ? "correct the input and rerun the command" : Failure.Code.allCases.first { $0.name == name }?.cure
+                ? "correct the input and rerun the command" : Failure.Code(name: name)?.cure
             let more = group.count - UInt64(group.sources.count)
             return ["\(HumanText.count(group.count)) \(name)" + (cure.map { " → \($0)" } ?? "")]
                 + group.sources.map { "  \($0)" } + (more > 0 ? ["  … and \(HumanText.count(more)) more"] : [])

@@ -60,6 +60,17 @@ package struct DamageTally: Sendable {
             + remarks.lines("with a remark")
     }
 
+    /// One line for each page that is named, for a caller without a screen.
+    package var warnings: [String] {
+        let groups: [(Group, String)] = [
+            (unread, "not read"), (readInPart, "damaged"), (partlyRead, "much ink gave no words"),
+            (wordless, "ink but no words"),
+        ]
+        return groups.flatMap { group, what in
+            group.lines(what).dropFirst().map { "\(what): \($0.drop { $0 == " " })" }
+        }
+    }
+
     /// Pages on which much ink gave no words.
     package var unreadInkCount: Int { wordless.count + partlyRead.count }
 

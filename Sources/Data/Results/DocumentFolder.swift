@@ -116,7 +116,7 @@ package final class DocumentFolder {
         let source: UInt64 = InventoryHash.of(record.document.bytes)
         guard standings[source] == nil else { return }
         standings[source] =
-            record.outcome == "failed" && record.failureCode?.isOfTheFile == true ? .corrupt : .unavailable
+            record.outcome == .failed && record.failure?.code.isOfTheFile == true ? .corrupt : .unavailable
     }
 
     /// Whether the folder has the PDF of a document, made by this recipe.

@@ -12,12 +12,15 @@ package struct ExportRecord: Hashable, Sendable {
     package var page: Int?
     /// Last page of the job's range; nil when it covers the whole file.
     package var lastPage: Int?
-    package var outcome: String
+    package var outcome: Outcome
     /// That of the job, or what was found in its pages where the job leaves that to them.
     package var language: String
     package var attempts: Int
-    /// "undecodable: …" of a failed job, or of the latest attempt of a pending one.
-    package var reason: String?
+    /// `Record.reason`.
+    package var failure: Failure?
+    /// See `FilePart`.
+    package var epoch: UInt32 = 0
+    package var version: UInt64?
     /// Name of the node that recognised it.
     package var node: String?
     package var result: JobResult?
@@ -30,8 +33,8 @@ package struct ExportRecord: Hashable, Sendable {
     package var document: SourceReference { joined?.document ?? source }
 
     package init(
-        job: String, source: SourceReference, batch: String, page: Int? = nil, lastPage: Int? = nil, outcome: String,
-        language: String, attempts: Int, reason: String? = nil, node: String? = nil, result: JobResult? = nil
+        job: String, source: SourceReference, batch: String, page: Int? = nil, lastPage: Int? = nil, outcome: Outcome,
+        language: String, attempts: Int, failure: Failure? = nil, node: String? = nil, result: JobResult? = nil
     ) {
         self.job = job
         self.source = source
@@ -41,7 +44,7 @@ package struct ExportRecord: Hashable, Sendable {
         self.outcome = outcome
         self.language = language
         self.attempts = attempts
-        self.reason = reason
+        self.failure = failure
         self.node = node
         self.result = result
     }
@@ -52,11 +55,12 @@ package struct ExportRecord: Hashable, Sendable {
         self.init(
             job: row.job, source: SourceReference(bytes: Array(row.source)), batch: row.batch,
             page: row.hasFirstPage ? Int(row.firstPage) : nil, lastPage: row.hasLastPage ? Int(row.lastPage) : nil,
-            outcome: row.outcome, language: result?.foundLanguage ?? row.language,
+            outcome: Outcome(name: row.outcome) ?? .pending, language: result?.foundLanguage ?? row.language,
             attempts: Int(row.attempts),
-            reason: row.hasFailure ? "\(row.failure.code): \(row.failure.detail)" : nil,
+            failure: row.hasFailure ? Failure(row.failure) : nil,
             node: row.hasNode ? row.node : nil,
             result: result)
+        (epoch, version) = (row.epoch, row.hasVersion ? row.version : nil)
     }
 
     /// The columns of docs/reference/json.md#jobs in their order. A figure of a job without a result is null; width,
@@ -68,7 +72,7 @@ package struct ExportRecord: Hashable, Sendable {
             ("job", .text(job)), ("source", .text(source.text)), ("batch", .text(batch)),
             ("page", JSONValue(page ?? (result == nil ? nil : 1))),
             ("pages", JSONValue(result.map { $0.filePageCount ?? $0.pages.count })),
-            ("outcome", .text(outcome)), ("language", .text(language)),
+            ("outcome", .text(outcome.name)), ("language", .text(language)),
             ("text", JSONValue(result.flatMap { $0.isWhole ? $0.text : nil })),
             ("confidence", result?.confidence.map { .float($0) } ?? .null), ("words", JSONValue(result?.wordCount)),
             ("width", JSONValue(first?.width)), ("height", JSONValue(first?.height)), ("dpi", JSONValue(first?.dpi)),
@@ -77,16 +81,20 @@ package struct ExportRecord: Hashable, Sendable {
             ("engine", JSONValue(result?.engine)),
             ("models", JSONValue(result?.models)), ("profile", JSONValue(result?.profileDigest)),
             ("node", JSONValue(node ?? result?.node.description)), ("attempts", JSONValue(attempts)),
-            ("milliseconds", JSONValue(result?.milliseconds)), ("reason", JSONValue(reason)),
+            ("milliseconds", JSONValue(result?.milliseconds)), ("reason", JSONValue(failure?.text)),
         ]
     }
 
-    /// "damaged: page 2: not read: …": the `reason` of a done job in formats that have no other place for its damage.
-    var damageReason: String? { result?.damage(firstPage: page ?? 1).map { "damaged: \($0)" } }
+    /// "damaged: page 2: not read: …" or "no PDF: …": the `reason` of a done job in formats that have no other place for it.
+    var damageReason: String? {
+        let damage: String? = result?.damage(firstPage: page ?? 1).map { "damaged: \($0)" }
+        let reasons: [String] = [result?.pdfFailure.map { PageNotes.noPDFMark + $0 }, damage].compactMap(\.self)
+        return reasons.isEmpty ? nil : reasons.joined(separator: "; ")
+    }
 
     /// The names of `columns`.
     package static let columnNames = ExportRecord(
-        job: "", source: SourceReference(bytes: []), batch: "", outcome: "", language: "", attempts: 0
+        job: "", source: SourceReference(bytes: []), batch: "", outcome: .pending, language: "", attempts: 0
     ).columns.map(\.0)
 
     /// What JSON Lines adds to the columns: the job whose recognition the result repeats, whether the job is blank, what was

@@ -19,8 +19,11 @@ package struct ExportTally: Codable, Hashable, Sendable {
     private var damaged: Int? = 0
     /// Of those damaged, pages that could not be read at all.
     private var unread: Int? = 0
-    /// Of the cancelled jobs, the rejected inputs whose failure was withdrawn.
+    /// Of the cancelled jobs, those that count for nothing: withdrawn rejections, and pages of earlier versions.
     private var withdrawn: Int? = 0
+    /// Done jobs whose PDF the sink lacks.
+    private var unprinted: Int?
+    private var worst: FileVerdict? = .whole
     /// Pages below `Limits.poorConfidence`.
     private var poor: Int? = 0
     /// Counted only by an export of tables.
@@ -40,6 +43,15 @@ package struct ExportTally: Codable, Hashable, Sendable {
     package var poorPageCount: Int { poor ?? 0 }
     package var tableCount: Int { tables ?? 0 }
     package var withdrawnCount: Int { withdrawn ?? 0 }
+    package var missingPDFCount: Int { unprinted ?? 0 }
+
+    /// The verdict on all files so far.
+    package var verdict: FileVerdict {
+        // An export that an earlier version began has only counts.
+        worst
+            ?? (pending > 0
+                ? .unfinished : failed + cancelled - withdrawnCount + unreadPageCount > 0 ? .lacksPages : .whole)
+    }
     package var unreadPageCount: Int { unread ?? 0 }
     /// "1 page not read, 2 pages damaged"; nil where there are none.
     package var damageCounts: String? {
@@ -49,13 +61,16 @@ package struct ExportTally: Codable, Hashable, Sendable {
 
     /// - Parameter isNewSource: whether the row before was of another source.
     package mutating func add(_ record: ExportRecord, isNewSource: Bool) {
+        let part: FilePart = record.part
+        worst = max(verdict, part.verdict)
         switch record.outcome {
-        case "done": if record.result?.reused == nil { done += 1 } else { reused += 1 }
-        case "failed": failed += 1
-        case "cancelled": cancelled += 1
-        default: pending += 1
+        case .done: if record.result?.reused == nil { done += 1 } else { reused += 1 }
+        case .failed: failed += 1
+        case .cancelled: cancelled += 1
+        case .pending: pending += 1
         }
-        if record.isWithdrawn { withdrawn = withdrawnCount + 1 }
+        if part.isWithdrawn || part.isBeyondEnd { withdrawn = withdrawnCount + 1 }
+        if part.lacksPDF { unprinted = missingPDFCount + 1 }
         if isNewSource { sources += 1 }
         Self.count(record.language, in: &languages)
         guard let result = record.result else { return }
@@ -120,11 +135,11 @@ package struct ExportTally: Codable, Hashable, Sendable {
             ("profiles", list(profiles, "profile", "results")),
             ("languages", list(languages, "language", "jobs")),
             ("readers", list(readers ?? [:], "reader", "pages")), ("spent", .double(Double(spentMicros ?? 0) / 1e6)),
-        ]
+        ] + (missingPDFCount > 0 ? [("missing_pdfs", JSONValue(missingPDFCount))] : [])
     }
 }
 
-/// failures.jsonl: a line for each source of which something failed, was cancelled or was not read.
+/// failures.jsonl: a line for each source of which something failed, was cancelled, was not read or got no PDF.
 /// `node submit --manifest` takes it.
 final class FailureList {
     let path: [UInt8]
@@ -143,17 +158,13 @@ final class FailureList {
     var partialPath: [UInt8] { OutputFile.partialName(for: path) }
 
     func add(_ record: ExportRecord) throws(ExportError) {
-        if record.isWithdrawn { return }
-        let lacksPages = (record.result?.unreadPageCount ?? 0) > 0
-        guard record.outcome == "failed" || record.outcome == "cancelled" || lacksPages, record.source != last else {
-            return
-        }
+        guard record.part.verdict.shortfall == .failed, record.source != last else { return }
         last = record.source
         var line: [UInt8] = []
         JSONValue.object([
             ("source", .text(record.source.text)), ("language", .text(record.language)),
-            ("reason", JSONValue(record.reason ?? record.damageReason ?? record.outcome)),
-            ("outcome", .text(record.outcome)),
+            ("reason", JSONValue(record.failure?.text ?? record.damageReason ?? record.outcome.name)),
+            ("outcome", .text(record.outcome.name)),
             ("job", .text(record.job)), ("page", JSONValue(record.page)), ("attempts", JSONValue(record.attempts)),
         ]).write(to: &line)
         try file.write(line + [0x0A])
@@ -181,7 +192,7 @@ enum ManifestText {
         var members: [(String, JSONValue)] = [
             ("manifest_version", .integer(1)), ("batch", .text(facts.batch)), ("batch_created", .text(facts.created)),
             ("format", .text(plan.format.rawValue)), ("compression", plan.isCompressed ? .text("zstd") : .null),
-            ("complete", .bool(tally.pending == 0 && !plan.lacksShards)),
+            ("complete", .bool(tally.verdict != .unfinished && !plan.lacksShards)),
         ]
         switch files {
         case .stream(let digest): list.append(file(name, digest))

@@ -100,7 +100,9 @@ struct CSVFormat: LineFormat {
 
     func render(_ record: ExportRecord) -> [UInt8] {
         // One more column would break whoever loads the rows into a table by position.
-        let values = record.columns.map { $0.0 == "reason" ? JSONValue(record.reason ?? record.damageReason) : $0.1 }
+        let values = record.columns.map {
+            $0.0 == "reason" ? JSONValue(record.failure?.text ?? record.damageReason) : $0.1
+        }
         return CSVText.row(values, isForExcel: isForExcel)
     }
 }
@@ -172,6 +174,7 @@ struct DolmaFormat: LineFormat {
 
     mutating func render(_ record: ExportRecord) -> [UInt8] {
         guard let result = record.result else {
+            if record.part.isBeyondEnd { return [] }
             if open == nil { missing += 1 } else { open?.missing += 1 }
             return []
         }

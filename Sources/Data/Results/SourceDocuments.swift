@@ -23,6 +23,8 @@ final class SourceDocuments {
 
     private let parts: [(kind: TreeKind, folder: CInt, document: DocumentFile)]
     private var rows: [ExportRecord] = []
+    /// Whether a file that lacks parts, or has pending ones, gets its documents too.
+    var acceptsUnfinished: Bool = false
 
     /// - Parameters:
     ///   - kinds: each once.
@@ -68,12 +70,12 @@ final class SourceDocuments {
     /// Hands over the documents of the source whose rows came last.
     func end(_ deliver: (Finished) throws(ExportError) -> Void) throws(ExportError) {
         guard let first = rows.first else { return }
-        let isWhole = rows.areWhole
+        let hasEnded: Bool = acceptsUnfinished || rows.haveEnded
         let content: UInt64 = rows.lazy.compactMap(\.result).first?.sourceDigestPrefix ?? 0
         rows = []
         for part in parts where part.document.isOpen {
             let pieces = try part.document.end()
-            guard isWhole else { continue }
+            guard hasEnded else { continue }
             try deliver(
                 Finished(
                     source: first.document, job: first.job, content: content, kind: part.kind, folder: part.folder,
@@ -87,17 +89,6 @@ final class SourceDocuments {
         for part in parts { part.document.drop() }
     }
 
-}
-
-extension [ExportRecord] {
-    /// Whether every page of a document has ended. Rows are read while jobs end: the later parts of a file may be missing.
-    package var areWhole: Bool {
-        guard allSatisfy({ ["done", "failed", "cancelled"].contains($0.outcome) }) else { return false }
-        return Dictionary(grouping: self, by: \.source).values.allSatisfy { rows in
-            guard let count = rows.compactMap({ $0.result?.filePageCount }).max() else { return true }
-            return rows.contains { ($0.lastPage ?? $0.result?.pages.count ?? 0) >= count }
-        }
-    }
 }
 
 extension JobResult {
@@ -117,15 +108,18 @@ package final class DocumentStream {
     /// Documents or tables that were written.
     package private(set) var count: UInt64 = 0
 
-    package init(_ kind: TreeKind, style: DocumentStyle = DocumentStyle(), to output: any ByteOutput)
-        throws(ExportError)
-    {
+    /// - Parameter acceptsUnfinished: whether a file that lacks parts, or has pending ones, is written too.
+    package init(
+        _ kind: TreeKind, style: DocumentStyle = DocumentStyle(), acceptsUnfinished: Bool = false,
+        to output: any ByteOutput
+    ) throws(ExportError) {
         self.output = output
         scratch = try ScratchFolder()
         let work = CPath.with(scratch.path) { open($0, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
         guard work >= 0 else { throw .system("\(SourceReference(bytes: scratch.path).text) cannot be written") }
         defer { close(work) }
         documents = try SourceDocuments([kind], style: style, work: work, name: scratch.path)
+        documents.acceptsUnfinished = acceptsUnfinished
         self.kind = kind
         self.style = style
     }

@@ -4,6 +4,7 @@ import ClusterModel
 import Dashboard
 import GRPCCore
 import NodeRuntime
+import Operations
 import Results
 import Wire
 
@@ -12,23 +13,19 @@ extension AdminAnswers {
         defer { forget() }
         return try await Self.asking {
             switch change {
-            case .retry(let job): try await retry { $0.jobs = [job] }
+            case .retry(let job): try await retry(JobSelection(ids: [job]))
             case .redo(let job, let reading): try await redo(reading) { $0.jobs = [job] }
             case .redoPoor(let batch, let below, let reading):
                 try await redo(reading) {
                     if let batch { $0.batch = batch }
                     $0.belowConfidence = below
                 }
-            case .retryFailed(let batch, nil):
-                try await retry {
-                    if let batch { $0.batch = batch }
-                    $0.onlyFailed = true
-                }
+            case .retryFailed(let batch, nil): try await retry(JobSelection(batch: batch), onlyFailed: true)
             case .retryFailed(let batch, let reason?):
                 try await retry(try await failedJobs(in: batch).filter { $0.reason == reason }.map(\.job))
-            case .retryFile(let job): try await retryFile(of: job)
-            case .cancel(let batch): try await cancel { $0.batch = batch }
-            case .cancelFile(let job): try await cancelFile(of: job)
+            case .retryFile(let job): try await retry(try await file(of: job))
+            case .cancel(let batch): try await cancel(JobSelection(batch: batch))
+            case .cancelFile(let job): try await cancel(try await file(of: job))
             case .remove(let batch): try await remove(batch)
             case .pause(let node): try await pause(node)
             case .resume(let node): try await resume(node)
@@ -42,47 +39,32 @@ extension AdminAnswers {
     private func retry(_ jobs: [String]) async throws -> ChangeAnswer {
         // A request without jobs means all of them.
         guard !jobs.isEmpty else { return ChangeAnswer("No failed jobs to retry.", count: 0) }
-        return try await retry {
-            $0.jobs = jobs
-            $0.onlyFailed = true
-        }
+        return try await retry(JobSelection(ids: jobs), onlyFailed: true)
     }
 
-    private func retry(_ fill: (inout Ocr_V1_RetryRequest) -> Void) async throws -> ChangeAnswer {
-        var request = Ocr_V1_RetryRequest()
-        fill(&request)
-        return Self.answer("Requeued", try await client.retry(request, options: Self.options))
+    private func retry(_ selection: JobSelection, onlyFailed: Bool = false) async throws -> ChangeAnswer {
+        Self.answer("Requeued", try await client.retry(selection, onlyFailed: onlyFailed, options: Self.options))
     }
 
-    private func retryFile(of job: String) async throws -> ChangeAnswer {
+    private func cancel(_ selection: JobSelection) async throws -> ChangeAnswer {
+        Self.answer("Cancelled", try await client.cancel(selection, options: Self.options))
+    }
+
+    private func file(of job: String) async throws -> JobSelection {
         let line = try await self.job(PageQuestion(job: job, page: nil), withResult: false).line
-        return try await retry { ($0.batch, $0.sources) = (line.batch, [line.source]) }
-    }
-
-    private func cancelFile(of job: String) async throws -> ChangeAnswer {
-        let line = try await self.job(PageQuestion(job: job, page: nil), withResult: false).line
-        return try await cancel { ($0.batch, $0.sources) = (line.batch, [line.source]) }
-    }
-
-    private func cancel(_ fill: (inout Ocr_V1_CancelRequest) -> Void) async throws -> ChangeAnswer {
-        var request = Ocr_V1_CancelRequest()
-        fill(&request)
-        return Self.answer("Cancelled", try await client.cancel(request, options: Self.options))
+        return JobSelection(batch: line.batch, sources: [Array(line.source)])
     }
 
     private func remove(_ batch: String) async throws -> ChangeAnswer {
-        var request = Ocr_V1_RemoveBatchRequest()
-        request.name = batch
-        let count = try await client.removeBatch(request, options: Self.options).count
-        return ChangeAnswer("Deleted the batch and its results.", count: count)
+        ChangeAnswer(
+            "Deleted the batch and its results.", count: try await client.remove(batch: batch, options: Self.options))
     }
 
     private static func answer(_ verb: String, _ changed: Ocr_V1_CountResponse) -> ChangeAnswer {
-        let rest =
-            changed.unknownShards == 0 ? "" : " \(changed.unknownShards) shards did not respond: try again later."
+        let done: String = "\(verb) \(HumanText.count(changed.count)) \(changed.count == 1 ? "job" : "jobs")."
+        let gap: [String] = changed.gap.map { ["\($0.message). Try again later."] } ?? []
         return ChangeAnswer(
-            "\(verb) \(HumanText.count(changed.count)) \(changed.count == 1 ? "job" : "jobs")." + rest,
-            count: changed.count)
+            ([done] + gap + changed.warnings.map { "Warning: \($0)." }).joined(separator: " "), count: changed.count)
     }
 
     private func redo(

@@ -13,22 +13,18 @@ extension AdminAnswers {
         async throws(OperationError) -> Download
     {
         if !isPartial, !format.listsFailures {
-            let jobs: JobCounts = try await self.batch(batch).batch.jobs
-            let damaged = try await Self.asking {
-                try await DamagedJobs.counted(in: batch, client, options: Self.options)
-            }
-            let lacking: UInt64 = jobs.failed + jobs.cancelled + damaged.incomplete
-            guard lacking == 0 else {
+            let state: BatchState = try await Self.asking { try await context.state(ofBatch: batch, patience: .zero) }
+            guard state.files.hasAllText else {
                 throw OperationError(
-                    "\(lacking) jobs have no text or lack pages, and \(format.rawValue) would omit that",
+                    "some jobs have no text or lack pages, and \(format.rawValue) would omit that: \(state.summary)",
                     hint: partialHint, kind: .refused)
             }
         }
         let request = DownloadProcess.Request(
             batch: batch, format: format.rawValue, isPartial: isPartial, dataDirectory: machine.directory,
-            configurationFile: configurationFile, isForExcel: isForExcel)
+            isForExcel: isForExcel)
         do throws(OperationError) {
-            return try await Self.asking { try await DownloadProcess.start(request, try downloads.take()) }
+            return try await Self.asking { try await DownloadProcess.start(request, context, try downloads.take()) }
         } catch {
             throw error.kind == .incomplete ? OperationError(error.message, hint: partialHint, kind: .refused) : error
         }

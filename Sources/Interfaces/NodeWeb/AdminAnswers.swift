@@ -18,8 +18,7 @@ struct AdminAnswers: Answers {
     let client: Client
     let machine: MachineGauges
     let pictures: PictureSource
-    /// The absolute path that `--config` named.
-    let configurationFile: String?
+    let context: OperationContext
     /// This node alone, without its jobs in the ledger: asks nobody else.
     let own: @Sendable () async throws -> Ocr_V1_NodeStatus
     let downloads = Seats(4, of: "downloads")
@@ -33,13 +32,13 @@ struct AdminAnswers: Answers {
     private static let timeout = Duration.seconds(60)
 
     init(
-        client: Client, machine: MachineGauges, pictures: PictureSource, configurationFile: String?,
+        client: Client, machine: MachineGauges, pictures: PictureSource, context: OperationContext,
         own: @escaping @Sendable () async throws -> Ocr_V1_NodeStatus
     ) {
         self.client = client
         self.machine = machine
         self.pictures = pictures
-        self.configurationFile = configurationFile
+        self.context = context
         self.own = own
     }
 
@@ -236,10 +235,9 @@ struct AdminAnswers: Answers {
 
     /// How long the file of a job is, as far as its other parts tell.
     private func parts(of job: Ocr_V1_JobDetail) async -> FileParts {
-        var request = Ocr_V1_ShowRequest()
-        request.source = job.line.source
-        request.batch = job.line.batch
-        guard let jobs = try? await client.show(request, options: Self.options).jobs else { return FileParts() }
+        let file = JobTarget(source: Array(job.line.source))
+        guard let jobs = try? await client.jobs(of: file, in: job.line.batch, withResults: false, options: Self.options)
+        else { return FileParts() }
         var parts = FileParts()
         parts.lastPage = jobs.filter(\.line.hasLastPage).map { Int($0.line.lastPage) }.max()
         if let done = jobs.first(where: { $0.line.outcome == Outcome.done.name }),
@@ -251,13 +249,7 @@ struct AdminAnswers: Answers {
     }
 
     func job(_ question: PageQuestion, withResult: Bool) async throws -> Ocr_V1_JobDetail {
-        var request = Ocr_V1_ShowRequest()
-        request.job = question.job
-        request.withResult = withResult
-        guard let job = try await client.show(request, options: Self.options).jobs.first else {
-            throw OperationError("there is no job \(question.job)", kind: .notFound)
-        }
-        return job
+        try await client.jobs(of: JobTarget(id: question.job), withResults: withResult, options: Self.options)[0]
     }
 
     func picture(_ question: PageQuestion) async throws(OperationError) -> Picture {
@@ -268,19 +260,12 @@ struct AdminAnswers: Answers {
 
     func search(_ question: SearchQuestion) async throws(OperationError) -> SearchAnswer {
         try await Self.asking {
-            var request = Ocr_V1_SearchRequest()
-            request.query = question.query
-            if let batch = question.batch { request.batch = batch }
-            request.limit = UInt32(clamping: question.limit)
-            return try await client.search(request, options: Self.options) { response in
-                var answer = SearchAnswer(hits: [])
-                // The others only say that the answer takes its time.
-                for try await hit in response.messages where !hit.hasIndexing {
-                    answer.hits.append(FoundPage(hit))
-                    answer.hasMore = hit.more
-                }
-                return answer
-            }
+            let result: SearchResult = try await client.search(
+                question.query, in: question.batch, limit: question.limit, options: Self.options)
+            if let gap = result.gap { throw gap }
+            var answer = SearchAnswer(hits: result.hits.map(FoundPage.init))
+            answer.hasMore = result.hasMore
+            return answer
         }
     }
 }

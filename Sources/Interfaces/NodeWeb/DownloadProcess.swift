@@ -1,5 +1,6 @@
 // An export for a browser runs in a child process: merging PDFs parses what workers made of untrusted images, and a large
-// export must not take the node's memory. The request and the error cross as JSON, the file on standard output.
+// export must not take the node's memory. The request and the error cross as JSON, the file on standard output,
+// and the configuration and warnings as files in the child's temporary folder.
 
 import ClusterModel
 import Dashboard
@@ -20,7 +21,6 @@ package final class DownloadProcess: Sendable {
         let format: String
         let isPartial: Bool
         let dataDirectory: String
-        let configurationFile: String?
         /// Only this file, as a `DocumentFormat`.
         var source: [UInt8]?
         /// Of tables.
@@ -29,6 +29,8 @@ package final class DownloadProcess: Sendable {
 
     /// The first argument of the child; not for people.
     package static let command: String = "download-worker"
+    private static let configurationName: String = "/cluster.conf"
+    private static let warningsName: String = "/warnings"
     /// As much as a pipe holds.
     private static let pieceByteCount: Int = 64 << 10
 
@@ -41,21 +43,32 @@ package final class DownloadProcess: Sendable {
     private let reads = BlockingQueue("download")
 
     /// Starts the child and waits for its first bytes, so that a refusal is an error and not a broken file.
-    static func start(_ request: Request, _ seat: Seats.Seat) async throws -> Download {
-        let process = try DownloadProcess(request, seat)
+    ///
+    /// - Returns: the download, and the warnings that came before its first byte.
+    static func start(_ request: Request, _ context: OperationContext, _ seat: Seats.Seat) async throws -> Download {
+        let process = try await BlockingQueue("download").run {
+            try DownloadProcess(request, configuration: context.pinnedConfiguration ?? [], seat)
+        }
         let first = Mutex<[UInt8]?>(try await process.next())
+        let warnings: [String] = await process.reads.run {
+            let path = String(decoding: process.scratch.path, as: UTF8.self) + warningsName
+            return ((try? Files.read(path, upTo: pieceByteCount)) ?? []).split(separator: 0x0A).map {
+                String(decoding: $0, as: UTF8.self)
+            }
+        }
         return Download(
             pieces: AsyncThrowingStream {
                 if let piece = first.withLock({ $0.take() }) { return piece }
                 return try await process.next()
-            })
+            }, warnings: warnings)
     }
 
-    private init(_ request: Request, _ seat: Seats.Seat) throws {
+    private init(_ request: Request, configuration: [UInt8], _ seat: Seats.Seat) throws {
         let json = String(decoding: try JSONEncoder().encode(request), as: UTF8.self)
         let scratch = try ScratchFolder()
         var environment: [String: String] = ProcessInfo.processInfo.environment
         environment["TMPDIR"] = String(decoding: scratch.path, as: UTF8.self)
+        try Self.append(configuration, to: scratch.path + Self.configurationName.utf8)
         let ends = try SpawnedProcess.pipe()
         defer { ends.write.release() }
         do {
@@ -69,6 +82,12 @@ package final class DownloadProcess: Sendable {
         errors = ends.read
         self.seat = seat
         self.scratch = scratch
+    }
+
+    private static func append(_ bytes: [UInt8], to path: [UInt8]) throws {
+        let file = try FileDescriptor.open(bytes: path, .writeOnly, options: [.create, .append], permissions: 0o600)
+        defer { file.release() }
+        try file.write(all: bytes)
     }
 
     deinit {
@@ -101,10 +120,15 @@ package final class DownloadProcess: Sendable {
         signal(SIGPIPE, SIG_IGN)
         do {
             let request = try JSONDecoder().decode(Request.self, from: Data(json.utf8))
+            let environment: [String: String] = ProcessInfo.processInfo.environment
+            let folder: String = environment["TMPDIR"] ?? ""
             let context = OperationContext(
                 dataDirectory: .success(Array(request.dataDirectory.utf8)),
-                configurationFile: request.configurationFile,
-                environment: ProcessInfo.processInfo.environment, program: command, report: { _ in })
+                configurationFile: folder + configurationName, environment: environment, program: command
+            ) { event in
+                guard case .warning(let text) = event else { return }
+                try? append(Array("\(text)\n".utf8), to: Array((folder + warningsName).utf8))
+            }
             if let source = request.source, let format = DocumentFormat(rawValue: request.format) {
                 try await context.document(
                     of: SourceReference(bytes: source), in: request.batch, as: format,
@@ -119,9 +143,9 @@ package final class DownloadProcess: Sendable {
             plan.isPacked = format.tree != nil
             plan.isForExcel = format == .csv || format == .tables && request.isForExcel == true
             plan.requiresTables = format == .tables
-            _ = try await context.export(
-                ExportRequest(batch: request.batch, plan: plan, acceptsPartial: request.isPartial),
-                stream: try OutputFile(path: nil))
+            var export = ExportRequest(batch: request.batch, plan: plan, acceptsPartial: request.isPartial)
+            export.requiresPDFs = !request.isPartial
+            _ = try await context.export(export, stream: try OutputFile(path: nil))
             return 0
         } catch {
             // On a line of its own: a library may have written warnings before.

@@ -8,6 +8,7 @@ import Logging
 import NodeEngine
 import NodeServices
 import NodeSupport
+import ObjectStorage
 import Operations
 import Wire
 
@@ -27,17 +28,19 @@ package struct WebSite: FrontEnd {
     ///
     /// - Parameters:
     ///   - settings: nil opens no port.
-    ///   - configurationFile: the absolute path that `--config` named.
+    ///   - configuration: the bytes of the configuration file.
     package static func start(
-        _ settings: DashboardSettings?, _ rules: CallerRules, configurationFile: String?, environment: [String: String],
+        _ settings: DashboardSettings?, _ rules: CallerRules, configuration: [UInt8], environment: [String: String],
         _ node: FrontEndParts
     ) async throws -> WebSite {
-        let context = OperationContext(
-            dataDirectory: .success(Array(node.options.dataDirectory.utf8)), configurationFile: configurationFile,
+        var context = OperationContext(
+            dataDirectory: .success(Array(node.options.dataDirectory.utf8)), configurationFile: nil,
             environment: environment, program: settings?.program ?? "node", report: { _ in })
+        context.pinnedConfiguration = configuration
         var served: Served?
         if let settings { served = try await serve(settings, rules, context, node) }
-        let sender = WebhookSender(service: node.service, context: context, logger: node.logger)
+        let sender = WebhookSender(
+            webhooks: node.service.webhooks, client: node.service.stores.client, context: context, logger: node.logger)
         return WebSite(webhooks: Task { await sender.run() }, served: served)
     }
 
@@ -62,11 +65,11 @@ package struct WebSite: FrontEnd {
         let client = GRPCClient(transport: NodeTransport.socket(socket))
         let answers = AdminAnswers(
             client: .init(wrapping: client), machine: engine.gauges, pictures: pictures,
-            configurationFile: context.configurationFile, own: { try await own.ownStatus() })
+            context: context, own: { try await own.ownStatus() })
         let api = try await API(node, rules: rules, context: context, client: client, answers: answers)
         let connection = Task { _ = try? await client.runConnections() }
         do {
-            let server = try await DashboardServer.start(settings, answers, api: api, logger: node.logger)
+            let server = try await DashboardServer.start(settings, answers, api: api.routes, logger: node.logger)
             node.logger.info("the dashboard is at \(server.address)")
             return Served(server: server, connection: connection, pictures: pictures, api: api)
         } catch {

@@ -1,93 +1,102 @@
 // Delivers the webhooks of batches that have ended (docs/guides/api.md#webhooks).
 //
-// There is no leader. The serving nodes rank themselves for each webhook. The first delivers it at once, and the next two
-// do so if it is still due a little later. A webhook stays due until a node has had a 2xx response and told the others, so
-// a crash at any moment causes at most a duplicate.
+// The serving nodes share the work by `Duties`. A webhook stays due until a node has had a 2xx response and told the others,
+// so a crash at any moment causes at most a duplicate.
 
 import ClusterModel
 import Crypto
 import FoundationEssentials
 import Logging
+import NodeCore
 import NodeServices
 import ObjectStorage
 import Operations
 import Results
+import SystemSupport
 import Wire
 
 /// The webhook loop of one node.
 struct WebhookSender: Sendable {
-    let service: AdminService
+    let webhooks: Webhooks
+    let client: StoreClient
     let context: OperationContext
     let logger: Logger
 
     private static let interval: Duration = .seconds(1)
-    /// Nodes that watch each webhook; more than one, because a node of release 0.1 watches none.
-    private static let senderCount: Int = 3
-    private static let delayPerRank: Duration = .seconds(15)
     private static let timeout: Duration = .seconds(10)
-    private static let longestPause: Duration = .seconds(600)
     /// How long one node repeats a failing delivery before it gives up for all.
     private static let patience: Duration = .seconds(86_400)
     /// Batches whose state one node checks, or whose webhooks it sends, at the same time.
     private static let concurrency: Int = 16
 
-    private struct Attempts: Sendable {
-        /// When this node first saw the batch in a final state.
-        var ended: ContinuousClock.Instant?
-        var next: ContinuousClock.Instant = .now
-        var pause: Duration = WebhookSender.interval
-    }
-
     /// Runs until its task is cancelled.
     func run() async {
         var reader = WebhookReader()
-        var attempts: [String: Attempts] = [:]
+        // The time until a takeover counts from the end of a batch, which only a look at the batch reveals.
+        var (looks, deliveries) = (Duties<String>(.webhook), Duties<String>(.webhook))
+        var rotation: Int = 0
         while (try? await Task.sleep(for: Self.interval)) != nil {
-            guard let due = try? await reader.due(service) else { continue }
-            let own: [(hook: DueWebhook, rank: Int)] = due.compactMap { hook in
-                hook.rank(service).flatMap { $0 < Self.senderCount ? (hook, $0) : nil }
+            guard let due = try? await reader.due(webhooks) else { continue }
+            let ids = Set(due.map(\.id))
+            looks.keep(where: ids.contains)
+            deliveries.keep(where: ids.contains)
+            let now: Instant = webhooks.now
+            let ready: [(hook: DueWebhook, rank: Int)] = due.compactMap { hook in
+                guard let rank = hook.rank(webhooks), rank < DutyPolicy.candidateCount else { return nil }
+                let hasEnded: Bool = deliveries.age(of: hook.id, at: now) > .zero
+                let isTurn: Bool =
+                    hasEnded
+                    ? deliveries.isTurn(hook.id, rank: rank, at: now) : looks.isTurn(hook.id, rank: rank, at: now)
+                return isTurn ? (hook, rank) : nil
             }
-            attempts = Dictionary(own.map { ($0.hook.id, attempts[$0.hook.id] ?? Attempts()) }) { first, _ in first }
-            let ready = own.compactMap { entry in attempts[entry.hook.id].map { (entry: entry, before: $0) } }
-                .filter { $0.before.next <= .now }.sorted { $0.before.next < $1.before.next }
-            await withTaskGroup(of: (String, Attempts).self) { group in
-                for (entry, before) in ready.prefix(Self.concurrency) {
-                    group.addTask { (entry.hook.id, await attempt(entry.hook, rank: entry.rank, after: before)) }
+            rotation = ready.isEmpty ? 0 : (rotation + Self.concurrency) % ready.count
+            let turn = Array((ready[rotation...] + ready[..<rotation]).prefix(Self.concurrency))
+            let states: [BatchState?] =
+                (try? await turn.concurrentMap(limit: Self.concurrency) { await finalState(of: $0.hook) }) ?? []
+            var sent: [(hook: DueWebhook, state: BatchState, isLast: Bool)] = []
+            for ((hook, rank), state) in zip(turn, states) {
+                looks.succeed(hook.id)
+                guard let state else {
+                    deliveries.succeed(hook.id)
+                    continue
                 }
-                for await (id, after) in group { attempts[id] = after }
+                guard deliveries.begin(hook.id, rank: rank, at: webhooks.now) else { continue }
+                sent.append((hook, state, deliveries.age(of: hook.id, at: now) >= Self.patience))
             }
+            _ = try? await sent.concurrentMap(limit: Self.concurrency) {
+                await deliver($0.hook, $0.state, isLast: $0.isLast)
+            }
+            // One that was delivered is no longer due in the next round.
+            for attempt in sent { deliveries.fail(attempt.hook.id, at: webhooks.now) }
         }
     }
 
-    private func attempt(_ hook: DueWebhook, rank: Int, after before: Attempts) async -> Attempts {
+    /// Nil while the batch is running, or cannot be asked for.
+    private func finalState(of hook: DueWebhook) async -> BatchState? {
         guard var state = try? await context.state(ofBatch: hook.batch.selector, patience: .zero),
             state.verdict != .running
-        else { return Attempts(next: .now + Self.delayPerRank * rank) }
+        else { return nil }
         state.name = hook.batch.name
-        var attempts: Attempts = before
-        let ended: ContinuousClock.Instant = before.ended ?? .now
-        (attempts.ended, attempts.next) = (ended, ended + Self.delayPerRank * rank)
-        guard attempts.next <= .now else { return attempts }
+        return state
+    }
+
+    private func deliver(_ hook: DueWebhook, _ state: BatchState, isLast: Bool) async {
         do {
             try await send(hook, state)
         } catch {
-            attempts.pause = min(before.pause * 2, Self.longestPause)
-            attempts.next = .now + attempts.pause
-            let isLast: Bool = .now - ended >= Self.patience
             logger.warning(
                 "the webhook of batch \(hook.batch) failed\(isLast ? " permanently" : " and will be retried"): \(error)"
             )
-            guard isLast else { return attempts }
+            guard isLast else { return }
         }
-        try? await service.close(hook)
-        return attempts
+        try? await webhooks.close(hook)
     }
 
     private func send(_ hook: DueWebhook, _ state: BatchState) async throws {
         var body: [UInt8] = []
         JSONValue.object([("type", .text("batch.ended")), ("data", state.json)]).write(to: &body)
         let time = String(Int64(Date().timeIntervalSince1970))
-        try await service.stores.client.post(
+        try await client.post(
             body, to: SourceReference(path: hook.webhook.url),
             headers: [
                 ("Content-Type", "application/json"), ("webhook-id", hook.id), ("webhook-timestamp", time),

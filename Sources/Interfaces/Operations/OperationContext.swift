@@ -37,6 +37,8 @@ package struct OperationContext: Sendable {
     package var server: Result<RemoteServer, OperationError>?
     /// The configuration file that the user named; nil uses `environment` and the usual paths.
     package let configurationFile: String?
+    /// What a running node has read from its configuration file, which may have been edited since.
+    package var pinnedConfiguration: [UInt8]?
     package let environment: [String: String]
     /// The name by which this program starts itself again.
     package let program: String
@@ -59,7 +61,8 @@ package struct OperationContext: Sendable {
 
     /// Reads the configuration.
     package func configuration() throws -> NodeConfiguration {
-        try .found(flag: configurationFile, environment: environment)
+        if let pinnedConfiguration { return try .parse(bytes: pinnedConfiguration, path: "cluster.conf") }
+        return try .found(flag: configurationFile, environment: environment)
     }
 
     /// Runs `body` with a connection to the node.

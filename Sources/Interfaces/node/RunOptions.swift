@@ -139,10 +139,12 @@ package struct RunOptions: ParsableArguments {
     func dashboard(_ configuration: NodeConfiguration) throws -> FrontEndFactory? {
         var settings = try WebAccess.settings(flag: http, configuration, directory: dataDirectory(configuration))
         settings?.program = ProgramName.current
-        let (file, rules) = (config.map(DataDirectories.absolute), try CallerRules(configuration.api))
+        let environment: [String: String] = ProcessInfo.processInfo.environment
+        let text: [UInt8] =
+            try NodeConfiguration.locate(flag: config, environment: environment).map(NodeConfiguration.read) ?? []
+        let rules = try CallerRules(configuration.api)
         return { [settings] in
-            try await WebSite.start(
-                settings, rules, configurationFile: file, environment: ProcessInfo.processInfo.environment, $0)
+            try await WebSite.start(settings, rules, configuration: text, environment: environment, $0)
         }
     }
 

@@ -34,6 +34,7 @@ extension CoordinationCodec {
         message.newCount = UInt32(clamping: answer.new)
         message.knownCount = UInt32(clamping: answer.known)
         message.changedCount = UInt32(clamping: answer.changed)
+        message.otherLanguageCount = UInt32(clamping: answer.otherLanguage)
         message.copies = UInt32(clamping: answer.copies)
         if let refusal = answer.refusal { message.refusal = cut(refusal, toByteCount: refusalByteCount) }
         message.marks = Data(answer.marks.bytes)
@@ -154,6 +155,7 @@ extension CoordinationCodec {
             number: message.number, new: Int(message.newCount), known: Int(message.knownCount),
             changed: Int(message.changedCount), copies: Int(message.copies),
             refusal: message.hasRefusal ? message.refusal : nil)
+        answer.otherLanguage = Int(min(message.otherLanguageCount, message.knownCount))
         answer.marks = try inventory(message.marks, layout)
         return answer
     }

@@ -13,6 +13,36 @@ extension Ocr_V1_JobLine {
     /// Whether the job stands for an input that could not be submitted.
     package var isRejected: Bool { RejectedInput.label(in: failure.detail) != nil }
 
-    /// Whether it is such an input whose failure was withdrawn.
-    package var isWithdrawn: Bool { RejectedInput.isWithdrawn(outcome: outcome, reason: failure.detail) }
+    /// The pages of the job.
+    package var pageRange: PageRange { hasFirstPage ? .pages(first: Int(firstPage), last: Int(lastPage)) : .all }
+
+    /// The job as a part of its file. An outcome of a later version counts as pending.
+    package var part: FilePart {
+        var part = FilePart(pages: pageRange, outcome: Outcome(name: outcome) ?? .pending)
+        (part.failure, part.damage) = (hasFailure ? Failure(failure) : nil, hasDamage ? damage : nil)
+        (part.version, part.epoch, part.language) = (hasVersion ? version : nil, epoch, language)
+        part.filePageCount = hasFilePages ? Int(filePages) : nil
+        part.isWithdrawn = RejectedInput.isWithdrawn(outcome: part.outcome, failure: part.failure)
+        return part
+    }
+}
+
+extension Failure {
+    /// Reads the reason of a job. A code of a later version stays in the detail.
+    package init(_ message: Ocr_V1_FailureMessage) { self.init(text: "\(message.code): \(message.detail)") }
+}
+
+extension Ocr_V1_ExportRow {
+    /// The row of a job that was looked up.
+    package init(_ detail: Ocr_V1_JobDetail) {
+        self.init()
+        let line: Ocr_V1_JobLine = detail.line
+        (job, source, batch, outcome) = (line.job, line.source, line.batch, line.outcome)
+        (language, attempts, epoch) = (line.language, line.attempts, line.epoch)
+        if line.hasFirstPage { (firstPage, lastPage) = (line.firstPage, line.lastPage) }
+        if line.hasVersion { version = line.version }
+        if line.hasFailure { failure = line.failure }
+        if detail.hasResult { result = detail.result }
+        if detail.hasNode { node = detail.node }
+    }
 }

@@ -29,8 +29,8 @@ package enum RejectedInput {
     }
 
     /// Whether a job is a rejected input whose failure was withdrawn. It does not affect any exit status.
-    package static func isWithdrawn(outcome: String, reason: String?) -> Bool {
-        outcome == Outcome.cancelled.name && reason.flatMap { label(in: $0) } != nil
+    package static func isWithdrawn(outcome: Outcome, failure: Failure?) -> Bool {
+        outcome == .cancelled && failure.flatMap { label(in: $0.detail) } != nil
     }
 
     /// A valid job source for any name, including one that was rejected for its form.

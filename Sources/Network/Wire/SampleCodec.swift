@@ -122,7 +122,7 @@ package enum SampleCodec {
             }
             return .other(StoredResult(digest: digest, body: body))
         case .failed(let message):
-            guard let code = Failure.Code.allCases.first(where: { $0.name == message.code }) else {
+            guard let code = Failure.Code(name: message.code) else {
                 throw .malformed("code of a failure")
             }
             return .failed(Failure(code, message.detail))

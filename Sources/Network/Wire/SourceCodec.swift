@@ -58,7 +58,7 @@ extension OperationError {
 
     /// The failure that the error was made of; nil for every other error, and for a failure of a newer version.
     package var failure: Failure? {
-        Failure.Code.allCases.first { $0.name == code }.map { Failure($0, message) }
+        Failure.Code(name: code).map { Failure($0, message) }
     }
 }
 

@@ -78,7 +78,8 @@ extension NodeConfiguration {
         }
     }
 
-    private static func read(_ path: String) throws(ConfigurationError) -> [UInt8] {
+    /// The bytes of a file, unchecked.
+    package static func read(_ path: String) throws(ConfigurationError) -> [UInt8] {
         if FileStatus(path)?.isFile == false { throw ConfigurationError(path: path, problem: "is not a regular file") }
         let bytes: [UInt8]
         do throws(Errno) {

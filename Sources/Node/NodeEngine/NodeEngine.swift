@@ -245,16 +245,3 @@ package struct NodeEngine: Sendable {
             onPicture: { secondReaders.take($0, page: $1, $2) }, complete: { secondReaders.complete($0, $1) })
     }
 }
-
-extension JobResult {
-    /// `damage` for a record, which keeps only its beginning: where it is too long, unread pages come first, for `wait` and
-    /// `retry` know them by nothing else.
-    package func recordedDamage(firstPage: Int) -> String? {
-        guard let whole = damage(firstPage: firstPage) else { return nil }
-        guard whole.utf8.count > Limits.failureDetailByteCount, pages.count > 1 else { return whole }
-        let order =
-            pages.indices.filter { pages[$0].notes.isUnread } + pages.indices.filter { !pages[$0].notes.isUnread }
-        return order.compactMap { index in pages[index].notes.damage.map { "page \(firstPage + index): \($0)" } }
-            .joined(separator: "; ")
-    }
-}

@@ -71,7 +71,6 @@ struct NodeParts: Sendable {
         let waiting = WaitingMeter()
         let sinks = SinkWriter(
             facts: facts, loop: loop, reader: reader, stores: options.stores, departure: ending.departure,
-            documents: SinkDocuments(workers: options.workers, resolver: engine.sources.resolver, logger: logger),
             logger: logger, nodeName: { $0 == facts.id ? facts.name : reference.name(of: $0) })
         let watches = WatchSupervisor(node: facts.id, loop: loop, stores: options.stores, logger: logger)
         let verifyWorkers = VerifyWorkers(beside: options.workers, node: facts.id, resolver: engine.sources.resolver)
@@ -90,10 +89,12 @@ struct NodeParts: Sendable {
                 readers: { engine.secondReaders.status }, pagesPerSecond: { engine.gauges.pagesPerSecond }),
             notice: { notices.text }, departure: ending.departure, cluster: reference, watches: watches, sinks: sinks,
             costs: costs, verifyWorkers: verifyWorkers)
+        let batchSinks = BatchSinks(
+            questions: ClusterQuestions(own: answers), stores: options.stores,
+            indexes: SinkIndexes(dataDirectory: options.dataDirectory, logger: logger),
+            mayRead: { engine.secondReaders.mayRead($0, by: $1) })
         let service = AdminService(
-            questions: ClusterQuestions(own: answers), drainControl: drainControl, stores: options.stores,
-            sinkIndexes: SinkIndexes(dataDirectory: options.dataDirectory, logger: logger),
-            resolver: engine.sources.resolver, mayRead: { engine.secondReaders.mayRead($0, by: $1) })
+            admissions: Admissions(sinks: batchSinks), drainControl: drainControl, resolver: engine.sources.resolver)
 
         // Ports and certificates; from here on others reach this node. A port that is taken ends the start.
         let reception = PeerReception()
@@ -143,6 +144,8 @@ struct NodeParts: Sendable {
         let indexers = indexes.services(
             indexesResults: options.indexesResults,
             mayWork: { loop.failing == nil && !parts.ending.departure.isUnderWay }, logger)
+        let printer = SinkPrinter(
+            sinks: service.sinks, workers: options.workers, resolver: engine.sources.resolver, logger: logger)
         return indexers + [
             // After the workers, so that an open page shows how they end.
             ShutdownStep { await parts.site?.closePort() },
@@ -150,11 +153,11 @@ struct NodeParts: Sendable {
             ShutdownStep { await BlockingQueue("costs").run { parts.costs.keep(isLast: true, logger) } },
             load,
             // Flushes once more after the ledger is closed, for what other nodes have sent meanwhile.
-            sinks,
+            ClosureService { await parts.sinks.run(printer) },
             ShutdownStep { await parts.engine.stop(parts.ending.departure, logger) { await parts.sinks.flush() } },
             ShutdownStep { await BlockingQueue("stop-verify").run { parts.verifyWorkers.stop() } },
-            ClosureService { await parts.service.sinkKeeper.run(parts.service, logger) },
-            ClosureService { await parts.watches.run(parts.service) },
+            ClosureService { await parts.service.sinks.keeper.run(parts.service.sinks, logger) },
+            ClosureService { await parts.watches.run(parts.service.admissions) },
             notices,
             ClosureService { await parts.drainControl.idle.run(parts.service) },
         ]

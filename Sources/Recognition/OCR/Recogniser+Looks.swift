@@ -3,7 +3,7 @@
 //
 // Invariants:
 // - What is kept depends on the page, the options and the models only, unless the page's time runs out.
-// - A look that fails costs the page nothing: the best reading before it stays.
+// - A look that fails costs the page nothing: the best reading before it stays, with a remark.
 
 import CTesseract
 import ClusterModel
@@ -71,20 +71,30 @@ extension Recogniser {
     /// Recognises a page as `Profile.quality` and `Profile.shrinks` ask for it.
     ///
     /// - Throws: as `Engine.read`, where not even the first reading succeeds or the line model fails.
-    func recognise(_ page: inout DecodedPage, _ looks: PageLooks) throws(Failure) -> (PageReading, PageCare) {
+    func recognise(_ page: inout DecodedPage, _ looks: PageLooks) throws(Failure) -> (
+        PageReading, PageCare, remark: String?
+    ) {
         guard looks.profile.quality != .plain else {
             let look: Look = shrunk(Look(), page, looks)
-            return (try read(page, look, looks), PageCare(scale: look.scale ?? 1, readings: 1, droppedLines: 0))
+            return (try read(page, look, looks), PageCare(scale: look.scale ?? 1, readings: 1, droppedLines: 0), nil)
         }
         let survey: PageSurvey = try self.survey(&page, looks)
         let first: Look = shrunk(Look(survey: survey, usesTables: survey.facts.table_count > 0), page, looks)
         var best = BestReading(reading: try read(page, first, looks), look: first, survey: survey)
-        // The reading that is there counts.
-        try? lookAgain(&page, looks, best: &best)
-        try complete(best, page, looks)
+        var omission: Failure?
+        do throws(Failure) { try lookAgain(&page, looks, best: &best) } catch { omission = error }
+        do throws(Failure) { try complete(best, page, looks) } catch {
+            guard error.code == .timeout else { throw error }
+            omission = omission ?? error
+        }
         let care = PageCare(
             scale: best.look.scale ?? 1, readings: best.count, droppedLines: Int(best.reading.page.dropped_line_count))
-        return (best.reading, care)
+        return (
+            best.reading, care,
+            omission.map {
+                "page \(looks.number) got less care than --quality \(looks.profile.quality.rawValue) asks for: \($0.text)"
+            }
+        )
     }
 
     /// Flattens a page and reads its tables, which may turn it.
@@ -181,16 +191,12 @@ extension Recogniser {
     private func complete(_ best: BestReading, _ page: borrowing DecodedPage, _ looks: PageLooks) throws(Failure) {
         let model: OpaquePointer? =
             looks.profile.quality == .best && looks.suitsLineModel ? try lineModel().handle : nil
-        do throws(Failure) {
-            try withEngine(looks) { engine throws(Failure) in
-                let wish = ocr_completion(
-                    survey: best.survey.handle, line_model: model,
-                    seeks_lines: Rules.pageModes.contains(engine.mode(of: looks.profile)),
-                    is_fraktur: looks.hasFrakturModel, keeps_accents: looks.keepsAccents)
-                try engine.complete(best.reading, of: page, wish, looks)
-            }
-        } catch {
-            guard error.code == .timeout else { throw error }
+        try withEngine(looks) { engine throws(Failure) in
+            let wish = ocr_completion(
+                survey: best.survey.handle, line_model: model,
+                seeks_lines: Rules.pageModes.contains(engine.mode(of: looks.profile)),
+                is_fraktur: looks.hasFrakturModel, keeps_accents: looks.keepsAccents)
+            try engine.complete(best.reading, of: page, wish, looks)
         }
     }
 

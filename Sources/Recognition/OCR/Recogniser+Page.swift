@@ -65,9 +65,10 @@ extension Recogniser {
         let engine: Engine = try self.engine(for: prepared.language, in: job.directory)
         used(engine)
         let original: OriginalPage? = keepsPicture && existing == nil ? OriginalPage(page) : nil
-        let (reading, care) = try read(&page, with: engine, job)
+        let (reading, care, remark) = try read(&page, with: engine, job)
         var result: PageResult = reading.result(of: page, job.profile.coordinates)
         (result.findings, result.notes.care) = (prepared.findings, care.isNone ? nil : care)
+        result.notes.remark = remark
         layer.setText(reading.page.layer, shown: page.shown)
         layer.quarterTurns = Int(((page.inFile.left_degrees - shownDegrees) / 90).rounded()) % 4
         if page.inFile.left_degrees == page.inFile.right_degrees {
@@ -87,7 +88,7 @@ extension Recogniser {
     }
 
     private func read(_ page: inout DecodedPage, with engine: Engine, _ job: PageJob) throws(Failure) -> (
-        PageReading, PageCare
+        PageReading, PageCare, remark: String?
     ) {
         guard job.profile.quality == .plain, !job.profile.shrinks else {
             let looks = PageLooks(
@@ -98,7 +99,8 @@ extension Recogniser {
         let image: OpaquePointer? = page.take()
         let remaining: Duration = ProcessorClock.now.duration(to: job.deadline)
         return (
-            try engine.read(image, of: page, number: job.number, profile: job.profile, remaining: remaining), PageCare()
+            try engine.read(image, of: page, number: job.number, profile: job.profile, remaining: remaining),
+            PageCare(), nil
         )
     }
 

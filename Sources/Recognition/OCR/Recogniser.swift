@@ -158,7 +158,7 @@ package final class Recogniser {
                 page = Self.unread(own, job)
             }
             page.result.notes.member = member
-            if number == 1 { page.result.notes.remark = decoder.archive?.index.remark }
+            if number == 1, let remark = decoder.archive?.index.remark { page.result.notes.add(remark: remark) }
             results.append(page.result)
             try outputs.take(page.outputs)
         }
@@ -170,7 +170,7 @@ package final class Recogniser {
                 image, pages: decoder.pageNumbers, layers, index: decoder.archive?.index, limits: limits,
                 byteLimit: byteLimit)
             if isReduced {
-                results[0].notes.remark = "pictures in the output pdf were reduced to fit; pdf-layer keeps them"
+                results[0].notes.add(remark: "pictures in the output pdf were reduced to fit; pdf-layer keeps them")
             }
             return bytes
         }

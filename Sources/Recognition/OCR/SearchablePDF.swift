@@ -18,6 +18,9 @@ package final class SearchablePDF {
     /// Nil before the first page of a new document.
     private var writer: PDFWriter?
     private var straightens: Bool = false
+    /// Whether an update has given out bytes, which cannot be taken back.
+    private var hasWritten: Bool = false
+    private var rendersPages: Bool = false
     /// What the user should know about the document.
     package private(set) var warnings: [String] = []
 
@@ -40,13 +43,20 @@ package final class SearchablePDF {
             layers.append(try PageLayer(line: line))
         }
         if let original {
-            let decoder = try ImageDecoder(original, pages: .all, limits: limits)
+            var decoder = try ImageDecoder(original, pages: .all, limits: limits)
             if layers.isEmpty { layers = Array(repeating: PageLayer(), count: decoder.pageCount) }
             guard layers.count == decoder.pageCount else {
                 throw Failure(
                     .sourceChanged, "the file has \(decoder.pageCount) pages, and its text layer \(layers.count)")
             }
-            if writer == nil, isLast, let document = decoder.document { return try update(document, layers) }
+            if writer == nil, isLast, let document = decoder.document {
+                do throws(Failure) { return try update(document, layers) } catch {
+                    guard !hasWritten, error.code != .outOfMemory else { throw error }
+                    warnings = ["its pages were rendered, because the layer cannot be added: \(error.detail)"]
+                    rendersPages = true
+                    decoder = try ImageDecoder(original, pages: .all, limits: limits)
+                }
+            }
             for (number, layer) in zip(decoder.pageNumbers, layers) {
                 try add(page: number, of: decoder, layer, to: try begun(layers), byteLimit: nil)
             }
@@ -119,7 +129,10 @@ package final class SearchablePDF {
                 "the PDF is signed: its signed revision is kept, but viewers will report the text layer as a later change"
             )
         }
-        try document.write(to: take)
+        try document.write { [unowned self] bytes in
+            hasWritten = true
+            take(bytes)
+        }
     }
 
     /// - Parameter byteLimit: for the page's picture; nil keeps it as it is.
@@ -133,7 +146,7 @@ package final class SearchablePDF {
             if let document = decoder.document {
                 if document.isSigned { warn("a PDF is signed: pages that are copied from it lose the signature") }
                 // A file that qpdf cannot read is rendered.
-                if try fits(page: number, of: document, in: byteLimit),
+                if !rendersPages, try fits(page: number, of: document, in: byteLimit),
                     (try? document.add(layer, toPage: number, straightens: straightens)) != nil
                 {
                     warnUnlessArchival(document, layer)

@@ -1,4 +1,4 @@
-// Puts a searchable PDF together, in a worker process: neither a node nor a command parses a user's file.
+// Puts searchable PDFs together, one after the other, in a worker process: neither a node nor a command parses a user's file.
 
 import ClusterModel
 import OCR
@@ -50,6 +50,7 @@ package struct AssemblyWorker: WorkerRecogniser {
         case .emptyPages, .lastEmptyPages: try document.add(nil, layers: Array(image), isLast: step == .lastEmptyPages)
         }
         pieces.flush()
+        if step == .lastOriginal || step == .lastEmptyPages { begun = nil }
         return StoredResult(
             digest: Bits128(high: 0, low: 0), body: Array(document.warnings.joined(separator: "\n").utf8))
     }

@@ -1,9 +1,9 @@
-// A sandboxed worker for one searchable PDF, as the process that delivers the document holds it.
+// A sandboxed worker for searchable PDFs, as the process that delivers the documents holds it.
 
 import ClusterModel
 import Glibc
 
-/// Runs the steps of one document. Its calls block. The worker ends with the thread that made it, so keep to that thread.
+/// Runs the steps of one document after the other. Its calls block. The worker ends with the thread that made it.
 package final class AssemblyProcess {
     /// What stands behind `worker` on its command line.
     package static let argument: String = "pdf"
@@ -13,9 +13,10 @@ package final class AssemblyProcess {
     private let worker: WorkerChild
     private let limits: ImageLimits
     private var isBuried: Bool = false
+    var documentCount: Int = 0
 
     /// Starts the worker, with the program, the limits and the sandbox of a pool.
-    package init(_ pool: WorkerPoolConfiguration) throws(Failure) {
+    init(_ pool: WorkerPoolConfiguration) throws(Failure) {
         var configuration: WorkerPoolConfiguration = pool
         configuration.arguments = ["worker", Self.argument]
         limits = pool.limits
@@ -27,6 +28,15 @@ package final class AssemblyProcess {
     }
 
     deinit { if !isBuried { _ = worker.bury() } }
+
+    /// Whether an idle worker is still there.
+    var isAlive: Bool {
+        if case .timeout = worker.wait(until: MonotonicClock.deadline(after: .microseconds(500)), wake: -1) {
+            true
+        } else {
+            false
+        }
+    }
 
     /// Gives the worker a file, and passes what it writes to `take`. Returns its warnings so far.
     package func perform(_ step: AssemblyStep, on file: CInt, take: ([UInt8]) throws(Failure) -> Void) throws(Failure)

@@ -3,14 +3,6 @@
 import ClusterModel
 import SQLite
 
-/// Jobs of a batch that have ended and are not in its sink.
-package struct UnsunkBatch: Hashable, Sendable {
-    package let batch: Batch
-    package let count: Int
-    /// Jobs of the batch in the same shards that have not ended.
-    package let pendingCount: Int
-}
-
 /// A live batch with a sink.
 package struct SinkBatch: Hashable, Sendable {
     package let batch: Batch
@@ -39,55 +31,53 @@ extension LedgerReader {
     /// unsunk records: a few ms for 100,000.
     package func unsunk(shards: ShardSet) throws(LedgerError) -> [UnsunkBatch] {
         try read { snapshot, names in
-            let query = try snapshot.prepare("SELECT batch, shard, count(*) FROM unsunk GROUP BY batch, shard")
-            var counts: [Int: Int] = [:]
+            let query = try snapshot.prepare(
+                "SELECT batch, shard, count(*), min(record) FROM unsunk GROUP BY batch, shard")
+            var waiting: [Int: [UnsunkBatch.Shard]] = [:]
             while try query.step() {
                 let (batch, shard) = (Int(query.integer(0)) - 1, Int(query.integer(1)))
                 guard names.books.indices.contains(batch), (0..<shards.layout.count).contains(shard) else {
                     throw LedgerError.corrupt("a row of unsunk names a batch or shard that does not exist")
                 }
-                if shards.contains(ShardIndex(shard)) { counts[batch, default: 0] += Int(query.integer(2)) }
+                guard shards.contains(ShardIndex(shard)) else { continue }
+                waiting[batch, default: []].append(
+                    UnsunkBatch.Shard(ShardIndex(shard), count: Int(query.integer(2)), oldest: query.integer(3)))
             }
-            let pending = try snapshot.prepare("SELECT shard, pending FROM counts WHERE batch = ? AND pending > 0")
+            let pending = try snapshot.prepare("SELECT shard FROM counts WHERE batch = ? AND pending > 0")
             var found: [UnsunkBatch] = []
-            for (index, count) in counts where !names.books[index].batch.isRemoved {
+            for (index, entries) in waiting where !names.books[index].batch.isRemoved {
                 pending.bind(1, index + 1)
-                var pendingCount = 0
-                while try pending.step() {
-                    if shards.contains(ShardIndex(Int(pending.integer(0)))) { pendingCount += Int(pending.integer(1)) }
-                }
+                var pendingShards = ShardSet(layout: shards.layout)
+                while try pending.step() { pendingShards.insert(ShardIndex(Int(pending.integer(0)))) }
                 found.append(
-                    UnsunkBatch(batch: names.books[index].batch, count: count, pendingCount: pendingCount))
+                    UnsunkBatch(batch: names.books[index].batch, shards: entries, pendingShards: pendingShards))
             }
             return found.sorted { $0.batch.id < $1.batch.id }
         }
     }
 
-    /// The next unsunk records of a batch in some shards, with their results, in order of arrival, `sequence` strictly after
-    /// the given one: at most `limit`, and no more after `byteLimit` bytes of results.
-    package func unsunk(
-        _ batch: BatchID, shards: ShardSet, afterSequence: Int64, limit: Int, byteLimit: Int
-    ) throws(LedgerError) -> [ReadRecord] {
-        let sequences = try read { snapshot, names -> [Int64] in
+    /// The next unsunk records of a batch in some shards, at most `limit`, in order of arrival and strictly after the given
+    /// sequence number. `records(at:)` reads their results.
+    package func unsunk(_ batch: BatchID, shards: ShardSet, afterSequence: Int64, limit: Int) throws(LedgerError)
+        -> [(sequence: Int64, record: Record)]
+    {
+        try read { snapshot, names in
             guard let index = names.index[batch] else { return [] }
             let query = try snapshot.prepare(
                 "SELECT record, shard FROM unsunk WHERE record > ? AND batch = ? ORDER BY record")
             query.bind(1, afterSequence)
             query.bind(2, index + 1)
-            var sequences: [Int64] = []
-            while sequences.count < limit, try query.step() {
-                if shards.contains(ShardIndex(Int(query.integer(1)))) { sequences.append(query.integer(0)) }
+            let row = try snapshot.prepare("SELECT \(RecordRow.columns) FROM records WHERE sequence = ?")
+            var found: [(sequence: Int64, record: Record)] = []
+            while found.count < limit, try query.step() {
+                guard shards.contains(ShardIndex(Int(query.integer(1)))) else { continue }
+                row.bind(1, query.integer(0))
+                if try row.step() {
+                    found.append((query.integer(0), try RecordRow(columnsOf: row, names: names).record))
+                }
+                row.reset()
             }
-            return sequences
+            return found
         }
-        var found: [ReadRecord] = []
-        var byteCount = 0
-        for sequence in sequences where byteCount < byteLimit {
-            // One that is gone meanwhile belongs to a removed batch, or to others now.
-            guard let record = try records(at: [sequence]).first else { continue }
-            byteCount += record.result?.body.count ?? 0
-            found.append(record)
-        }
-        return found
     }
 }

@@ -305,6 +305,8 @@ package struct AdmitAnswer: Hashable, Sendable {
     package var new: Int
     package var known: Int
     package var changed: Int
+    /// See `Admission.otherLanguage`.
+    package var otherLanguage: Int = 0
     /// Nodes that have committed all of it.
     package var copies: Int
     /// Why nothing was admitted; nil when it was.

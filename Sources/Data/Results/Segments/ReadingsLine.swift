@@ -57,7 +57,7 @@ struct ReadingsLine: Decodable {
         var bytes: [UInt8] = []
         JSONValue.object([
             ("job", .text(record.job)), ("source", .text(record.source.text)), ("batch", .text(record.batch)),
-            ("outcome", .text(record.outcome)), ("first_page", JSONValue(record.page)),
+            ("outcome", .text(record.outcome.name)), ("first_page", JSONValue(record.page)),
             ("last_page", JSONValue(record.lastPage)), ("epoch", .unsigned(0)), ("digest", .null),
             ("readings_epoch", .unsigned(UInt64(epoch))),
             ("page_results", .array(pages.map { .object(ExportRecord.readings(of: $0.notes)) })),

@@ -7,26 +7,31 @@ internal import FoundationEssentials
 /// A job as it stood when it was written to a sink.
 package struct SegmentRecord: Hashable, Sendable {
     package var record: ExportRecord
-    /// With the outcome and the digest of the result it tells which of two lines of one job counts: the greater.
-    package var epoch: UInt32
+    /// With the epoch and the outcome it tells which of two lines of one job counts: the greater.
     package var digest: Bits128?
 
     package init(record: ExportRecord, epoch: UInt32, digest: Bits128?) {
         self.record = record
-        self.epoch = epoch
+        self.record.epoch = epoch
         self.digest = digest
+    }
+
+    package var epoch: UInt32 {
+        get { record.epoch }
+        set { record.epoch = newValue }
     }
 
     /// As a ledger has it.
     package init(_ record: Record, _ result: JobResult?, node: String?) {
         var exported = ExportRecord(
             job: record.key.description, source: record.specification.source,
-            batch: record.specification.batch.name, outcome: record.outcome.name,
+            batch: record.specification.batch.name, outcome: record.outcome,
             language: result?.foundLanguage ?? record.specification.language, attempts: Int(record.attempts),
-            reason: record.reason?.text, node: node, result: result)
+            failure: record.reason, node: node, result: result)
         if case .pages(let first, let last) = record.specification.pages {
             (exported.page, exported.lastPage) = (first, last)
         }
+        exported.version = record.specification.fingerprint?.version
         self.init(record: exported, epoch: record.epoch, digest: record.resultDigest)
     }
 
@@ -42,6 +47,7 @@ package struct SegmentRecord: Hashable, Sendable {
             record.columns + record.details + [
                 ("epoch", .unsigned(UInt64(epoch))), ("digest", JSONValue(digest?.hex)),
                 ("first_page", JSONValue(record.page)), ("last_page", JSONValue(record.lastPage)),
+                ("source_version", JSONValue(record.version.map { String($0, radix: 16) })),
                 ("outputs", .object(outputs)),
             ]
         ).write(to: &bytes)
@@ -56,9 +62,12 @@ package struct SegmentRecord: Hashable, Sendable {
         self.init(
             record: ExportRecord(
                 job: fields.job, source: SourceReference(text: fields.source), batch: fields.batch,
-                page: fields.firstPage, lastPage: fields.lastPage, outcome: fields.outcome, language: fields.language,
-                attempts: fields.attempts, reason: fields.reason, node: fields.node, result: result),
+                page: fields.firstPage, lastPage: fields.lastPage, outcome: Outcome(name: fields.outcome) ?? .pending,
+                language: fields.language,
+                attempts: fields.attempts, failure: fields.reason.map(Failure.init(text:)), node: fields.node,
+                result: result),
             epoch: fields.epoch, digest: fields.digest.flatMap(Bits128.init(hex:)))
+        record.version = fields.sourceVersion.flatMap { UInt64($0, radix: 16) }
     }
 }
 
@@ -179,6 +188,7 @@ struct SegmentFields: Decodable {
     let digest: String?
     let firstPage: Int?
     let lastPage: Int?
+    let sourceVersion: String?
     let outputs: [String: String]
     /// Where there is more than one; else the line itself is the page.
     let pageResults: [ReadPage]?
@@ -190,6 +200,7 @@ struct SegmentFields: Decodable {
         case firstPage = "first_page"
         case lastPage = "last_page"
         case pageResults = "page_results"
+        case sourceVersion = "source_version"
     }
 
     init(from decoder: any Decoder) throws {
@@ -213,6 +224,7 @@ struct SegmentFields: Decodable {
         digest = try values.decodeIfPresent(String.self, forKey: .digest)
         firstPage = try values.decodeIfPresent(Int.self, forKey: .firstPage)
         lastPage = try values.decodeIfPresent(Int.self, forKey: .lastPage)
+        sourceVersion = try values.decodeIfPresent(String.self, forKey: .sourceVersion)
         outputs = try values.decodeIfPresent([String: String].self, forKey: .outputs) ?? [:]
         pageResults = try values.decodeIfPresent([ReadPage].self, forKey: .pageResults)
         onlyPage = outcome == Outcome.done.name && pageResults == nil ? try ReadPage(from: decoder) : nil

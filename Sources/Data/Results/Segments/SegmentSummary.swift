@@ -9,31 +9,7 @@ internal import CCompression
 import ClusterModel
 internal import Wire
 
-/// A job as a sink has it.
-package struct SunkJob: Hashable, Sendable {
-    /// What the segment holds of the job. Raw values are stored in sinks.
-    package enum Kind: UInt8, Sendable {
-        /// The job's whole line.
-        case whole = 0
-        /// Only what fallback engines added to a text that an earlier segment has.
-        case readings = 1
-        /// The whole line, in a segment without a summary: the version of the source is not known.
-        case unversioned = 2
-        /// Nothing: this state is only in the journal (`SinkJournal`), and is never done.
-        case journalled = 3
-    }
-
-    package var kind: Kind
-    package var record: Record
-    /// Set exactly when the job is done.
-    package var remainder: StoredResult?
-
-    package init(kind: Kind, record: Record, remainder: StoredResult?) {
-        self.kind = kind
-        self.record = record
-        self.remainder = remainder
-    }
-
+extension SunkJob {
     /// The entry, without its length.
     package var bytes: [UInt8] {
         get throws(ExportError) {
@@ -63,23 +39,21 @@ package struct SunkJob: Hashable, Sendable {
         let read = try SegmentRecord(line: line)
         let job = read.record
         let damaged = ExportError("the line of job \(job.job) is damaged")
-        guard let outcome = Outcome(name: job.outcome), outcome != .pending else { throw damaged }
+        let outcome: Outcome = job.outcome
+        guard outcome != .pending else { throw damaged }
         let specification = JobSpecification(
             batch: BatchID(name: job.batch), source: job.source, pages: job.pageRange, language: job.language)
         var record = Record(
             key: JobKeys.key(batch: specification.batch, source: job.source, pages: job.pageRange),
-            specification: specification, epoch: read.epoch, outcome: outcome, attempts: UInt32(clamping: job.attempts))
+            specification: specification, epoch: job.epoch, outcome: outcome, attempts: UInt32(clamping: job.attempts))
         var remainder: StoredResult?
         if var result = job.result {
             result.outputs = []
             guard let digest = read.digest, let body = try? ResultCodec.encode(result).body else { throw damaged }
             remainder = ResultCodec.remainder(of: StoredResult(digest: digest, body: body))
             record.resultDigest = digest
-        } else if let reason = job.reason {
-            let code = Failure.Code.allCases.first { reason.hasPrefix($0.name + ": ") }
-            let detail = code.map { String(reason.dropFirst($0.name.count + 2)) } ?? reason
-            record.lastFailure = AttemptFailure(
-                attempt: outcome == .failed ? record.attempts : 0, failure: Failure(code ?? .engineError, detail))
+        } else if let failure = job.failure {
+            record.lastFailure = AttemptFailure(attempt: outcome == .failed ? record.attempts : 0, failure: failure)
         }
         guard record.isConsistent, (outcome == .done) == (remainder != nil) else { throw damaged }
         self.init(kind: .unversioned, record: record, remainder: remainder)
@@ -103,9 +77,14 @@ package struct SegmentSummary: Sendable {
         name.dropLast(SegmentWriter.nameEnding.count) + nameEnding
     }
 
+    package var isEmpty: Bool { entries.isEmpty }
+
     package var isFull: Bool { entries.count >= Self.fullByteCount }
 
     package mutating func add(_ job: SunkJob) throws(ExportError) {
+        var job: SunkJob = job
+        // Others can read a sink. The submission that resumes from it brings its own signature.
+        job.record.specification.signedURL = nil
         let bytes = try job.bytes
         withUnsafeBytes(of: UInt32(bytes.count).bigEndian) { entries += $0 }
         entries += bytes

@@ -27,8 +27,8 @@ package final class SinkIndex: Sendable {
                 CREATE TABLE files(name TEXT PRIMARY KEY, is_listed INTEGER NOT NULL) WITHOUT ROWID;
                 CREATE TABLE jobs(
                   source BLOB NOT NULL, first_page INTEGER NOT NULL, last_page INTEGER NOT NULL,
-                  is_readings INTEGER NOT NULL, rank BLOB NOT NULL, is_journalled INTEGER NOT NULL, entry BLOB NOT NULL,
-                  UNIQUE(source, first_page, last_page, is_readings));
+                  slot INTEGER NOT NULL, rank BLOB NOT NULL, kind INTEGER NOT NULL, file TEXT NOT NULL,
+                  entry BLOB NOT NULL, UNIQUE(source, first_page, last_page, slot));
                 CREATE TABLE profiles(language TEXT, digest TEXT, PRIMARY KEY(language, digest)) WITHOUT ROWID;
                 """)
         }
@@ -71,7 +71,7 @@ package final class SinkIndex: Sendable {
     package func add(_ name: String, summary: [UInt8], isListed: Bool = true) throws -> Bool {
         try use { database in
             do {
-                try SegmentSummary.read(summary) { try Self.insert($0, Array($1), database) }
+                try SegmentSummary.read(summary) { try Self.insert($0, Array($1), of: name, database) }
             } catch is ExportError {
                 return false
             }
@@ -88,7 +88,7 @@ package final class SinkIndex: Sendable {
                 guard let job = try SunkJob(line: line) else { return }
                 let entry = try job.bytes
                 do {
-                    try Self.insert(job, entry, database)
+                    try Self.insert(job, entry, of: name, database)
                     try Self.noteProfile(of: job, database)
                 } catch {
                     throw ExportError("it cannot be indexed: \(error)")
@@ -99,27 +99,24 @@ package final class SinkIndex: Sendable {
         }
     }
 
-    private static func insert(_ job: SunkJob, _ entry: [UInt8], _ database: SQLConnection) throws {
-        let record = job.record
-        // The order of `Record.merge`; of equal ones, a line, and then that which knows the version of its source.
-        var rank = withUnsafeBytes(of: record.epoch.bigEndian) { Array($0) }
-        rank.append(record.outcome.rawValue)
-        rank += record.resultDigest?.bytes ?? []
-        rank.append(job.kind == .journalled ? 0 : job.kind == .unversioned ? 1 : 2)
-        var (first, last) = (0, 0)
-        if case .pages(let from, let to) = record.specification.pages { (first, last) = (from, to) }
+    private static func insert(_ job: SunkJob, _ entry: [UInt8], of file: String, _ database: SQLConnection) throws {
+        let (first, last) = columns(of: job.record.specification.pages)
         try database.query(
             """
-            INSERT INTO jobs VALUES (?, ?, ?, ?, ?, ?, ?)
-            ON CONFLICT(source, first_page, last_page, is_readings)
-            DO UPDATE SET rank = excluded.rank, is_journalled = excluded.is_journalled, entry = excluded.entry
+            INSERT INTO jobs VALUES (?, ?, ?, ?, ?, ?, ?, ?)
+            ON CONFLICT(source, first_page, last_page, slot)
+            DO UPDATE SET rank = excluded.rank, kind = excluded.kind, file = excluded.file, entry = excluded.entry
             WHERE excluded.rank > jobs.rank
             """,
             [
-                record.specification.source.bytes, first, last, job.kind == .readings,
-                rank, job.kind == .journalled, entry,
+                job.record.specification.source.bytes, first, last, job.slot.rawValue, job.rank, Int(job.kind.rawValue),
+                job.kind == .journalled ? "" : file, entry,
             ]
         ).run()
+    }
+
+    private static func columns(of pages: PageRange) -> (first: Int, last: Int) {
+        if case .pages(let first, let last) = pages { (first, last) } else { (0, 0) }
     }
 
     /// Only of epoch 0: a later result may be that of a second pass with other options.
@@ -132,22 +129,20 @@ package final class SinkIndex: Sendable {
 
     // MARK: Looking up
 
-    /// What a sink has, without repetitions.
-    package struct Counts: Sendable {
-        package let jobs: Int
-        /// The jobs that were submitted, without the further parts of their files.
-        package let files: Int
-        /// The jobs whose newest state is only in the journal.
-        package let journalled: Int
-    }
+    /// Whether the newest state of a job is only in the journal, or owes a PDF for which there is no receipt.
+    private static let isUndelivered: String = """
+        (kind = \(SunkJob.Kind.journalled.rawValue) OR kind = \(SunkJob.Kind.unprinted.rawValue) AND NOT EXISTS (
+          SELECT 1 FROM jobs r WHERE r.source = jobs.source AND r.first_page = jobs.first_page
+            AND r.last_page = jobs.last_page AND r.slot = \(SunkJob.Slot.receipt.rawValue) AND r.rank = jobs.rank))
+        """
 
     /// Takes time with the number of jobs.
-    package func counts() throws -> Counts {
+    package func counts() throws -> SinkCounts {
         try use { database in
             let row = try database.prepare(
-                "SELECT count(*), sum(first_page = 0), sum(is_journalled) FROM jobs WHERE NOT is_readings")
+                "SELECT count(*), sum(first_page = 0), sum(\(Self.isUndelivered)) FROM jobs WHERE slot = 0")
             _ = try row.step()
-            return Counts(jobs: Int(row.integer(0)), files: Int(row.integer(1)), journalled: Int(row.integer(2)))
+            return SinkCounts(jobs: Int(row.integer(0)), files: Int(row.integer(1)), undelivered: Int(row.integer(2)))
         }
     }
 
@@ -155,19 +150,22 @@ package final class SinkIndex: Sendable {
     package func jobs(of source: SourceReference) throws -> [SunkJob] {
         try use { database in
             let row = try database.query(
-                "SELECT entry FROM jobs WHERE source = ? ORDER BY first_page, last_page, is_readings", [source.bytes])
-            var jobs: [SunkJob] = []
-            while try row.step() {
-                let job = try SunkJob(bytes: row.bytes(0)[...])
-                if job.kind != .readings {
-                    jobs.append(job)
-                } else if let text = jobs.last?.record, text.specification.pages == job.record.specification.pages,
-                    text.resultDigest == job.record.resultDigest, text.epoch < job.record.epoch
-                {
-                    jobs[jobs.count - 1] = job
-                }
-            }
-            return jobs
+                "SELECT entry FROM jobs WHERE source = ? ORDER BY first_page, last_page, slot", [source.bytes])
+            var winners: [SunkJob] = []
+            while try row.step() { winners.append(try SunkJob(bytes: row.bytes(0)[...])) }
+            return SunkJob.states(of: winners)
+        }
+    }
+
+    /// The segment with the newest line of a job; nil if its newest state is only in the journal.
+    package func segment(of source: SourceReference, pages: PageRange) throws -> String? {
+        try use { database in
+            let (first, last) = Self.columns(of: pages)
+            let row = try database.query(
+                "SELECT file FROM jobs WHERE source = ? AND first_page = ? AND last_page = ? AND slot = 0 AND file != ''",
+                [source.bytes, first, last])
+            defer { row.reset() }
+            return try row.step() ? row.text(0) : nil
         }
     }
 
@@ -176,7 +174,8 @@ package final class SinkIndex: Sendable {
         try use { database in
             // The outcome follows the epoch in a rank.
             let row = try database.query(
-                "SELECT entry FROM jobs WHERE first_page = 0 AND substr(rank, 5, 1) = ?", [[Outcome.failed.rawValue]])
+                "SELECT entry FROM jobs WHERE first_page = 0 AND slot = 0 AND substr(rank, 5, 1) = ?",
+                [[Outcome.failed.rawValue]])
             var sources: [SourceReference] = []
             while sources.count < limit, try row.step() {
                 let record = try SunkJob(bytes: row.bytes(0)[...]).record
@@ -199,7 +198,8 @@ package final class SinkIndex: Sendable {
         try use { database in
             let row = try database.query(
                 """
-                SELECT source, first_page, last_page, is_journalled FROM jobs WHERE source > ? AND NOT is_readings
+                SELECT source, first_page, last_page, kind = \(SunkJob.Kind.journalled.rawValue) FROM jobs
+                WHERE source > ? AND slot = 0
                 ORDER BY source, first_page, last_page
                 """, [last?.bytes ?? [0]])
             var found: [Source] = []

@@ -1,5 +1,5 @@
 // The journal of a sink: every job that its batch has accepted, and the orders that changed jobs before they had a line in a
-// segment (docs/internals/completeness.md#the-journal-of-a-sink). Its files have the format of a `SegmentSummary`.
+// segment, and the receipts for PDFs that came after their lines (docs/internals/completeness.md#the-journal-of-a-sink). Its files have the format of a `SegmentSummary`.
 //
 // Invariant: files are only added. Entries merge with lines like records do, so their order and repetition do not matter.
 
@@ -23,27 +23,7 @@ package struct SinkJournal: Hashable, Sendable {
     /// The contents of a file with records that are not done.
     package static func bytes(of records: [Record]) throws(ExportError) -> [UInt8] {
         var summary = SegmentSummary()
-        for var record in records {
-            // Others can read a sink.
-            record.specification.signedURL = nil
-            try summary.add(SunkJob(kind: .journalled, record: record, remainder: nil))
-        }
+        for record in records { try summary.add(SunkJob(kind: .journalled, record: record, remainder: nil)) }
         return try summary.finish()
-    }
-}
-
-extension SunkJob {
-    /// Whether this is a later state of the same pages.
-    package func supersedes(_ other: Record) -> Bool {
-        record.specification.pages == other.specification.pages
-            && (record.epoch, record.outcome) > (other.epoch, other.outcome)
-    }
-
-    /// Whether this is the line of an ended job, or makes that line obsolete. A job's epoch may rise without a new text.
-    package func accountsFor(_ ended: Record) -> Bool {
-        guard record.specification.pages == ended.specification.pages else { return false }
-        if kind == .journalled { return record.epoch > ended.epoch }
-        if ended.outcome == .done, record.resultDigest == ended.resultDigest { return true }
-        return (record.epoch, record.outcome) >= (ended.epoch, ended.outcome)
     }
 }

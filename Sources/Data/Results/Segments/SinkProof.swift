@@ -134,7 +134,7 @@ package struct SinkProof: Hashable, Sendable {
 
     /// The same for a sink that has so many jobs now. If fewer were left in its segments and its journal than it once had, it
     /// cannot tell whose they were.
-    package func unfinished(holding counts: SinkIndex.Counts) -> [SinkSubmission] {
+    package func unfinished(holding counts: SinkCounts) -> [SinkSubmission] {
         guard let inventory, inventory.files.map({ counts.files < $0 }) ?? (counts.jobs < inventory.jobs) else {
             return unfinished
         }

@@ -32,5 +32,10 @@ package struct Download: Sendable {
     /// whole.
     package let pieces: AsyncThrowingStream<[UInt8], any Error>
 
-    package init(pieces: AsyncThrowingStream<[UInt8], any Error>) { self.pieces = pieces }
+    /// What the caller should know about the file.
+    let warnings: [String]
+
+    package init(pieces: AsyncThrowingStream<[UInt8], any Error>, warnings: [String] = []) {
+        (self.pieces, self.warnings) = (pieces, warnings)
+    }
 }

@@ -57,8 +57,10 @@ package final class DashboardServer: Sendable {
     private static let patience = Duration.seconds(2)
 
     /// Returns when the port is open.
+    ///
+    /// - Parameter api: the routes for programs.
     package static func start(
-        _ settings: DashboardSettings, _ answers: any Answers, api: (any ProgramInterface)? = nil, logger: Logger
+        _ settings: DashboardSettings, _ answers: any Answers, api: [Route] = [], logger: Logger
     ) async throws(OperationError) -> DashboardServer {
         // What the server says of itself is for its authors.
         var logger = logger

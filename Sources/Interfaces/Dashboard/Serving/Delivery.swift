@@ -33,7 +33,8 @@ package struct Delivery: Sendable {
         }.joined()
         return Response(
             status: .ok, headers: [.contentType: type, .contentDisposition: "attachment; filename*=UTF-8''\(name)"],
-            body: body(of: download))
+            body: body(of: download)
+        ).warning(download.warnings)
     }
 
     /// The download ends with the body, or with the connection.

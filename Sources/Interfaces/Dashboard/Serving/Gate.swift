@@ -5,10 +5,9 @@ import HTTPTypes
 import Hummingbird
 import NIOCore
 
-/// A request on its way, with what its sender may do.
+/// A request on its way.
 struct VisitContext: RequestContext {
     var coreContext: CoreRequestContextStorage
-    var role = Role.reading
     /// Over which the answer goes.
     let connection: any Channel
 
@@ -21,7 +20,7 @@ struct VisitContext: RequestContext {
 struct Gate: RouterMiddleware {
     let rules: AccessRules
     let isSecure: Bool
-    let api: (any ProgramInterface)?
+    let table: RouteTable
 
     private static let cookieSeconds = 90 * 86_400
     private static let formByteCount = 1_024
@@ -63,15 +62,14 @@ struct Gate: RouterMiddleware {
         _ request: Request, _ context: VisitContext, _ next: (Request, VisitContext) async throws -> Response
     ) async throws -> Response {
         let isChange = request.method != .get && request.method != .head
-        if let api, ProgramPaths.contains(request.uri.path) {
-            return await answer(request, isChange: isChange, by: api, over: context.connection)
-        }
+        let audience = Audience(of: request.uri.path)
+        if audience == .programs { return await answerProgram(request, isChange: isChange, over: context.connection) }
         // The form is sent to the page that somebody wanted to see.
         if isChange, request.uri.path != Routes.changePath { return await logIn(request) }
         let visit = Self.visit(request, isChange: isChange)
         let verdict = rules.judge(visit)
         if case .refused(let message, let hint) = verdict {
-            return Routes.failure(OperationError(message, hint: hint, kind: .refused), status: .forbidden)
+            return OperationError(message, hint: hint, kind: .refused).complaint(status: .forbidden)
         }
         // The link that `node http-token` prints. It counts for those, too, who have come with another token before.
         let linked = isChange ? nil : request.uri.queryParameters.get("token")
@@ -79,32 +77,29 @@ struct Gate: RouterMiddleware {
             return welcome(linked, request)
         }
         if case .allowed(let role) = verdict {
-            var context = context
-            context.role = role
-            return try await next(request, context)
+            guard let audience else { return try await next(request, context) }
+            return await table.respond(to: request, for: audience, as: role, over: context.connection)
         }
         // What the page looks like that asks for a token.
         if request.uri.path == Self.stylePath, !isChange { return try await next(request, context) }
         guard !isChange, request.headers[.accept]?.contains("text/html") == true else {
             let failure = OperationError("a token is required", hint: "`node http-token` prints it", kind: .refused)
-            return Routes.failure(failure, status: .unauthorized)
+            return failure.complaint(status: .unauthorized)
         }
         return form(for: request, isWrong: (linked ?? visit.token) != nil)
     }
 
-    private func answer(_ request: Request, isChange: Bool, by api: any ProgramInterface, over connection: any Channel)
-        async -> Response
-    {
+    private func answerProgram(_ request: Request, isChange: Bool, over connection: any Channel) async -> Response {
         var visit = Self.visit(request, isChange: isChange)
         // Browsers send one of these with every change, and pages cannot remove them.
         visit.isFromProgram =
             visit.origin == nil && Self.header("Sec-Fetch-Site", of: request) == nil
             && request.cookies[Self.cookieName(for: request)] == nil
         switch rules.judge(visit) {
-        case .allowed(let role): return await api.respond(to: request, as: role, over: connection)
+        case .allowed(let role): return await table.respond(to: request, for: .programs, as: role, over: connection)
         case .refused(let message, let hint): return OperationError.refused("forbidden", message, hint: hint).problem
-        case .needsToken where ProgramPaths.open.contains(request.uri.path):
-            return await api.respond(to: request, as: .reading, over: connection)
+        case .needsToken where Audience.openPaths.contains(request.uri.path):
+            return await table.respond(to: request, for: .programs, as: .reading, over: connection)
         case .needsToken:
             return OperationError.refused(
                 "unauthorized", visit.token == nil ? "a token is required" : "the token is invalid",
@@ -163,8 +158,7 @@ struct Gate: RouterMiddleware {
         guard rules.isOwnForm(host: request.head.authority, origin: request.headers[.origin]),
             let body = try? await request.body.collect(upTo: Self.formByteCount)
         else {
-            return Routes.failure(
-                OperationError("the token comes from another page", kind: .refused), status: .forbidden)
+            return OperationError("the token comes from another page", kind: .refused).complaint(status: .forbidden)
         }
         // A token has no letter that forms write differently. Some paste the whole link, or a space behind it.
         let form = String(buffer: body).replacing("+", with: "")

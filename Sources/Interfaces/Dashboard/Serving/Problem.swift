@@ -1,4 +1,4 @@
-// Errors of the API as problem documents (RFC 9457).
+// Errors as responses: problem documents (RFC 9457) for programs, and `{error, hint}` for the dashboard.
 
 import ClusterModel
 import FoundationEssentials
@@ -19,8 +19,13 @@ extension OperationError {
         let hint: String?
     }
 
+    private struct Complaint: Encodable {
+        let error: String
+        let hint: String
+    }
+
     /// The status that the kind of error has on every route.
-    var usualStatus: HTTPResponse.Status {
+    private var usualStatus: HTTPResponse.Status {
         switch kind {
         case .notFound: .notFound
         case .badUsage: .badRequest
@@ -29,8 +34,14 @@ extension OperationError {
         }
     }
 
+    /// The response of the dashboard's routes.
+    func complaint(status: HTTPResponse.Status? = nil) -> Response {
+        let body: Data = (try? JSONText.data(Complaint(error: message, hint: hint))) ?? Data()
+        return Response(Array(body), type: "application/json", status: status ?? usualStatus)
+    }
+
     /// The response of the API, which tells some codes apart by their status.
-    package var problem: Response {
+    var problem: Response {
         let status: HTTPResponse.Status =
             switch code {
             case "unauthorized": .unauthorized

@@ -33,12 +33,15 @@ extension Call {
         do {
             for try await message in response.messages { messages.append(message) }
         } catch  where OperationError(from: error).kind == .incomplete {
-            guard flag("partial") else {
-                throw OperationError.refused(
-                    "incomplete", OperationError(from: error).message, hint: "try again, or add partial=true")
-            }
+            try accept(OperationError(from: error))
         }
         return messages
+    }
+
+    /// Throws for an answer with a gap, unless the caller has asked for a partial one.
+    func accept(_ gap: OperationError?) throws {
+        guard let gap, !flag("partial") else { return }
+        throw OperationError.refused("incomplete", gap.message, hint: "try again, or add partial=true")
     }
 }
 
@@ -71,35 +74,23 @@ extension API {
     }
 
     func deleteBatch(_ call: Call) async throws -> Response {
-        var request = Ocr_V1_RemoveBatchRequest()
-        request.name = call.text("batch") ?? ""
-        // Nodes that are away remove their part when they return.
-        return JSONValue.object([("changed", .unsigned(try await admin.removeBatch(request).count))]).response()
+        JSONValue.object([("changed", .unsigned(try await admin.remove(batch: call.text("batch") ?? "")))]).response()
     }
 
-    /// Of a whole batch, or of some jobs.
-    func retry(batch: String? = nil, jobs: [String] = []) async throws -> Response {
-        var request = Ocr_V1_RetryRequest()
-        if let batch { request.batch = batch }
-        request.jobs = jobs
-        return try Self.changed(try await admin.retry(request))
+    func retry(_ selection: JobSelection) async throws -> Response {
+        try Self.changed(try await admin.retry(selection))
     }
 
-    /// Of a whole batch, or of some jobs.
-    func cancel(batch: String? = nil, jobs: [String] = []) async throws -> Response {
-        var request = Ocr_V1_CancelRequest()
-        if let batch { request.batch = batch }
-        request.jobs = jobs
-        return try Self.changed(try await admin.cancel(request))
+    func cancel(_ selection: JobSelection) async throws -> Response {
+        try Self.changed(try await admin.cancel(selection))
     }
 
     private static func changed(_ answer: Ocr_V1_CountResponse) throws -> Response {
-        guard answer.unknownShards == 0 else {
+        if let gap = answer.gap {
             throw OperationError(
-                "\(answer.count) jobs were changed, but \(answer.unknownShards) shards are unavailable",
-                hint: "repeat the request", kind: .unavailable)
+                "\(answer.count) jobs were changed, but \(gap.message)", hint: "repeat the request", kind: .unavailable)
         }
-        return JSONValue.object([("changed", .unsigned(answer.count))]).response()
+        return JSONValue.object([("changed", .unsigned(answer.count))]).response().warning(answer.warnings)
     }
 
     func export(_ call: Call) async throws -> Response {
@@ -107,10 +98,9 @@ extension API {
         let format: Download.Format = call.text("format").flatMap(Download.Format.init) ?? .jsonl
         if !isPartial {
             let state: BatchState = try await context.state(ofBatch: batch, patience: .zero)
-            guard state.verdict == .succeeded else {
-                let unread: String = state.unreadCount.flatMap { $0 > 0 ? ", \($0) with unread pages" : nil } ?? ""
+            guard state.files.hasAllText else {
                 throw OperationError.refused(
-                    "incomplete", "the state of the batch is \(state.verdict): \(state.progress.summary)\(unread)",
+                    "incomplete", "the state of the batch is \(state.verdict): \(state.summary)",
                     hint: "add partial=true to export what is there")
             }
         }
@@ -130,10 +120,10 @@ extension API {
                 hint: "narrow the query")
         }
         func best(_ count: Int) async throws -> [Ocr_V1_SearchHit] {
-            var request = Ocr_V1_SearchRequest()
-            (request.query, request.limit) = (call.text("q") ?? "", UInt32(count))
-            if let batch = call.text("batch") { request.batch = batch }
-            return try await admin.search(request) { try await call.all(of: $0) }.filter { !$0.hasIndexing }
+            let result: SearchResult = try await admin.search(
+                call.text("q") ?? "", in: call.text("batch"), limit: count)
+            try call.accept(result.gap)
+            return result.hits
         }
         // Hits are grouped by file, so a longer list has the same hits as a shorter one, but not in the same places.
         let earlier = Set(offset == 0 ? [] : try await best(offset).map { "\($0.job) \($0.page)" })

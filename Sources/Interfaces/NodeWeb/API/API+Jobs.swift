@@ -19,18 +19,20 @@ extension API {
         guard let bits = Bits128(hex: call.text("id") ?? "") else {
             throw OperationError.badUsage("`id` is not a job's id")
         }
-        return try await service.file(ofJob: JobKey(bits))
+        return try await service.questions.file(ofJob: JobKey(bits))
     }
 
-    /// The ids of all parts of the file that a request names.
-    func parts(of call: Call) async throws -> [String] { try await file(of: call).jobs.map(\.line.job) }
+    /// The current parts of the file that a request names.
+    func parts(of call: Call) async throws -> JobSelection {
+        JobSelection(ids: try await file(of: call).jobs.map(\.line.job))
+    }
 
     func jobState(_ call: Call) async throws -> Response {
         let deadline: ContinuousClock.Instant = .now + .seconds(call.integer("wait") ?? 0)
         var pause: Duration = Self.pollPauses.lowerBound
         while true {
             let file: FileJobs = try await file(of: call)
-            guard file.outcome == .pending, .now < deadline else { return file.json.response() }
+            guard file.result.outcome == .pending, .now < deadline else { return file.json.response() }
             try await Task.sleep(until: min(.now + pause, deadline))
             pause = min(pause * 3 / 2, Self.pollPauses.upperBound)
         }
@@ -47,10 +49,11 @@ extension API {
         let lines: [Ocr_V1_JobLine] = try await admin.jobs(request) { try await call.all(of: $0) }
         var items: [JSONValue] = []
         for line in lines where line.hasFile {
-            guard let file = try await service.file(SourceReference(bytes: Array(line.source)), in: batch) else {
+            guard let file = try await service.questions.file(SourceReference(bytes: Array(line.source)), in: batch)
+            else {
                 throw OperationError("jobs are moving between nodes", hint: "try again", kind: .unavailable)
             }
-            if file.outcome == outcome ?? file.outcome { items.append(file.json) }
+            if file.result.outcome == outcome ?? file.result.outcome { items.append(file.json) }
         }
         return paging.response(items, next: lines.first(where: \.hasNextFiles).map { Array($0.nextFiles) })
     }
@@ -58,16 +61,16 @@ extension API {
     func document(_ call: Call) async throws -> Response {
         let file: FileJobs = try await file(of: call)
         let format: DocumentFormat = call.text("format").flatMap(DocumentFormat.init) ?? .text
-        guard file.outcome != .pending || call.flag("partial") else {
+        guard file.result.outcome != .pending || call.flag("partial") else {
             throw OperationError.refused(
                 "pending", "the file is not finished", hint: "wait for it with GET /v1/jobs/ID?wait=30")
         }
         let source: [UInt8] = Array(file.jobs[0].line.source)
         let request = DownloadProcess.Request(
             batch: file.batch.id.selector, format: format.rawValue, isPartial: call.flag("partial"),
-            dataDirectory: service.facts.dataDirectory, configurationFile: context.configurationFile, source: source,
+            dataDirectory: service.facts.dataDirectory, source: source,
             isForExcel: call.flag("excel"))
-        let download: Download = try await DownloadProcess.start(request, try documents.take())
+        let download: Download = try await DownloadProcess.start(request, context, try documents.take())
         let name = String(decoding: source.split(separator: UInt8(ascii: "/")).last ?? [], as: UTF8.self)
         return Delivery(connection: call.connection).response(
             of: download, type: format.mediaType, fileName: name + (format.kind?.ending ?? ".json"))
@@ -76,16 +79,17 @@ extension API {
 
 extension FileJobs {
     fileprivate var json: JSONValue {
-        let lines: [Ocr_V1_JobLine] = jobs.map(\.line)
-        let failure: Ocr_V1_FailureMessage? = lines.first { $0.hasFailure && $0.outcome == outcome.name }?.failure
+        let first: Ocr_V1_JobLine = jobs[0].line
+        let error: JSONValue? = result.failure.map {
+            .object([("code", .text($0.code.name)), ("detail", .text($0.detail))])
+        }
         return .object([
-            ("id", .text(lines[0].job)), ("batch", .text(batch.id.name)),
-            ("source", .text(SourceText.text(lines[0].source))),
-            ("state", .text(outcome.name)), ("final", .bool(outcome != .pending)),
-            ("language", .text(lines[0].language)),
-            ("pages", JSONValue(pageCount)), ("has_unread_pages", .bool(lines.contains(where: \.hasUnreadPages))),
-            ("damage", JSONValue(lines.first(where: \.hasDamage)?.damage)),
-            ("error", failure.map { .object([("code", .text($0.code)), ("detail", .text($0.detail))]) } ?? .null),
+            ("id", .text(first.job)), ("batch", .text(batch.id.name)), ("source", .text(SourceText.text(first.source))),
+            ("state", .text(result.outcome.name)), ("final", .bool(result.outcome != .pending)),
+            ("language", .text(first.language)), ("pages", JSONValue(result.pageCount)),
+            ("has_unread_pages", .bool(result.parts.contains(where: \.hasUnreadPages))),
+            ("lacks_pdf", .bool(result.parts.contains(where: \.lacksPDF))), ("damage", JSONValue(result.damage)),
+            ("error", error ?? .null),
         ])
     }
 }

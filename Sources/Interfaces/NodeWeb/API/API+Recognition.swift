@@ -1,7 +1,7 @@
 // `POST /v1/ocr`: one file, recognised by this node's own workers without a batch or a ledger.
 
 import ClusterModel
-import HTTPTypes
+import Dashboard
 import Hummingbird
 import ImageSources
 import NodeServices
@@ -43,11 +43,10 @@ extension API {
             do { try document.finish() } catch let error as OperationError where error.code == "pages-missing" {
                 throw OperationError.refused("unprocessable", error.message, hint: error.hint)
             }
-            return format == .pdf ? try Self.pdf(of: file, records, with: assemblers) : (output.bytes, [])
+            let made = format == .pdf ? try Self.pdf(of: file, records, with: assemblers) : (output.bytes, [])
+            return (made.0, document.warnings + made.1)
         }
-        var response = Response(bytes, type: format.mediaType)
-        if let name = HTTPField.Name("OCR-Warning") { response.headers[values: name] = warnings }
-        return response
+        return Response(bytes, type: format.mediaType).warning(warnings)
     }
 
     /// The upload with its text layer, and what the caller should know about it. Blocks.
@@ -59,7 +58,7 @@ extension API {
         var bytes: [UInt8] = []
         do throws(Failure) {
             let report = try PDFAssembly(held, sources: held.sources).write(
-                with: workers,
+                with: AssemblyPool(workers),
                 original: { _ throws(Failure) in try FileSource.openFile(file.path, maximumBytes: .max).get() },
                 take: { piece throws(Failure) in
                     bytes += piece
@@ -98,10 +97,11 @@ extension API {
         let job = JobSpecification(batch: Self.noBatch, source: file.path, pages: pages, language: language)
         switch try await workers.work(on: job, as: key, profile: profile) {
         case .recognised(let stored), .recognisedInPart(let stored, _):
-            return ExportRecord(
-                job: key.description, source: SourceReference(path: file.name), batch: "", page: pages.firstPage,
-                outcome: Outcome.done.name, language: language, attempts: 1, result: try ResultCodec.decode(stored.body)
-            )
+            var record = ExportRecord(
+                job: key.description, source: SourceReference(path: file.name), batch: "", outcome: .done,
+                language: language, attempts: 1, result: try ResultCodec.decode(stored.body))
+            if case .pages(let first, let last) = pages { (record.page, record.lastPage) = (first, last) }
+            return record
         case .failed(let failure): throw Self.error(failure, of: file)
         case .returned: throw OperationError("the node is stopping", hint: "use another node", kind: .unavailable)
         }

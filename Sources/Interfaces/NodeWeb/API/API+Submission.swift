@@ -1,6 +1,7 @@
 // Submitting over HTTP: sources that the configuration allows, and uploaded files.
 
 import ClusterModel
+import Dashboard
 import FoundationEssentials
 import HTTPTypes
 import Hummingbird
@@ -33,8 +34,8 @@ extension API {
                 "unprocessable", "the sources contain no file to recognise",
                 hint: "check that they are mounted and hold scans")
         }
-        if let webhook, let batch = receipt.batch { try await service.register(webhook, for: batch) }
-        return receipt.json.response(.accepted)
+        if let webhook, let batch = receipt.batch { try await service.webhooks.register(webhook, for: batch) }
+        return receipt.response
     }
 
     /// `POST /v1/jobs`.
@@ -52,7 +53,7 @@ extension API {
         }
         let receipt = Receipt()
         try await submit(files.map(\.path), call, UploadFilter(api: self, receipt: receipt, files: named), receipt)
-        return receipt.json.response(.accepted)
+        return receipt.response
     }
 
     /// "/uploads/scan.3fa9c1d07b2e4411.png". The digits come from the content, so that no file replaces another of its name.
@@ -90,7 +91,7 @@ extension API {
     /// `POST /v1/batches/NAME/webhooks`.
     func addWebhook(_ call: Call) async throws -> Response {
         let batch: String = call.text("batch") ?? ""
-        try await service.register(try webhook(url: call["url"], secret: call["secret"]), for: batch)
+        try await service.webhooks.register(try webhook(url: call["url"], secret: call["secret"]), for: batch)
         return try await context.state(ofBatch: batch, patience: .zero).json.response(.accepted)
     }
 
@@ -134,14 +135,15 @@ private final class Receipt: Sendable {
         }
     }
 
-    var json: JSONValue {
+    var response: Response {
         let state: State = state.withLock { $0 }
         func sum(_ count: (SubmissionTally) -> UInt64) -> JSONValue { .unsigned(state.tallies.map(count).reduce(0, +)) }
-        return .object([
+        let warnings: [String] = state.tallies.compactMap(\.languageWarning)
+        return JSONValue.object([
             ("batch", JSONValue(batch)), ("new", sum(\.new)), ("changed", sum(\.changed)), ("known", sum(\.known)),
             ("failed", sum(\.failed)), ("skipped", sum(\.skippedTotal)), ("replicas", JSONValue(state.replicas)),
-            ("jobs", .array(state.jobs)),
-        ])
+            ("jobs", .array(state.jobs)), ("warnings", .array(warnings.map(JSONValue.text))),
+        ]).response(.accepted).warning(warnings)
     }
 }
 

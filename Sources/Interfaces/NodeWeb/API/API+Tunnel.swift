@@ -37,7 +37,7 @@ extension API {
             throw OperationError.refused(
                 "forbidden", "this command cannot use --server", hint: "run it on a node's machine")
         }
-        if role == .operating { try Self.requireOperator(call.role) }
+        if role == .operating { try call.role.requireOperator() }
         // The seat of the request ends with its header, and this one with its body.
         let seat: Seats.Seat = try queries.take()
         let body = ResponseBody { writer in
@@ -138,9 +138,9 @@ extension API {
     /// "done" if the batch has recognised every page of this very file, so that nobody will need its bytes.
     func uploadState(_ call: Call) async throws -> Response {
         let (batch, source, fingerprint) = try await upload(namedBy: call)
-        let file: FileJobs? = try await service.file(source, in: batch)
+        let file: FileJobs? = try await service.questions.file(source, in: batch)
         let isDone: Bool =
-            file?.outcome == .done && file?.jobs.first?.fingerprint == fingerprint
+            file?.result.outcome == .done && file?.jobs.first?.fingerprint == fingerprint
             && file?.jobs.contains(where: \.line.hasUnreadPages) == false
         return Response(Array((isDone ? "done" : "wanted").utf8), type: "text/plain")
     }

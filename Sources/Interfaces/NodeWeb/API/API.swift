@@ -1,5 +1,4 @@
-// The HTTP API of a node (docs/guides/api.md): finds a request's route, checks the caller and the arguments, and turns
-// errors into problem documents.
+// The HTTP API of a node (docs/guides/api.md).
 
 import ClusterModel
 import Dashboard
@@ -18,7 +17,7 @@ import Wire
 import WorkerPool
 
 /// What the handlers of all routes share.
-struct API: ProgramInterface {
+struct API: Sendable {
     let service: AdminService
     let context: OperationContext
     let rules: CallerRules
@@ -56,42 +55,6 @@ struct API: ProgramInterface {
 
     /// Ends the recognitions in progress, and refuses later ones.
     func stopWorkers() async { await BlockingQueue("stop-api").run { [workers] in workers.stop() } }
-
-    func respond(to request: Request, as role: Role, over connection: any Channel) async -> Response {
-        let segments: [Substring] = request.uri.path.split(separator: "/", omittingEmptySubsequences: false)
-        let matches = Route.all.compactMap { route in route.match(segments).map { (route: route, path: $0) } }
-        guard let (route, path) = matches.first(where: { $0.route.method == request.method }) else {
-            var response: Response = OperationError.notFound("there is no such route", hint: "see /openapi.json")
-                .problem
-            if !matches.isEmpty {
-                let allowed: String = matches.map(\.route.method.rawValue).joined(separator: ", ")
-                response = OperationError.refused("method-not-allowed", "this route takes \(allowed)").problem
-                response.headers[.allow] = allowed
-            }
-            return request.method == .head ? response.createHeadResponse() : response
-        }
-        do {
-            if route.role == .operating { try Self.requireOperator(role) }
-            let seat: Seats.Seat? = try seats(for: route)?.take()
-            defer { withExtendedLifetime(seat) {} }
-            return try await route.handle(self, Call(request, route, path: path, role: role, connection: connection))
-        } catch {
-            return OperationError(from: error).problem
-        }
-    }
-
-    private func seats(for route: Route) -> Seats? {
-        switch route.body {
-        case .none: route.role == nil ? nil : queries
-        case .json, .files: transfers
-        }
-    }
-
-    static func requireOperator(_ role: Role) throws(OperationError) {
-        guard role == .operating else {
-            throw .refused("forbidden", "your token is read-only", hint: "`node http-token` prints the operator token")
-        }
-    }
 
     var healthy: Response { JSONValue.object([("status", .text("ok"))]).response() }
 

@@ -1,6 +1,7 @@
 // The files of requests, on disk while their requests last, so that memory does not grow with their size or number.
 
 import ClusterModel
+import Dashboard
 import Dispatch
 import Glibc
 import HTTPTypes

@@ -11,10 +11,10 @@ import Results
 enum OpenAPI {
     private typealias Members = [(String, JSONValue)]
 
-    static let document: JSONValue = {
+    static func document(of routes: [Route]) -> JSONValue {
         var schemas: [String: JSONValue] = [:]
         var paths: [(path: String, operations: Members)] = []
-        for route in Route.all {
+        for route in routes {
             guard let name = route.name else { continue }
             if !paths.contains(where: { $0.path == route.path }) { paths.append((route.path, [])) }
             let member = (route.method.rawValue.lowercased(), operation(route, name: name, &schemas))
@@ -39,7 +39,7 @@ enum OpenAPI {
                 ])
             ),
         ])
-    }()
+    }
 
     private static func operation(_ route: Route, name: String, _ schemas: inout [String: JSONValue]) -> JSONValue {
         var members: Members = [("operationId", .text(name)), ("summary", .text(route.summary))]
@@ -125,7 +125,7 @@ enum OpenAPI {
             return typed("string", [("pattern", .text(count.map { "^[0-9a-f]{\($0)}$" } ?? "^([0-9a-f]{2})*$"))])
         case .integer(let range): return typed("integer", bounds(range, "minimum", "maximum"))
         case .integers(let allowed): return typed("integer", [("enum", .array(allowed.map { JSONValue($0) }))])
-        case .number: return typed("number")
+        case .number, .decimal: return typed("number")
         case .flag: return typed("boolean")
         case .choice(let allowed): return typed("string", [("enum", .array(allowed.map(JSONValue.text)))])
         case .file: return typed("string", [("format", .text("binary"))])

@@ -1,6 +1,7 @@
 // The shapes of the API's responses.
 
 import ClusterModel
+import Dashboard
 import Operations
 
 extension Schema {
@@ -43,7 +44,11 @@ extension Schema {
                 "Only succeeded means that every page has its text."),
             .required("final", .flag), .required("summary", .text()),
             .required("jobs", counts, "A long file counts as several jobs."),
-            .required("jobs_with_unread_pages", .nullable(.integer())), .required("eta_seconds", .nullable(.number)),
+            .required("jobs_with_unread_pages", .nullable(.integer())),
+            .required("jobs_without_pdf", .nullable(.integer()), "Their PDF could not be made for the sink."),
+            .required(
+                "jobs_with_damage", .nullable(.integer()), "Done jobs that may lack text; includes the two above."),
+            .required("eta_seconds", .nullable(.number)),
         ]))
 
     static let event: Schema = .named(
@@ -69,6 +74,7 @@ extension Schema {
                 "jobs", .array(.object([.required("id", .text()), .required("source", .text())])),
                 "The first 1,000, in the order of the request, without the objects of prefixes. GET /v1/jobs lists all."
             ),
+            .required("warnings", .array(.text()), "What was asked for and not applied."),
         ]))
 
     static let job: Schema = .named(
@@ -79,6 +85,7 @@ extension Schema {
             .required("language", .text()),
             .required("pages", .nullable(.integer())),
             .required("has_unread_pages", .flag, "Some pages of a file that is done could not be read."),
+            .required("lacks_pdf", .flag, "Its PDF could not be made for the sink."),
             .required("damage", .nullable(.text())),
             .required("error", .nullable(.object([.required("code", .text()), .required("detail", .text())]))),
         ]))
@@ -108,7 +115,7 @@ extension Schema {
         .object(
             ["page", "width", "height", "dpi", "rotation"].map { .required($0, .integer()) } + [
                 .required("text", .text()), .required("language", .text()), .required("confidence", .nullable(.number)),
-                .required("damage", .nullable(.text())),
+                .required("damage", .nullable(.text())), .required("unread_ink", .flag, "Much ink gave no words."),
                 .required("words", .nullable(.array(word)), "Null in a batch without the output `words`."),
             ]))
 

@@ -27,10 +27,12 @@ final class DocumentStage: @unchecked Sendable {
     /// Sources of the manifest that had a row in this pass.
     private var joinedCount: Int = 0
     private var scratch: ScratchFolder?
-    private var workers: WorkerPoolConfiguration?
+    private var workers: AssemblyPool?
     private let queue = BlockingQueue("documents")
     /// Whether a document with pending pages gets its PDF too.
     var acceptsUnfinished: Bool = true
+    /// See `ExportRequest.requiresPDFs`.
+    var requiresPDFs: Bool = false
     /// Whether the writer has a document's PDF already, by its name, its first job and its recipe.
     var hasPDF: (SourceReference, String, UInt64) -> Bool = { _, _, _ in false }
 
@@ -133,6 +135,10 @@ final class DocumentStage: @unchecked Sendable {
                 .sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.source)
         }
         let (pdf, failures) = makesPDFs ? try await assemble(name, rows, sources) : (nil, [:])
+        if requiresPDFs, let (source, failure) = failures.min(by: { $0.key < $1.key }) {
+            throw OperationError(
+                "there is no PDF of \(HumanText.printable(source.text)): \(failure.text)", kind: .incomplete)
+        }
         let pageCount: Int = sources.reduce(0) { $0 + $1.pageCount }
         var offset: Int = 0
         for source in sources {
@@ -141,9 +147,10 @@ final class DocumentStage: @unchecked Sendable {
                 row.pdf = pdf
                 if isJoined { row.joined = JoinedPlace(document: name, offset: offset, pageCount: pageCount) }
                 if let failure = failures[source.source], row.result != nil {
-                    (row.outcome, row.reason, row.result) = (
-                        Outcome.failed.name, "\(failure.code.name): \(failure.detail)", nil
-                    )
+                    row.end(as: .failed, failure)
+                } else if makesPDFs {
+                    // That is about the sink's copy.
+                    row.result?.pdfFailure = nil
                 }
                 try await forward(row)
             }
@@ -166,12 +173,13 @@ final class DocumentStage: @unchecked Sendable {
         }
         let isSingle: Bool = rows.figures.count == 1 && rows.figures[0].result?.filePageCount == nil
         guard hasAny, hasLayer || !isSingle else { return (nil, [:]) }
-        guard acceptsUnfinished || rows.figures.areWhole,
+        guard acceptsUnfinished || rows.figures.haveEnded,
             !hasPDF(name, rows.figures[sources[0].rows.lowerBound].job, recipe)
         else { return (AssembledPDF(path: nil, recipe: recipe), [:]) }
         try Task.checkCancellation()
         scratch = try scratch ?? ScratchFolder()
-        workers = try workers ?? NodeSettings.workers(try context.configuration(), slotCount: 1, tessdata: "")
+        workers =
+            try workers ?? AssemblyPool(NodeSettings.workers(try context.configuration(), slotCount: 1, tessdata: ""))
         guard let folder = scratch?.path, let workers else { return (nil, [:]) }
         let path: [UInt8] = folder + Array("/document.pdf".utf8)
         // nonisolated(unsafe): nothing else uses it until the call has returned.

@@ -1,6 +1,7 @@
 // The one loop over the results of a batch, whether its nodes or its sink have them. `export` and `run` both use it.
 
 import ClusterModel
+import FoundationEssentials
 import GRPCCore
 import Results
 import Wire
@@ -17,11 +18,17 @@ protocol RecordConsumer: AnyObject, Sendable {
 }
 
 extension OperationContext {
-    /// Passes every job of a batch to `consumer`. Returns only if the stream was whole.
+    /// Passes every job of a batch to `consumer`, through a `FileSieve`. Returns only if the stream was whole.
     func readRecords(_ request: Ocr_V1_ExportRequest, from admin: AdminClient, into consumer: some RecordConsumer)
         async throws
     {
+        let first: ExportRecord? =
+            request.after.firstPage > 0 || !request.after.job.isEmpty
+            ? try await admin.firstPart(of: request.after.source, in: request.batch) : nil
         let sunk: Ocr_V1_ExportHeader? = try await admin.export(request) { response in
+            var sieve = FileSieve()
+            // A stream that resumes within a file does not repeat the part that tells its version.
+            if let first { _ = sieve.pass(first) }
             var rows: UInt64 = 0
             var (hasBegun, isComplete) = (false, false)
             for try await message in response.messages {
@@ -32,7 +39,7 @@ extension OperationContext {
                     hasBegun = true
                 case .row(let row):
                     guard hasBegun, !isComplete else { throw OperationError("the node's export is out of order") }
-                    try await consumer.take(try Self.record(row))
+                    try await consumer.take(sieve.pass(try ExportRecord(checking: row)))
                     rows += 1
                 case .summary(let summary):
                     guard summary.rows == rows else {
@@ -60,11 +67,61 @@ extension OperationContext {
         let results = try await SinkResults(
             at: sink, batch: batch, context: self, expected: expected, isNatural: isNatural, check: consumer.check)
         try consumer.begin(results)
-        while let record = try results.merge.next() { try await consumer.take(record) }
+        var sieve = FileSieve()
+        while let record = try results.merge.next() { try await consumer.take(sieve.pass(record)) }
     }
 
-    private static func record(_ row: Ocr_V1_ExportRow) throws -> ExportRecord {
-        do { return try ExportRecord(row) } catch {
+    /// Passes the current parts of one file to `take`, with their texts wherever those are.
+    ///
+    /// - Parameter check: may refuse the batch.
+    func readFile(
+        _ source: SourceReference, in batch: String, from admin: AdminClient,
+        check: @escaping (Ocr_V1_ExportHeader) throws -> Void = { _ in },
+        take: @escaping (ExportRecord) async throws -> Void
+    ) async throws {
+        var request = Ocr_V1_ExportRequest()
+        // Other files of the batch may be in any state.
+        (request.batch, request.partial, request.file) = (batch, true, Data(source.bytes))
+        // A node before 0.3 sends the rest of the batch instead.
+        request.after.source = request.file
+        do {
+            try await readRecords(request, from: admin, into: FileSelection(source, check, take))
+        } catch is FileSelection.Passed {}
+    }
+}
+
+/// Picks one file out of the records of a batch.
+///
+/// `@unchecked Sendable`: `readRecords` awaits each call before the next.
+private final class FileSelection: RecordConsumer, @unchecked Sendable {
+    /// The records of the file have all come.
+    struct Passed: Error {}
+
+    private let source: SourceReference
+    private let checkHeader: (Ocr_V1_ExportHeader) throws -> Void
+    private let forward: (ExportRecord) async throws -> Void
+
+    init(
+        _ source: SourceReference, _ check: @escaping (Ocr_V1_ExportHeader) throws -> Void,
+        _ forward: @escaping (ExportRecord) async throws -> Void
+    ) {
+        (self.source, checkHeader, self.forward) = (source, check, forward)
+    }
+
+    func begin(_ header: Ocr_V1_ExportHeader) throws { try checkHeader(header) }
+    func check(_ label: SinkLabel) {}
+    func begin(_ results: SinkResults) {}
+
+    func take(_ record: ExportRecord) async throws {
+        if record.source > source { throw Passed() }
+        if record.source == source, !record.part.isBeyondEnd { try await forward(record) }
+    }
+}
+
+extension ExportRecord {
+    /// Throws an error for the user if the result is damaged.
+    init(checking row: Ocr_V1_ExportRow) throws {
+        do { try self.init(row) } catch {
             throw OperationError("the result of job \(row.job) is damaged: \(error)")
         }
     }

@@ -12,6 +12,8 @@ package struct ExportRequest: Sendable {
     package var plan: ExportPlan
     /// Whether jobs may be missing or pending.
     let acceptsPartial: Bool
+    /// Whether a PDF that cannot be made ends the export, for a caller that sees neither the tally nor an exit status.
+    package var requiresPDFs: Bool = false
     /// A sink to read without asking a node.
     package var sink: String?
     /// The `s3://bucket/key` that takes the export, for a plan without a path.
@@ -33,9 +35,6 @@ package struct ExportRequest: Sendable {
 }
 
 extension ExportTally {
-    /// Jobs and pages that are exported without their text.
-    package var lackingCount: Int { total - done - reused - withdrawnCount + unreadPageCount }
-
     /// "71 of 78 done, 7 failed".
     package var summary: String {
         ExportSummary.text(

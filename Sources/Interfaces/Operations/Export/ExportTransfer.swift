@@ -65,6 +65,7 @@ private final class ExportReception: RecordConsumer, @unchecked Sendable {
         self.output = output
         self.afterRow = afterRow
         stage = DocumentStage(request.documents, makesPDFs: plan.format == .pdf, context: context)
+        stage.requiresPDFs = request.requiresPDFs
     }
 
     func receive() async throws -> ExportTally {

@@ -1,7 +1,6 @@
 // The document of one file, for the HTTP API.
 
 import ClusterModel
-import FoundationEssentials
 import Results
 import Wire
 
@@ -37,8 +36,9 @@ package final class SingleDocument {
     /// The members of the JSON array of pages.
     private var pages: [UInt8] = []
     private var source: SourceReference?
+    private var file = FileResult()
+    private var damage = DamageTally()
     private var readCount: Int = 0
-    private var pageCount: Int?
     /// Why the first page without text has none.
     private var problem: String?
 
@@ -50,26 +50,34 @@ package final class SingleDocument {
         self.acceptsPartial = acceptsPartial
         self.output = output
         stream = try format.kind.map {
-            try DocumentStream($0, style: DocumentStyle(isForExcel: isForExcel), to: output)
+            try DocumentStream($0, style: DocumentStyle(isForExcel: isForExcel), acceptsUnfinished: true, to: output)
         }
     }
 
     /// Takes the next job, in page order.
     package func add(_ record: ExportRecord) throws {
         source = record.source
+        file.add(record.part)
+        damage.add(record)
         guard let result = record.result else {
-            problem = problem ?? record.reason ?? "a job is \(record.outcome)"
+            problem = problem ?? record.failure?.text ?? "a job is \(record.outcome.name)"
             return
         }
         let firstPage: Int = record.page ?? 1
-        pageCount = pageCount ?? result.filePageCount ?? result.pages.count
         readCount += result.pages.count - result.unreadPageCount
         if result.unreadPageCount > 0 { problem = problem ?? result.damage(firstPage: firstPage) }
         guard let stream else { return try addPages(of: result, language: record.language, from: firstPage) }
-        // Wholeness is decided here, also where the last part of the file is missing.
-        var whole: ExportRecord = record
-        whole.lastPage = .max
-        try stream.write(whole)
+        try stream.write(record)
+    }
+
+    /// What the reader of the document cannot see in it: missing pages, damage, and ink that gave no words.
+    package var warnings: [String] {
+        let missing: [PageRange] = file.missingParts + file.parts.filter { $0.outcome != .done }.map(\.pages)
+        let ranges: [String] = missing.sorted { $0.firstPage < $1.firstPage }.map { pages in
+            guard case .pages(let first, let last) = pages else { return "1-\(Limits.partPageCount)" }
+            return first == last ? "\(first)" : "\(first)-\(last)"
+        }
+        return (ranges.isEmpty ? [] : ["missing pages: " + ranges.joined(separator: ", ")]) + damage.warnings
     }
 
     private func addPages(of result: JobResult, language: String, from firstPage: Int) throws {
@@ -82,6 +90,7 @@ package final class SingleDocument {
                 ("confidence", page.confidence.map(JSONValue.float) ?? .null), ("width", JSONValue(page.width)),
                 ("height", JSONValue(page.height)), ("dpi", JSONValue(page.dpi)),
                 ("rotation", JSONValue(page.rotationDegrees)), ("damage", JSONValue(page.notes.damage)),
+                ("unread_ink", .bool(page.notes.hasUnreadInk)),
             ]).write(to: &pages)
             // The worker has written the words as JSON already.
             pages.removeLast()
@@ -95,7 +104,7 @@ package final class SingleDocument {
     /// and with "no-tables" if it would be empty.
     package func finish() throws {
         guard let source else { throw OperationError.notFound("the batch has no such file") }
-        let isComplete: Bool = problem == nil && readCount == pageCount
+        let (isComplete, pageCount): (Bool, Int?) = (file.verdict.hasAllText, file.pageCount)
         guard let pageCount, isComplete || acceptsPartial else {
             throw OperationError.refused(
                 "pages-missing",
@@ -119,25 +128,28 @@ package final class SingleDocument {
 }
 
 extension OperationContext {
-    /// Writes the document of one file of a batch, from the nodes or from the batch's sink.
+    /// Writes the document of one file of a batch, from the nodes or from the batch's sink. Its warnings are
+    /// reported before its first byte.
     package func document(
         of source: SourceReference, in batch: String, as format: DocumentFormat, acceptsPartial: Bool,
         isForExcel: Bool = false, to output: any ByteOutput
     ) async throws {
-        let selection = FileSelection(
-            source, format,
-            try SingleDocument(format, acceptsPartial: acceptsPartial, isForExcel: isForExcel, to: output),
-            context: self)
-        var request = Ocr_V1_ExportRequest()
-        // Other files of the batch may be in any state.
-        (request.batch, request.partial) = (batch, true)
-        request.after.source = Data(source.bytes)
-        try await withNode { [request] admin in
-            try await selection.stage.begin(admin)
-            do { try await readRecords(request, from: admin, into: selection) } catch is FileSelection.Passed {}
-            try await selection.stage.finish { try selection.document.add($0) }
+        // nonisolated(unsafe): used by one task, which is awaited here.
+        nonisolated(unsafe) let document = try SingleDocument(
+            format, acceptsPartial: acceptsPartial, isForExcel: isForExcel, to: output)
+        let stage = DocumentStage(DocumentOptions(), makesPDFs: format == .pdf, context: self)
+        try await withNode { admin in
+            try await stage.begin(admin)
+            try await readFile(source, in: batch, from: admin) { header in
+                guard let tree = ExportFormat(rawValue: format.rawValue) else { return }
+                try ExportPlan(format: tree, path: nil).checkOutputs(header.outputs, of: header.counts.name)
+            } take: { record in
+                try await stage.take(record) { try document.add($0) }
+            }
+            try await stage.finish { try document.add($0) }
         }
-        try selection.document.finish()
+        for warning in document.warnings { report(.warning(warning)) }
+        try document.finish()
     }
 
     /// The rows of one file with its searchable PDF, for a `DocumentStream`. `body` must take that before it returns.
@@ -150,39 +162,5 @@ extension OperationContext {
             for row in rows { try await stage.take(row, body) }
             try await stage.finish(body)
         }
-    }
-}
-
-/// Picks one file out of the records of a batch.
-///
-/// `@unchecked Sendable`: `readRecords` awaits each call before the next.
-private final class FileSelection: RecordConsumer, @unchecked Sendable {
-    /// The records of the file have all come.
-    struct Passed: Error {}
-
-    let document: SingleDocument
-    let stage: DocumentStage
-    private let source: SourceReference
-    private let format: DocumentFormat
-
-    init(_ source: SourceReference, _ format: DocumentFormat, _ document: SingleDocument, context: OperationContext) {
-        stage = DocumentStage(DocumentOptions(), makesPDFs: format == .pdf, context: context)
-        self.source = source
-        self.format = format
-        self.document = document
-    }
-
-    func begin(_ header: Ocr_V1_ExportHeader) throws {
-        guard let tree = ExportFormat(rawValue: format.rawValue) else { return }
-        try ExportPlan(format: tree, path: nil).checkOutputs(header.outputs, of: header.counts.name)
-    }
-
-    func check(_ label: SinkLabel) throws {}
-
-    func begin(_ results: SinkResults) throws {}
-
-    func take(_ record: ExportRecord) async throws {
-        if record.source > source { throw Passed() }
-        if record.source == source { try await stage.take(record) { try document.add($0) } }
     }
 }

@@ -15,6 +15,10 @@ import Wire
 struct FileUploader: SubmissionFilter {
     let server: RemoteServer
     let isDryRun: Bool
+    /// Tells this client from others with the same host name and paths.
+    var clientID: String?
+    /// Is told of each file that the batch now has.
+    var uploaded: @Sendable (SourceReference, SourceFingerprint) -> Void = { _, _ in }
 
     /// Files that are sent at the same time.
     static let concurrency: Int = 8
@@ -22,7 +26,7 @@ struct FileUploader: SubmissionFilter {
 
     func adjust(_ header: inout Ocr_V1_SubmitHeader) {
         // They only name the batch, which must depend on this machine and not on the node that happens to answer.
-        let machine = Data("client://\(ProcessInfo.processInfo.hostName)".utf8)
+        let machine = Data("client://\(ProcessInfo.processInfo.hostName)\(clientID.map { "#\($0)" } ?? "")".utf8)
         header.sources = header.sources.map { SourceReference(bytes: Array($0)).isPath ? machine + $0 : $0 }
     }
 
@@ -52,6 +56,7 @@ struct FileUploader: SubmissionFilter {
                 let body = pieces(of: file, source, disk)
                 _ = try await exchange(.PUT, target, body: .stream(body, length: .known(fingerprint.byteCount)))
             }
+            uploaded(source, fingerprint)
             return upload
         } catch let failure as Failure {
             return Ocr_V1_SubmitEntry(source, failure)

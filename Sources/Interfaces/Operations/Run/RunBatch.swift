@@ -1,7 +1,6 @@
 // The batch of a run: how it stood before, and the changes that make its jobs those of this run.
 
 import ClusterModel
-import Coordination
 import GRPCCore
 import NodeEngine
 import Reports
@@ -14,13 +13,10 @@ struct RunBatch: Sendable {
     struct History: Sendable {
         /// Hashes of the jobs that were done before the run, and stay so.
         fileprivate var unchanged: Set<UInt64> = []
-        /// Hashes of the sources that have changed since they were first submitted.
-        fileprivate var changed: Set<UInt64> = []
         /// Sources under the prefixes that are selected as a whole.
         fileprivate(set) var listedCount: UInt64 = 0
 
         func isUnchanged(job: String) -> Bool { unchanged.contains(InventoryHash.of(job.utf8)) }
-        func hasChanged(_ source: SourceReference) -> Bool { changed.contains(InventoryHash.of(source.bytes)) }
     }
 
     /// Sources whose language one run changes. Each change scans the batch.
@@ -57,9 +53,8 @@ struct RunBatch: Sendable {
         return request
     }
 
-    private static func hasEnded(_ line: Ocr_V1_JobLine) -> Bool {
-        ["done", "failed", "cancelled"].contains(line.outcome)
-    }
+    private static func hasEnded(_ line: Ocr_V1_JobLine) -> Bool { line.part.outcome != .pending }
+
     private static func version(_ line: Ocr_V1_JobLine) -> UInt64 {
         InventoryHash.of(line.job.utf8, seed: UInt64(line.epoch))
     }
@@ -109,7 +104,6 @@ struct RunBatch: Sendable {
         case .listed: break
         }
         if line.firstPage <= 1, selection.isUnderWholePrefix(source) { changes.history.listedCount += 1 }
-        if NextEpoch.hasBegunAnew(line.epoch) { changes.history.changed.insert(InventoryHash.of(source.bytes)) }
         guard Self.hasEnded(line), ended.contains(Self.version(line)) else { return }
         if Self.deservesRetry(line) {
             changes.restarted.append(line.job)
@@ -119,12 +113,11 @@ struct RunBatch: Sendable {
     }
 
     private static func deservesRetry(_ line: Ocr_V1_JobLine) -> Bool {
-        let code = Failure.Code.allCases.first { $0.name == line.failure.code }
-        return switch line.outcome {
-        // Pages that a changed file no longer has stay cancelled.
-        case "cancelled": code != .sourceChanged
-        case "failed": code?.isOfTheFile != true
-        default: line.hasDamage && !line.unreadCodes.allSatisfy(\.isOfTheFile)
+        let part: FilePart = line.part
+        return switch part.outcome {
+        case .cancelled: !part.isBeyondEnd
+        case .failed: part.failure?.code.isOfTheFile != true
+        case .done, .pending: line.hasDamage && !line.unreadCodes.allSatisfy(\.isOfTheFile)
         }
     }
 
@@ -199,26 +192,17 @@ struct RunBatch: Sendable {
     private static func cancel(_ batch: String, jobs: [String], _ admin: AdminClient, options: CallOptions = .defaults)
         async throws -> UInt64
     {
-        var request = Ocr_V1_CancelRequest()
-        (request.batch, request.jobs) = (batch, jobs)
-        return try requireWhole(try await admin.cancel(request, options: options))
+        try requireWhole(try await admin.cancel(JobSelection(batch: batch, ids: jobs), options: options))
     }
 
     /// - Parameter jobs: none means all.
     private static func retry(_ batch: String, jobs: [String], _ admin: AdminClient) async throws {
-        var request = Ocr_V1_RetryRequest()
-        (request.batch, request.jobs) = (batch, jobs)
-        try requireWhole(try await admin.retry(request))
+        try requireWhole(try await admin.retry(JobSelection(batch: batch, ids: jobs)))
     }
 
     @discardableResult
     private static func requireWhole(_ response: Ocr_V1_CountResponse) throws -> UInt64 {
-        guard response.unknownShards == 0 else {
-            throw OperationError(
-                "\(HumanText.count(response.unknownShards)) shards did not answer",
-                hint: "check `node status`, and rerun the command",
-                kind: .incomplete)
-        }
+        if let gap = response.gap { throw gap }
         return response.count
     }
 }

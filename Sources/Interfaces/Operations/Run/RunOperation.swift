@@ -40,12 +40,15 @@ private final class RunOperation: Sendable {
     private let request: RunRequest
     private let context: OperationContext
     private let selection = RunSelection()
+    /// See `FileUploader.clientID`.
+    private let clientID: String?
     /// Set before anything is submitted.
     private let batch = Mutex<RunBatch?>(nil)
 
     init(request: RunRequest, context: OperationContext) {
         self.request = request
         self.context = context
+        clientID = context.server == nil ? nil : request.folder.flatMap(RunPlace.clientID)
     }
 
     static let stopped = OperationError(
@@ -70,6 +73,7 @@ private final class RunOperation: Sendable {
             throw OperationError(error.message, hint: error.hint, kind: .refused)
         }
         defer { writer.abandon() }
+        if let clientID, let folder = request.folder { RunPlace.keep(clientID: clientID, in: folder) }
         let worker: Worker = try await worker(for: input, place)
         // Without a folder a run leaves nothing in a running node, nor a batch that no later run could find.
         let isPassing: Bool = request.folder == nil && (worker.own == nil || input.hasImage || input.isList)
@@ -194,12 +198,8 @@ private final class RunOperation: Sendable {
     }
 
     private func remove(_ batch: String, _ worker: Worker) async {
-        var request = Ocr_V1_RemoveBatchRequest()
-        request.name = batch
         do {
-            try await withNode(worker) { [request] in
-                _ = try await $0.removeBatch(request, options: Self.promptly)
-            }
+            _ = try await withNode(worker) { try await $0.remove(batch: batch, options: Self.promptly) }
         } catch {
             guard OperationError(from: error).kind != .notFound else { return }
             context.report(.warning("the batch of this run could not be removed; to remove it: node batch rm \(batch)"))
@@ -230,8 +230,9 @@ private final class RunOperation: Sendable {
             if request.comparesChecksums, !batch.isNew { try await readChecksums(of: batch, admin) }
             let unlisted: SubmissionError? = try await select(input.prefixes, in: batch, feed)
             self.batch.withLock { [batch] in $0 = batch }
-            let tally = try await context.session(header, feed, inspect: { [selection] in selection.inspect($0) }).run(
-                admin)
+            let tally = try await context.session(header, feed, filter: try uploader(for: header)) { [selection] in
+                selection.inspect($0)
+            }.run(admin)
             // The name of a new batch has the date, which may have changed.
             batch.name = tally.batch
             self.batch.withLock { [batch] in $0 = batch }
@@ -256,6 +257,15 @@ private final class RunOperation: Sendable {
         }
     }
 
+    /// Nil for a node on this machine.
+    private func uploader(for header: Ocr_V1_SubmitHeader) throws -> FileUploader? {
+        try context.server.map { server in
+            FileUploader(server: try server.get(), isDryRun: header.dryRun, clientID: clientID) { [selection] in
+                selection.note(upload: $1, of: $0)
+            }
+        }
+    }
+
     /// The batch that the submission will go to, by a dry run without sources.
     private func findBatch(_ header: Ocr_V1_SubmitHeader, _ feed: SourceFeed, _ admin: AdminClient) async throws
         -> RunBatch
@@ -264,7 +274,7 @@ private final class RunOperation: Sendable {
         (header.dryRun, feed.sources, feed.manifest) = (true, [], nil)
         var quiet: OperationContext = context
         quiet.report = { _ in }
-        let tally = try await quiet.session(header, feed).run(admin)
+        let tally = try await quiet.session(header, feed, filter: try uploader(for: header)).run(admin)
         return try await RunBatch(named: tally.batch, admin)
     }
 

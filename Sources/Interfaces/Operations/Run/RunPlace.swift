@@ -18,6 +18,7 @@ struct RunPlace {
     private let pointer: [UInt8]?
 
     private static let nameLength: Int = 12
+    private static let clientFile: [UInt8] = Array("/.ocr-client".utf8)
 
     /// Whether only runs have ever used the directory.
     var isForRunsOnly: Bool { pointer != nil }
@@ -51,14 +52,28 @@ struct RunPlace {
     /// Tells that a node runs there. The output folder must exist.
     func noteNode() {
         if isScratch { scratch?.handOver() }
-        // Without the file, a run into the moved folder only recognises everything again.
-        guard let pointer, Self.name(in: pointer) == nil,
+        if let pointer { Self.write(String(directory.suffix(Self.nameLength)), to: pointer) }
+    }
+
+    private static func write(_ name: String, to path: [UInt8]) {
+        // Without the file, the next run only recognises everything again.
+        guard Self.name(in: path) == nil,
             let file = try? FileDescriptor.open(
-                bytes: pointer, .writeOnly, options: [.create, .truncate, .noFollow], permissions: 0o666)
+                bytes: path, .writeOnly, options: [.create, .truncate, .noFollow], permissions: 0o666)
         else { return }
         defer { file.release() }
-        try? file.write(all: "\(directory.suffix(Self.nameLength))\n".utf8)
+        try? file.write(all: "\(name)\n".utf8)
     }
+
+    /// The id that an output folder has towards remote nodes, which is made with the folder. Call it before the folder is
+    /// opened, and `keep(clientID:in:)` afterwards. Nil for a folder of a release before 0.3, whose batch has none.
+    static func clientID(of folder: [UInt8]) -> String? {
+        if let known = name(in: folder + clientFile) { return known }
+        let isUsed: Bool = CPath.with(folder + Array("/.ocr-sources".utf8)) { access($0, F_OK) == 0 }
+        return isUsed ? nil : HexText.text((0..<nameLength / 2).map { _ in .random(in: .min ... .max) })
+    }
+
+    static func keep(clientID: String, in folder: [UInt8]) { write(clientID, to: folder + clientFile) }
 
     /// Where an image of standard input is put, for as long as its result is wanted.
     func imageFolder() throws -> [UInt8] { try scratch?.path ?? makeDirectory() }

@@ -76,9 +76,8 @@ package struct RunResult: Sendable {
 
     /// Nil if every page has its text, and every document was written.
     package var shortfall: OperationError.Kind? {
-        let lacking: UInt64 = summary.failed + summary.cancelled + submission.failed + (folder?.conflicts.count ?? 0)
-        if let obstacle { return obstacle.kind }
-        if summary.pending > 0 { return .incomplete }
-        return summary.damage.unreadCount == 0 && lacking == 0 ? nil : .failed
+        // Inputs that were rejected, and documents that were not written, may have no row.
+        let lacksFiles: Bool = submission.failed + (folder?.conflicts.count ?? 0) > 0
+        return obstacle?.kind ?? max(summary.verdict, lacksFiles ? .lacksPages : .whole).shortfall
     }
 }

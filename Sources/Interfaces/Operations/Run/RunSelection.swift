@@ -1,6 +1,7 @@
 // The sources of one run. Its batch outlives it, and also has the jobs of files that were deleted or are no longer listed.
 
 import ClusterModel
+import ImageSources
 import Results
 import Submission
 import Synchronization
@@ -16,6 +17,7 @@ final class RunSelection: Sendable {
         var rejections: [UInt64: Failure] = [:]
         var wholePrefixes: [[UInt8]] = []
         var checksums: [UInt64: UInt64] = [:]
+        var uploads: [UInt64: SourceFingerprint] = [:]
     }
 
     /// Rejected inputs whose reason is kept in full.
@@ -82,6 +84,19 @@ final class RunSelection: Sendable {
         return read.map { digest.prefix }
     }
 
+    /// Notes which content a remote node was given for a source.
+    func note(upload fingerprint: SourceFingerprint, of source: SourceReference) {
+        state.withLock { $0.uploads[Self.key(source)] = fingerprint }
+    }
+
+    /// Whether a result is of other content than this run has uploaded, because another client uses the same batch.
+    func isOfAnotherUpload(_ record: ExportRecord) -> Bool {
+        guard let result = record.result, let sent = state.withLock({ $0.uploads[Self.key(record.source)] }) else {
+            return false
+        }
+        return sent != SourceFingerprint(uploadOf: sent.byteCount, digestPrefix: result.sourceDigestPrefix)
+    }
+
     /// How many different sources were submitted by name.
     var count: Int { state.withLock { $0.entries.count } }
 
@@ -122,7 +137,7 @@ final class RecordedChecksums: RecordConsumer {
     func begin(_ results: SinkResults) {}
 
     func take(_ record: ExportRecord) {
-        guard record.source.isPath, record.result != nil || record.outcome == "failed" && !record.isRejected else {
+        guard record.source.isPath, record.result != nil || record.outcome == .failed && !record.isRejected else {
             return
         }
         selection.expect(record.result?.sourceDigestPrefix, of: record.source)

@@ -170,16 +170,16 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
         case .rejected(let failure):
             // The batch keeps the result of a file that was readable in an earlier run.
             previous?.isClosed = true
-            if row.isRejected, !row.isWithdrawn { return row }
+            if row.isRejected, !row.part.isWithdrawn { return row }
             return ExportRecord(
-                job: row.job, source: row.source, batch: row.batch, outcome: "failed", language: row.language,
-                attempts: 0, reason: "\(failure.code.name): \(failure.detail)")
+                job: row.job, source: row.source, batch: row.batch, outcome: .failed, language: row.language,
+                attempts: 0, failure: failure)
         case .named: if isFirst { namedCount += 1 }
-        case .listed: if row.isWithdrawn { return nil }
+        case .listed: if row.part.isWithdrawn { return nil }
         }
-        // If a changed file cannot be opened, its further parts still have the text of the previous version.
-        if isFirst, row.outcome == "failed", history.hasChanged(row.source) { previous?.isClosed = true }
-        // Pages that a changed file no longer has.
-        return !isFirst && row.outcome == "cancelled" && row.failureCode == .sourceChanged ? nil : row
+        guard selection.isOfAnotherUpload(row) else { return row.part.isBeyondEnd ? nil : row }
+        var replaced: ExportRecord = row
+        replaced.end(as: .failed, Failure(.sourceChanged, "another client has uploaded other content under this name"))
+        return replaced
     }
 }

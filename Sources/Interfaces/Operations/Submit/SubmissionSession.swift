@@ -21,6 +21,10 @@ package struct SubmissionTally: Sendable {
     package var known: UInt64 = 0
     /// Of the known ones, those that the sink of the batch has.
     package var sunk: UInt64 = 0
+    /// Of the known ones, those whose jobs keep another language than the submitted one.
+    var otherLanguage: UInt64 = 0
+    /// Says that a language was asked for and not applied; nil if it was.
+    package var languageWarning: String?
     package var changed: UInt64 = 0
     /// The first 1,000; all of them went to standard error.
     package var skipped: [(source: String, reason: String)] = []
@@ -67,6 +71,7 @@ package struct SubmissionTally: Sendable {
         new += listing.newCount
         known += listing.knownCount
         sunk += listing.sunkCount
+        otherLanguage += listing.otherLanguageCount
         changed += listing.changedCount
         failed += listing.failedCount
         skippedTotal += unnamedSkips
@@ -345,6 +350,7 @@ final class SubmissionSession: Sendable {
             tally.new += progress.newCount
             tally.known += progress.knownCount
             tally.sunk += progress.sunkCount
+            tally.otherLanguage += progress.otherLanguageCount
             tally.changed += progress.changedCount
             tally.unanswered += progress.unanswered
             // A chunk of failures alone says nothing about replicas.

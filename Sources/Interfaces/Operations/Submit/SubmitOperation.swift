@@ -40,6 +40,15 @@ package struct SubmitRequest: Sendable {
         header.dryRun = isDryRun
         return header
     }
+
+    fileprivate func languageWarning(after tally: SubmissionTally) -> String? {
+        let isByFile: Bool = list.manifest != nil || !list.rules.languages.isEmpty
+        guard tally.otherLanguage > 0, isByFile || recognition.language != nil else { return nil }
+        let files: String = "\(HumanText.count(tally.otherLanguage)) file\(tally.otherLanguage == 1 ? "" : "s")"
+        let language: String = isByFile ? "LANGUAGE" : ShellWord.quoted(recognition.language ?? "")
+        return "the language was not applied to \(files) that the batch already has in another language; to change it: "
+            + "node relabel --batch \(ShellWord.quoted(tally.batch)) --language \(language) --match PATTERN --redo"
+    }
 }
 
 extension OperationContext {
@@ -60,8 +69,10 @@ extension OperationContext {
             }
         }
         let session = try session(try request.header(), feed, filter: filter)
-
-        return try await withNode { try await session.run($0) }
+        var tally: SubmissionTally = try await withNode { try await session.run($0) }
+        tally.languageWarning = request.languageWarning(after: tally)
+        if let warning = tally.languageWarning { report(.warning(warning)) }
+        return tally
     }
 
     /// A submission to this context's node; to a remote one it uploads local files.

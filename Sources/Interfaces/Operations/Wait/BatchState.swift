@@ -13,7 +13,7 @@ package struct BatchState: Sendable {
         case running
         /// Every page has its text: `wait` exits with 0.
         case succeeded
-        /// Every job has ended, and some failed, were cancelled or lack pages: `wait` exits with 1.
+        /// Every job has ended, and some failed, were cancelled, or lack pages or a PDF: `wait` exits with 1.
         case failed
         /// Jobs are lost or a submission was interrupted: `wait` exits with 2.
         case incomplete
@@ -22,8 +22,16 @@ package struct BatchState: Sendable {
     package var name: String
     package let verdict: Verdict
     package let progress: Ocr_V1_WaitProgress
-    /// Done jobs with a page that could not be read; nil until all jobs have ended.
-    package let unreadCount: UInt64?
+    /// Nil until all jobs have ended.
+    let result: WaitResult?
+
+    /// The verdict on all files.
+    package var files: FileVerdict { result?.verdict ?? .unfinished }
+
+    /// The counts of `wait` in words.
+    package var summary: String {
+        progress.summary + (result?.damaged.note(batch: name).map { "; \($0)" } ?? "")
+    }
 
     /// The body of `GET /v1/batches/NAME` and of a webhook.
     package var json: JSONValue {
@@ -37,9 +45,14 @@ package struct BatchState: Sendable {
                     ("failed", .unsigned(progress.failed)), ("cancelled", .unsigned(progress.cancelled)),
                 ])
             ),
-            ("jobs_with_unread_pages", unreadCount.map(JSONValue.unsigned) ?? .null),
+            ("jobs_with_unread_pages", count(\.incomplete)), ("jobs_without_pdf", count(\.withoutPDF)),
+            ("jobs_with_damage", count(\.count)),
             ("eta_seconds", progress.hasEtaSeconds ? .double(progress.etaSeconds) : .null),
         ])
+    }
+
+    private func count(_ jobs: KeyPath<DamagedJobs, UInt64>) -> JSONValue {
+        result.map { .unsigned($0.damaged[keyPath: jobs]) } ?? .null
     }
 }
 
@@ -66,11 +79,12 @@ extension OperationContext {
                 do {
                     let result: WaitResult = try await context.wait(batch: name)
                     return BatchState(
-                        name: name, verdict: result.shortfall == nil ? .succeeded : .failed, progress: result.progress,
-                        unreadCount: result.damaged.incomplete)
+                        name: name, verdict: result.verdict.shortfall == nil ? .succeeded : .failed,
+                        progress: result.progress,
+                        result: result)
                 } catch {
                     guard let last = latest.value.withLock({ $0 }), last.stalled else { throw error }
-                    return BatchState(name: name, verdict: .incomplete, progress: last, unreadCount: nil)
+                    return BatchState(name: name, verdict: .incomplete, progress: last, result: nil)
                 }
             }
             group.addTask {
@@ -82,7 +96,7 @@ extension OperationContext {
                     try await Task.sleep(for: Self.confirmationTime)
                 }
                 guard let last = latest.value.withLock({ $0 }), !last.finished, !last.stalled else { return nil }
-                return BatchState(name: name, verdict: .running, progress: last, unreadCount: nil)
+                return BatchState(name: name, verdict: .running, progress: last, result: nil)
             }
             defer { group.cancelAll() }
             for try await case let state? in group { return state }

@@ -11,6 +11,12 @@ package struct DamagedJobs: Sendable {
     package private(set) var count: UInt64 = 0
     /// Those of them with a page that could not be read at all.
     package private(set) var incomplete: UInt64 = 0
+    /// Those of them whose PDF the sink could not be given.
+    package private(set) var withoutPDF: UInt64 = 0
+    /// Those of them that have all their pages and outputs.
+    private var readInPart: UInt64 = 0
+    /// What they make of their files.
+    private(set) var verdict: FileVerdict = .whole
 
     /// What a request for jobs names as their outcome to get these.
     package static let outcome = "damaged"
@@ -28,9 +34,7 @@ package struct DamagedJobs: Sendable {
     }
 
     /// Counts those of a batch, or of all (nil).
-    package static func counted(in batch: String?, _ admin: AdminClient, options: CallOptions) async throws
-        -> DamagedJobs
-    {
+    static func counted(in batch: String?, _ admin: AdminClient, options: CallOptions) async throws -> DamagedJobs {
         guard try await exist(in: batch, admin, options: options) else { return DamagedJobs() }
         var request = Ocr_V1_JobsRequest()
         if let batch { request.batch = batch }
@@ -38,8 +42,12 @@ package struct DamagedJobs: Sendable {
         return try await admin.jobs(request, options: options) { response in
             var jobs = DamagedJobs()
             for try await line in response.messages {
+                let part: FilePart = line.part
                 jobs.count += 1
-                if line.hasUnreadPages { jobs.incomplete += 1 }
+                jobs.verdict = max(jobs.verdict, part.verdict)
+                if part.hasUnreadPages { jobs.incomplete += 1 }
+                if part.lacksPDF { jobs.withoutPDF += 1 }
+                if part.verdict == .damaged { jobs.readInPart += 1 }
             }
             return jobs
         }
@@ -47,9 +55,11 @@ package struct DamagedJobs: Sendable {
 
     /// "1 job with unread pages, 2 jobs with damaged pages: node jobs --damaged"; nil where there are none.
     package func note(batch: String?) -> String? {
-        let kinds: [(count: UInt64, name: String)] = [(incomplete, "unread"), (count - incomplete, "damaged")]
+        let kinds: [(count: UInt64, name: String)] = [
+            (incomplete, "with unread pages"), (withoutPDF, "without a PDF"), (readInPart, "with damaged pages"),
+        ]
         let parts = kinds.filter { $0.count > 0 }.map {
-            "\(HumanText.count($0.count)) job\($0.count == 1 ? "" : "s") with \($0.name) pages"
+            "\(HumanText.count($0.count)) job\($0.count == 1 ? "" : "s") \($0.name)"
         }
         return parts.isEmpty ? nil : "\(parts.joined(separator: ", ")): \(Self.command(batch: batch))"
     }

@@ -10,8 +10,8 @@ import Wire
 package struct WaitResult: Sendable {
     package let progress: Ocr_V1_WaitProgress
     package let damaged: DamagedJobs
-    /// Nil if every page has its text.
-    package let shortfall: OperationError.Kind?
+    /// On all their files.
+    package let verdict: FileVerdict
 }
 
 extension OperationContext {
@@ -28,11 +28,12 @@ extension OperationContext {
                     throw OperationError("the node stopped before everything was finished", kind: .incomplete)
                 }
                 let damaged = try await DamagedJobs.counted(in: batch, admin, options: options)
-                var isWhole: Bool = last.failed + damaged.incomplete == 0
-                if isWhole, last.cancelled > 0 {
-                    isWhole = try await withdrawnCount(in: batch, admin) >= last.cancelled
+                var verdict: FileVerdict = damaged.verdict
+                for (outcome, count) in [(Outcome.failed, last.failed), (.cancelled, last.cancelled)]
+                where count > 0 && verdict.hasAllText {
+                    verdict = max(verdict, try await admin.verdict(on: count, outcome, in: batch))
                 }
-                return WaitResult(progress: last, damaged: damaged, shortfall: isWhole ? nil : .failed)
+                return WaitResult(progress: last, damaged: damaged, verdict: verdict)
             }
         } catch let error as RPCError where error.code == .deadlineExceeded && timeout != nil {
             throw OperationError("timed out before everything was finished", kind: .incomplete)
@@ -60,19 +61,27 @@ extension OperationContext {
             return last
         }
     }
+}
 
-    /// The cancelled jobs that are withdrawn failures of rejected inputs; 0 if any other job was cancelled.
-    private func withdrawnCount(in batch: String?, _ admin: AdminClient) async throws -> UInt64 {
+extension AdminClient {
+    /// What the jobs with an outcome other than done make of their files.
+    ///
+    /// - Parameter count: how many there are.
+    fileprivate func verdict(on count: UInt64, _ outcome: Outcome, in batch: String?) async throws -> FileVerdict {
         var request = Ocr_V1_JobsRequest()
         if let batch { request.batch = batch }
-        request.outcome = "cancelled"
-        return try await admin.jobs(request) { response in
-            var count: UInt64 = 0
+        request.outcome = outcome.name
+        return try await jobs(request) { response in
+            var harmless: UInt64 = 0
             for try await line in response.messages {
-                guard line.isWithdrawn else { return 0 }
-                count += 1
+                if line.part.verdict != .whole {
+                    guard line.hasFirstPage, let first = try await firstPart(of: line.source, in: batch ?? line.batch),
+                        FileResult([first.part, line.part]).parts.count == 1
+                    else { return line.part.verdict }
+                }
+                harmless += 1
             }
-            return count
+            return harmless >= count ? .whole : .lacksPages
         }
     }
 }

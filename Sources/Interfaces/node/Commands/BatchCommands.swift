@@ -2,6 +2,7 @@ import ArgumentParser
 import FoundationEssentials
 import Glibc
 import ClusterModel
+import Operations
 import Reports
 import Results
 import Terminal
@@ -114,22 +115,20 @@ package struct BatchRemoveCommand: AsyncParsableCommand {
 
     package func run() async throws {
         try await runCommand {
-            let response = try await client.withNode { admin in
+            let count: UInt64 = try await client.withNode { admin in
                 guard let batch = try await admin.batches(Ocr_V1_BatchesRequest()).batch(named: name) else {
                     throw OperationError(
                         "there is no batch \(HumanText.printable(name))", hint: "see the list: node batches")
                 }
                 if !yes { try confirm(batch.counts) }
-                var request = Ocr_V1_RemoveBatchRequest()
-                request.name = name
-                return try await admin.removeBatch(request)
+                return try await admin.remove(batch: name)
             }
             if json {
                 Output.resultLine(
-                    JSONValue.object([("batch", .text(name)), ("removed", .unsigned(response.count))]).line)
+                    JSONValue.object([("batch", .text(name)), ("removed", .unsigned(count))]).line)
             } else {
                 Output.resultLine(
-                    "batch \(HumanText.printable(name)) removed with \(HumanText.count(response.count)) jobs")
+                    "batch \(HumanText.printable(name)) removed with \(HumanText.count(count)) jobs")
             }
             return 0
         }

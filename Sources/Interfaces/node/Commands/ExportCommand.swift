@@ -151,7 +151,7 @@ package struct ExportCommand: AsyncParsableCommand {
             }
             let tally = try await client.context().export(request, stream: try OutputFile(path: nil))
             await report(tally, batch: from == nil ? batch : nil)
-            return tally.lackingCount > 0 && !partial && !allowFailed ? OperationError.Kind.incomplete.exitStatus : 0
+            return tally.verdict.hasAllText || partial || allowFailed ? 0 : OperationError.Kind.incomplete.exitStatus
         }
     }
 
@@ -161,6 +161,10 @@ package struct ExportCommand: AsyncParsableCommand {
         Output.message(tally.summary)
         if let counts = tally.damageCounts {
             Output.message(counts + (batch.map { ": \(DamagedJobs.command(batch: $0))" } ?? ""))
+        }
+        if tally.missingPDFCount > 0 {
+            let count: String = HumanText.count(UInt64(tally.missingPDFCount))
+            Output.message("the sink has no PDF for \(count) of the jobs; the export lists them among its failures")
         }
         if tally.poorPageCount > 0 {
             let quality: String? =

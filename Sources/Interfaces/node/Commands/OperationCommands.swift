@@ -1,6 +1,7 @@
 import ArgumentParser
 import FoundationEssentials
 import ClusterModel
+import Operations
 import Results
 import Submission
 import Wire
@@ -35,15 +36,8 @@ package struct RetryCommand: AsyncParsableCommand {
 
     package func run() async throws {
         try await runCommand {
-            let targets = try JobTargets(jobs)
-            let response = try await client.withNode { admin in
-                var request = Ocr_V1_RetryRequest()
-                if let batch { request.batch = batch }
-                request.onlyFailed = failed
-                request.jobs = targets.jobs
-                request.sources = targets.sources
-                return try await admin.retry(request)
-            }
+            let selection = try JobSelection(jobs, batch: batch)
+            let response = try await client.withNode { try await $0.retry(selection, onlyFailed: failed) }
             return CountText.report(response, name: "retried", verb: "requeued", json: json)
         }
     }
@@ -74,14 +68,8 @@ package struct CancelCommand: AsyncParsableCommand {
 
     package func run() async throws {
         try await runCommand {
-            let targets = try JobTargets(jobs)
-            let response = try await client.withNode { admin in
-                var request = Ocr_V1_CancelRequest()
-                if let batch { request.batch = batch }
-                request.jobs = targets.jobs
-                request.sources = targets.sources
-                return try await admin.cancel(request)
-            }
+            let selection = try JobSelection(jobs, batch: batch)
+            let response = try await client.withNode { try await $0.cancel(selection) }
             return CountText.report(response, name: "cancelled", verb: "cancelled", json: json)
         }
     }
@@ -142,16 +130,12 @@ package struct RelabelCommand: AsyncParsableCommand {
     }
 }
 
-/// The jobs of a command line, by key where a text is one, else by source.
-struct JobTargets: Sendable {
-    var jobs: [String] = []
-    var sources: [Data] = []
-
-    init(_ texts: [String]) throws {
-        for text in texts {
-            let target = try JobTarget(text)
-            if let job = target.job { jobs.append(job) } else { sources.append(Data(target.source)) }
-        }
+extension JobSelection {
+    /// The jobs of a command line, by key where a text is one, else by source.
+    fileprivate init(_ texts: [String], batch: String?) throws {
+        let targets: [JobTarget] = try texts.map { try JobTarget($0) }
+        self.init(
+            batch: batch, ids: targets.compactMap(\.id), sources: targets.compactMap { $0.id == nil ? $0.source : nil })
     }
 }
 
@@ -172,12 +156,10 @@ enum CountText {
             Output.failure(
                 OperationError("there is no job \(HumanText.printable(text))", hint: "see the list: node jobs"))
         }
-        if response.unknownShards > 0 {
-            Output.failure(
-                OperationError(
-                    "\(response.unknownShards) shards did not respond: their jobs were not changed",
-                    hint: "rerun the command when `node status` shows the work as complete"))
-            return 2
+        for warning in response.warnings { Output.show(.warning(warning)) }
+        if let gap = response.gap {
+            Output.failure(gap)
+            return gap.kind.exitStatus
         }
         return response.notFound.isEmpty ? 0 : 1
     }

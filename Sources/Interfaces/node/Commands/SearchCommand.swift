@@ -2,8 +2,10 @@ import ArgumentParser
 import ClusterModel
 import GRPCCore
 import Glibc
+import Operations
 import Reports
 import Results
+import Synchronization
 import Wire
 
 /// `node search`.
@@ -37,32 +39,20 @@ package struct SearchCommand: AsyncParsableCommand {
     package func run() async throws {
         try await runCommand {
             let isColored = Terminal.isInteractive(STDOUT_FILENO) && (RawEnvironment.value("NO_COLOR")?.isEmpty ?? true)
-            let count = try await client.withNode { admin in
-                var request = Ocr_V1_SearchRequest()
-                request.query = query.joined(separator: " ")
-                if let batch { request.batch = batch }
-                request.limit = limit
-                return try await admin.search(request) { response in
-                    var count = 0
-                    var progress = IndexProgress()
-                    defer { progress.end() }
-                    for try await hit in response.messages {
-                        guard !hit.hasIndexing else {
-                            progress.show(missing: hit.indexing)
-                            continue
-                        }
-                        progress.end()
-                        count += 1
-                        Output.resultLine(json ? document(hit).line : line(hit, isColored: isColored))
-                        if hit.more {
-                            let advice = count < limit ? "narrow the query" : "raise --limit to see them"
-                            Output.message(
-                                "more than \(count) \(count == 1 ? "page matches" : "pages match"): \(advice)")
-                        }
-                    }
-                    return count
+            let progress = IndexProgress()
+            let result: SearchResult = try await client.withNode { admin in
+                try await admin.search(query.joined(separator: " "), in: batch, limit: Int(limit)) {
+                    progress.show(missing: $0)
                 }
             }
+            Output.endProgress()
+            for hit in result.hits { Output.resultLine(json ? document(hit).line : line(hit, isColored: isColored)) }
+            let count: Int = result.hits.count
+            if result.hasMore {
+                let advice = count < limit ? "narrow the query" : "raise --limit to see them"
+                Output.message("more than \(count) \(count == 1 ? "page matches" : "pages match"): \(advice)")
+            }
+            if let gap = result.gap { throw gap }
             return count > 0 ? 0 : 1
         }
     }
@@ -101,19 +91,17 @@ package struct SearchCommand: AsyncParsableCommand {
 }
 
 /// Says why no answer comes yet: drawn on a terminal, else a line now and then.
-private struct IndexProgress {
-    private var lineAt: ContinuousClock.Instant?
+private final class IndexProgress: Sendable {
+    private let lineAt = Mutex<ContinuousClock.Instant?>(nil)
     private static let lineInterval = Duration.seconds(10)
 
-    mutating func show(missing: UInt64) {
+    func show(missing: UInt64) {
         let text = "waiting for the search index to catch up on about \(missing) results"
         if Terminal.isInteractive(STDERR_FILENO) {
             Output.draw(text)
-        } else if lineAt.map({ .now - $0 >= Self.lineInterval }) ?? true {
-            lineAt = .now
+        } else if lineAt.withLock({ $0 }).map({ .now - $0 >= Self.lineInterval }) ?? true {
+            lineAt.withLock { $0 = .now }
             Output.message(text)
         }
     }
-
-    func end() { Output.endProgress() }
 }

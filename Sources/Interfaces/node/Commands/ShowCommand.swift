@@ -50,123 +50,101 @@ package struct ShowCommand: AsyncParsableCommand {
 
     package func run() async throws {
         try await runCommand {
-            let response = try await client.withNode { admin in
-                var request = Ocr_V1_ShowRequest()
-                let target = try JobTarget(job)
-                if let key = target.job { request.job = key }
-                request.source = .init(target.source)
-                if let batch { request.batch = batch }
-                request.withResult = true
-                return try await admin.show(request)
-            }
-            if let kind = format.flatMap(TreeKind.init) { return try await write(kind, of: response.jobs) }
-            var code: Int32 = 0
-            for (index, detail) in response.jobs.enumerated() {
-                let result = detail.hasResult ? try ResultCodec.decode(Array(detail.result)) : nil
+            let printsText: Bool = text || otherText
+            let files: [ShownFile] = try await client.context().show(
+                try JobTarget(job), in: batch, withTexts: printsText || format != nil)
+            if let kind = format.flatMap(TreeKind.init) { return try await write(kind, of: files) }
+            if printsText, !json { return writeTexts(of: files) }
+            for (index, job) in files.flatMap({ file in file.jobs.map { (file, $0.detail, $0.record) } }).enumerated() {
+                let (file, detail, record) = job
+                let isSuperseded: Bool = !file.records.contains { $0.job == record.job }
                 if json {
-                    Output.resultLine(document(detail, result).line)
-                } else if text || otherText {
-                    if !(result?.isWhole ?? false) { code = 1 }
-                    // Between texts stands what stands between pages.
-                    let before = index > 0 ? response.jobs[index - 1].line : nil
-                    let continues = detail.line.hasFirstPage && before?.batch == detail.line.batch
-                    if !continues, Set(response.jobs.map(\.line.batch)).count > 1 {
-                        // Not among the text, which may go on to another program.
-                        Output.message("batch \(HumanText.printable(detail.line.batch)):")
-                    }
-                    if let result, !result.isWhole {
-                        complainOfSink(detail)
-                    } else if let result {
-                        Output.result((index > 0 ? "\u{0C}" : "") + (otherText ? result.otherText : result.text))
-                        if detail.line.hasDamage {
-                            Output.message("damaged: \(HumanText.printable(detail.line.damage))")
-                        }
-                        if result.unreadPageCount > 0 { code = 1 }
-                    } else {
-                        complain(detail)
-                    }
+                    Output.resultLine(document(detail, record, isSuperseded: isSuperseded).line)
                 } else {
-                    if index > 0 { Output.resultLine("") }
-                    Output.result(screen(detail, result))
+                    Output.result((index > 0 ? "\n" : "") + screen(detail, record.result, isSuperseded: isSuperseded))
                 }
             }
-            return code
+            return 0
         }
     }
 
-    /// Prints the parts of a file as one document. Returns the exit status.
-    private func write(_ kind: TreeKind, of jobs: [Ocr_V1_JobDetail]) async throws -> Int32 {
-        let batches: [String] = Set(jobs.map(\.line.batch)).sorted()
-        guard batches.count == 1 else {
-            throw OperationError.badUsage(
-                "the source is in several batches: \(HumanText.printable(batches.joined(separator: ", ")))",
-                hint: "select one with --batch")
-        }
-        if kind == .pdf, isatty(STDOUT_FILENO) == 1 {
-            throw OperationError.badUsage("cannot write a PDF to a terminal", hint: "redirect it to a file: > out.pdf")
-        }
-        let stream = try DocumentStream(kind, to: try OutputFile(path: nil))
-        var code: Int32 = 0
-        var rows: [ExportRecord] = []
-        for detail in jobs {
-            let result = detail.hasResult ? try ResultCodec.decode(Array(detail.result)) : nil
-            if result?.isWhole == false {
-                complainOfSink(detail)
-                return 1
+    /// Returns the exit status.
+    private func writeTexts(of files: [ShownFile]) -> Int32 {
+        var (code, isFirst): (Int32, Bool) = (0, true)
+        for file in files {
+            // Not among the text, which may go on to another program.
+            if files.count > 1 { Output.message("batch \(HumanText.printable(file.batch)):") }
+            for record in file.records {
+                // Between texts stands what stands between pages.
+                if let result = record.result, result.isWhole {
+                    Output.result((isFirst ? "" : "\u{0C}") + (otherText ? result.otherText : result.text))
+                }
+                isFirst = false
             }
-            // Pages that a changed file no longer has.
-            if detail.line.hasFirstPage, detail.line.outcome == "cancelled",
-                detail.line.failure.code == Failure.Code.sourceChanged.name
-            {
-                continue
-            }
-            if result == nil { complain(detail) }
-            if detail.line.hasDamage { Output.message("damaged: \(HumanText.printable(detail.line.damage))") }
-            if result?.unreadPageCount != 0 { code = 1 }
-            var row: ExportRecord = record(detail, result)
-            row.lastPage = detail.line.hasLastPage ? Int(detail.line.lastPage) : nil
-            rows.append(kind == .pdf ? row : row.withoutBodies)
-            if kind != .pdf { try stream.write(row) }
-        }
-        if kind == .pdf, rows.areWhole, !rows.isEmpty {
-            try await client.context().withPDF(of: rows) { row in
-                if let reason = row.reason { throw OperationError(HumanText.printable(reason)) }
-                try stream.write(row)
-            }
-        }
-        try stream.finish()
-        if kind == .tables, stream.count == 0, code == 0, rows.areWhole {
-            Output.message(NoTables.text)
-            return 0
-        }
-        guard stream.count > 0 || code != 0 else {
-            throw OperationError(
-                "the job covers only some pages of its file", hint: "specify the source instead of the job ID")
+            code = max(code, reportGaps(in: file))
         }
         return code
     }
 
-    private func complain(_ detail: Ocr_V1_JobDetail) {
-        let reason = detail.line.hasFailure ? " (\(detail.line.failure.code): \(detail.line.failure.detail))" : ""
-        Output.failure(
-            OperationError(
-                HumanText.printable(
-                    "\(SourceText.text(detail.line.source)) in batch \(detail.line.batch) has no text: "
-                        + "\(JobText.outcome(detail.line))\(reason)")))
+    /// Prints the parts of a file as one document. Returns the exit status.
+    private func write(_ kind: TreeKind, of files: [ShownFile]) async throws -> Int32 {
+        guard files.count == 1, let file = files.first else {
+            let batches: String = files.map(\.batch).sorted().joined(separator: ", ")
+            throw OperationError.badUsage(
+                "the source is in several batches: \(HumanText.printable(batches))", hint: "select one with --batch")
+        }
+        if kind == .pdf, isatty(STDOUT_FILENO) == 1 {
+            throw OperationError.badUsage("cannot write a PDF to a terminal", hint: "redirect it to a file: > out.pdf")
+        }
+        let code: Int32 = reportGaps(in: file)
+        guard file.records.haveEnded, file.records.allSatisfy({ $0.result?.isWhole ?? true }) else {
+            guard code == 0 else { return code }
+            throw OperationError(
+                "the job covers only some pages of its file", hint: "specify the source instead of the job ID")
+        }
+        let stream = try DocumentStream(kind, to: try OutputFile(path: nil))
+        if kind == .pdf {
+            try await client.context().withPDF(of: file.records) { row in
+                if let failure = row.failure { throw OperationError(HumanText.printable(failure.text)) }
+                try stream.write(row)
+            }
+        } else {
+            for record in file.records { try stream.write(record) }
+        }
+        try stream.finish()
+        if kind == .tables, stream.count == 0, code == 0 { Output.message(NoTables.text) }
+        return code
     }
 
-    private func complainOfSink(_ detail: Ocr_V1_JobDetail) {
-        let batch = HumanText.printable(detail.line.batch)
-        Output.failure(
-            OperationError(
-                "the text of \(HumanText.printable(SourceText.text(detail.line.source))) is in the sink of batch \(batch)",
-                hint: "node export --batch \(batch) reads it from there"))
+    /// Says which text is missing or damaged. Returns the exit status.
+    private func reportGaps(in file: ShownFile) -> Int32 {
+        var problems: [String] = []
+        for record in file.records {
+            if let damage = record.result?.damage(firstPage: record.page ?? 1) {
+                Output.message("damaged: \(HumanText.printable(damage))")
+            }
+            guard record.result?.isWhole != true else { continue }
+            let outcome: String =
+                file.jobs.first { $0.record.job == record.job }.map { JobText.outcome($0.detail.line) }
+                ?? record.outcome.name
+            let reason: String = record.failure.map { " (\($0.text))" } ?? ""
+            problems.append(record.result == nil ? outcome + reason : "it is of an earlier version of the file")
+        }
+        let name: String = "\(file.jobs[0].record.source.text) in batch \(file.batch)"
+        for problem in problems {
+            Output.failure(OperationError(HumanText.printable("\(name) has no text: \(problem)")))
+        }
+        if problems.isEmpty, file.verdict == .unfinished {
+            Output.failure(OperationError(HumanText.printable("\(name) has further pages, which are not finished")))
+        }
+        return problems.isEmpty && file.verdict.hasAllText ? 0 : 1
     }
 
-    private func document(_ detail: Ocr_V1_JobDetail, _ result: JobResult?) -> JSONValue {
+    private func document(_ detail: Ocr_V1_JobDetail, _ record: ExportRecord, isSuperseded: Bool) -> JSONValue {
+        let result: JobResult? = record.result
         var members = JobText.members(detail.line)
         members += [
-            ("shard", .known(detail.hasShard, detail.shard)),
+            ("superseded", .bool(isSuperseded)), ("shard", .known(detail.hasShard, detail.shard)),
             ("copies", .array(detail.copies.map { .text($0) })),
             ("wanted_copies", .known(detail.hasWantedCopies, detail.wantedCopies)),
             ("byte_count", detail.hasByteCount ? .integer(detail.byteCount) : .null),
@@ -187,19 +165,10 @@ package struct ShowCommand: AsyncParsableCommand {
                     })
             ),
         ]
-        let record = record(detail, result)
         let own = Set(members.map(\.0))
         members += record.columns.filter { !own.contains($0.0) && (text || $0.0 != "text") }
         members += record.details.filter { !own.contains($0.0) && (text || $0.0 != "page_results") }
         return .object(members)
-    }
-
-    private func record(_ detail: Ocr_V1_JobDetail, _ result: JobResult?) -> ExportRecord {
-        ExportRecord(
-            job: detail.line.job, source: SourceReference(bytes: Array(detail.line.source)), batch: detail.line.batch,
-            page: detail.line.hasFirstPage ? Int(detail.line.firstPage) : nil,
-            outcome: detail.line.outcome, language: detail.line.language, attempts: Int(detail.line.attempts),
-            result: result)
     }
 
     /// "12", "7, 1 not read", or "5 to 8 of 12".
@@ -255,13 +224,14 @@ package struct ShowCommand: AsyncParsableCommand {
         }
     }
 
-    private func screen(_ detail: Ocr_V1_JobDetail, _ result: JobResult?) -> String {
+    private func screen(_ detail: Ocr_V1_JobDetail, _ result: JobResult?, isSuperseded: Bool) -> String {
         let line = detail.line
         var rows = [
             ("job", line.job), ("source", SourceText.text(line.source)), ("batch", line.batch),
             ("outcome", JobText.outcome(line)), ("language", line.language), ("priority", String(line.priority)),
             ("attempts", String(line.attempts)),
         ]
+        if isSuperseded { rows.append(("superseded", "these are pages of an earlier version of the file")) }
         if line.hasFailure { rows.append(("reason", "\(line.failure.code): \(line.failure.detail)")) }
         if detail.hasRetrySeconds { rows.append(("next attempt", "in \(HumanText.duration(detail.retrySeconds))")) }
         if detail.hasLastFailure, !line.hasFailure {
@@ -285,7 +255,8 @@ package struct ShowCommand: AsyncParsableCommand {
             if let damage = result.damage(firstPage: line.hasFirstPage ? Int(line.firstPage) : 1) {
                 rows.append(("damaged", damage))
             }
-            if !result.isWhole { rows.append(("text", "in the batch's sink: node export")) }
+            if let failure = result.pdfFailure { rows.append(("no PDF", failure)) }
+            if !result.isWhole { rows.append(("text", "in the batch's sink: node show --text")) }
             if let language = result.foundLanguage { rows.append(("detected language", language)) }
             rows += Self.findings(result.pages, first: line.hasFirstPage ? Int(line.firstPage) : 1)
             for output in result.outputs {
@@ -299,16 +270,9 @@ package struct ShowCommand: AsyncParsableCommand {
     }
 }
 
-/// A job as a command line names it: its key, or its source.
-struct JobTarget {
-    /// 32 hexadecimal digits; nil when the text is not a key.
-    let job: String?
-    /// The text as an absolute path.
-    let source: [UInt8]
-
+extension JobTarget {
+    /// A job as a command line names it: its key, or its source.
     init(_ text: String) throws {
-        let bytes = RawArguments.process.bytes(of: text)
-        job = Bits128(hex: text)?.hex
-        source = try SourceFeed.absolute(bytes)
+        self.init(id: Bits128(hex: text)?.hex, source: try SourceFeed.absolute(RawArguments.process.bytes(of: text)))
     }
 }

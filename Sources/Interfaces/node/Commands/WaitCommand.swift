@@ -15,8 +15,8 @@ package struct WaitCommand: AsyncParsableCommand {
         discussion: """
             Does not wait for files that a running watch submits later.
 
-            Exit status: 0 all done; 1 some jobs failed, were cancelled or are missing a page; 2 timed out, jobs are \
-            lost, or a submission was interrupted. An unknown batch also gives 1; with --allow-failed, failed jobs do not.
+            Exit status: 0 all done; 1 some jobs failed, were cancelled or are missing a page or a PDF; 2 timed out, \
+            jobs are lost, or a submission was interrupted. An unknown batch also gives 1; with --allow-failed, failed jobs do not.
 
             Example: node wait --batch letters --timeout 1h
             """)
@@ -71,7 +71,7 @@ package struct WaitCommand: AsyncParsableCommand {
                 PoorPages.note(last.poorPages, quality: quality, isComplete: last.poorPagesComplete, batch: batch),
             ]
             for case let note? in notes where !json { Output.message(note) }
-            return allowFailed ? 0 : result.shortfall?.exitStatus ?? 0
+            return allowFailed ? 0 : result.verdict.shortfall?.exitStatus ?? 0
         }
     }
 
@@ -95,6 +95,7 @@ package struct WaitCommand: AsyncParsableCommand {
             ("poor_pages_complete", .bool(progress.poorPagesComplete)),
             ("damaged", damaged.map { JSONValue.unsigned($0.count) } ?? .null),
             ("incomplete", damaged.map { JSONValue.unsigned($0.incomplete) } ?? .null),
+            ("missing_pdfs", damaged.map { JSONValue.unsigned($0.withoutPDF) } ?? .null),
         ]
     }
 }

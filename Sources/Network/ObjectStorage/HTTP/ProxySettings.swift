@@ -5,6 +5,7 @@
 
 import AsyncHTTPClient
 internal import CloudMetadata
+internal import ClusterModel
 import FoundationEssentials
 internal import Glibc
 

@@ -1774,40 +1774,45 @@ package nonisolated struct Ocr_V1_FolderMessage: Sendable {
 }
 
 /// How far a submission has come. Stored in its record.
-package nonisolated struct Ocr_V1_SubmissionCursor: Sendable {
+package nonisolated struct Ocr_V1_SubmissionCursor: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// Whether the batch may have failed jobs that this submission rejected.
-  package var mayHaveFailures: Bool = false
+  package var mayHaveFailures: Bool {
+    get {_storage._mayHaveFailures}
+    set {_uniqueStorage()._mayHaveFailures = newValue}
+  }
 
   package var totals: Ocr_V1_ListingTotals {
-    get {_totals ?? Ocr_V1_ListingTotals()}
-    set {_totals = newValue}
+    get {_storage._totals ?? Ocr_V1_ListingTotals()}
+    set {_uniqueStorage()._totals = newValue}
   }
   /// Returns true if `totals` has been explicitly set.
-  package var hasTotals: Bool {self._totals != nil}
+  package var hasTotals: Bool {_storage._totals != nil}
   /// Clears the value of `totals`. Subsequent reads from it will return its default value.
-  package mutating func clearTotals() {self._totals = nil}
+  package mutating func clearTotals() {_uniqueStorage()._totals = nil}
 
-  package var lanes: [Ocr_V1_ListingLane] = []
+  package var lanes: [Ocr_V1_ListingLane] {
+    get {_storage._lanes}
+    set {_uniqueStorage()._lanes = newValue}
+  }
 
   package var repair: Ocr_V1_RepairCursor {
-    get {_repair ?? Ocr_V1_RepairCursor()}
-    set {_repair = newValue}
+    get {_storage._repair ?? Ocr_V1_RepairCursor()}
+    set {_uniqueStorage()._repair = newValue}
   }
   /// Returns true if `repair` has been explicitly set.
-  package var hasRepair: Bool {self._repair != nil}
+  package var hasRepair: Bool {_storage._repair != nil}
   /// Clears the value of `repair`. Subsequent reads from it will return its default value.
-  package mutating func clearRepair() {self._repair = nil}
+  package mutating func clearRepair() {_uniqueStorage()._repair = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _totals: Ocr_V1_ListingTotals? = nil
-  fileprivate var _repair: Ocr_V1_RepairCursor? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// The position in one of the prefixes that are listed at the same time.
@@ -1861,6 +1866,9 @@ package nonisolated struct Ocr_V1_ListingTotals: Sendable {
 
   /// Of the known objects, those that the sink of the batch has.
   package var sunkCount: UInt64 = 0
+
+  /// See SubmitProgress.other_language_count.
+  package var otherLanguageCount: UInt64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2252,6 +2260,12 @@ package nonisolated struct Ocr_V1_SubmitProgress: @unchecked Sendable {
   package var sunkCount: UInt64 {
     get {_storage._sunkCount}
     set {_uniqueStorage()._sunkCount = newValue}
+  }
+
+  /// Of the known entries, those whose jobs keep another language than the submitted one.
+  package var otherLanguageCount: UInt64 {
+    get {_storage._otherLanguageCount}
+    set {_uniqueStorage()._otherLanguageCount = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -2892,6 +2906,16 @@ package nonisolated struct Ocr_V1_JobLine: @unchecked Sendable {
   /// Clears the value of `damage`. Subsequent reads from it will return its default value.
   package mutating func clearDamage() {_uniqueStorage()._damage = nil}
 
+  /// SourceFingerprint.version; left out where the job has no fingerprint.
+  package var version: UInt64 {
+    get {_storage._version ?? 0}
+    set {_uniqueStorage()._version = newValue}
+  }
+  /// Returns true if `version` has been explicitly set.
+  package var hasVersion: Bool {_storage._version != nil}
+  /// Clears the value of `version`. Subsequent reads from it will return its default value.
+  package mutating func clearVersion() {_uniqueStorage()._version = nil}
+
   /// Of the worst page, and in a file of several pages the numbers of all that are below the confidence that was asked for. Only
   /// where one was.
   package var confidence: Float {
@@ -3459,6 +3483,9 @@ package nonisolated struct Ocr_V1_CountResponse: Sendable {
   /// Shards that no node answered for: what is in them was not changed, and is not in `not_found`.
   package var unknownShards: UInt64 = 0
 
+  /// What the user should know although the change was made.
+  package var warnings: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -3701,6 +3728,16 @@ package nonisolated struct Ocr_V1_ExportRequest: Sendable {
   /// Clears the value of `after`. Subsequent reads from it will return its default value.
   package mutating func clearAfter() {self._after = nil}
 
+  /// Only the jobs of this source, with their texts wherever those are. A node before 0.3 ignores it.
+  package var file: Data {
+    get {_file ?? Data()}
+    set {_file = newValue}
+  }
+  /// Returns true if `file` has been explicitly set.
+  package var hasFile: Bool {self._file != nil}
+  /// Clears the value of `file`. Subsequent reads from it will return its default value.
+  package mutating func clearFile() {self._file = nil}
+
   /// Sources in the order of the numbers in their names (SourceOrder.natural), not of their bytes.
   package var natural: Bool = false
 
@@ -3712,6 +3749,7 @@ package nonisolated struct Ocr_V1_ExportRequest: Sendable {
   package init() {}
 
   fileprivate var _after: Ocr_V1_ExportAfter? = nil
+  fileprivate var _file: Data? = nil
 }
 
 /// A place in the order of exports: by source, pages (0 to 0: a whole file), job.
@@ -3941,11 +3979,21 @@ package nonisolated struct Ocr_V1_ExportRow: @unchecked Sendable {
   /// Clears the value of `filePages`. Subsequent reads from it will return its default value.
   package mutating func clearFilePages() {_uniqueStorage()._filePages = nil}
 
-  /// Between nodes, of the rows of `split_files`.
+  /// Before 0.3, only of the rows of `split_files`.
   package var epoch: UInt32 {
     get {_storage._epoch}
     set {_uniqueStorage()._epoch = newValue}
   }
+
+  /// See JobLine.version.
+  package var version: UInt64 {
+    get {_storage._version ?? 0}
+    set {_uniqueStorage()._version = newValue}
+  }
+  /// Returns true if `version` has been explicitly set.
+  package var hasVersion: Bool {_storage._version != nil}
+  /// Clears the value of `version`. Subsequent reads from it will return its default value.
+  package mutating func clearVersion() {_uniqueStorage()._version = nil}
 
   /// See ExportRequest.records.
   package var record: Ocr_V1_RecordMessage {
@@ -6761,46 +6809,88 @@ nonisolated extension Ocr_V1_SubmissionCursor: SwiftProtobuf.Message, SwiftProto
   package static let protoMessageName: String = _protobuf_package + ".SubmissionCursor"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}may_have_failures\0\u{1}totals\0\u{1}lanes\0\u{1}repair\0")
 
+  fileprivate class _StorageClass {
+    var _mayHaveFailures: Bool = false
+    var _totals: Ocr_V1_ListingTotals? = nil
+    var _lanes: [Ocr_V1_ListingLane] = []
+    var _repair: Ocr_V1_RepairCursor? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _mayHaveFailures = source._mayHaveFailures
+      _totals = source._totals
+      _lanes = source._lanes
+      _repair = source._repair
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularBoolField(value: &self.mayHaveFailures) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._totals) }()
-      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.lanes) }()
-      case 4: try { try decoder.decodeSingularMessageField(value: &self._repair) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularBoolField(value: &_storage._mayHaveFailures) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._totals) }()
+        case 3: try { try decoder.decodeRepeatedMessageField(value: &_storage._lanes) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._repair) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.mayHaveFailures != false {
-      try visitor.visitSingularBoolField(value: self.mayHaveFailures, fieldNumber: 1)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._mayHaveFailures != false {
+        try visitor.visitSingularBoolField(value: _storage._mayHaveFailures, fieldNumber: 1)
+      }
+      try { if let v = _storage._totals {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      if !_storage._lanes.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._lanes, fieldNumber: 3)
+      }
+      try { if let v = _storage._repair {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
     }
-    try { if let v = self._totals {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    } }()
-    if !self.lanes.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.lanes, fieldNumber: 3)
-    }
-    try { if let v = self._repair {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Ocr_V1_SubmissionCursor, rhs: Ocr_V1_SubmissionCursor) -> Bool {
-    if lhs.mayHaveFailures != rhs.mayHaveFailures {return false}
-    if lhs._totals != rhs._totals {return false}
-    if lhs.lanes != rhs.lanes {return false}
-    if lhs._repair != rhs._repair {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._mayHaveFailures != rhs_storage._mayHaveFailures {return false}
+        if _storage._totals != rhs_storage._totals {return false}
+        if _storage._lanes != rhs_storage._lanes {return false}
+        if _storage._repair != rhs_storage._repair {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -6847,7 +6937,7 @@ nonisolated extension Ocr_V1_ListingLane: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_ListingTotals: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListingTotals"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}new_count\0\u{3}known_count\0\u{3}changed_count\0\u{3}skipped_count\0\u{3}failed_count\0\u{1}copies\0\u{3}wanted_copies\0\u{1}error\0\u{3}sunk_count\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}new_count\0\u{3}known_count\0\u{3}changed_count\0\u{3}skipped_count\0\u{3}failed_count\0\u{1}copies\0\u{3}wanted_copies\0\u{1}error\0\u{3}sunk_count\0\u{3}other_language_count\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6864,6 +6954,7 @@ nonisolated extension Ocr_V1_ListingTotals: SwiftProtobuf.Message, SwiftProtobuf
       case 7: try { try decoder.decodeSingularUInt32Field(value: &self.wantedCopies) }()
       case 8: try { try decoder.decodeSingularStringField(value: &self.error) }()
       case 9: try { try decoder.decodeSingularUInt64Field(value: &self.sunkCount) }()
+      case 10: try { try decoder.decodeSingularUInt64Field(value: &self.otherLanguageCount) }()
       default: break
       }
     }
@@ -6897,6 +6988,9 @@ nonisolated extension Ocr_V1_ListingTotals: SwiftProtobuf.Message, SwiftProtobuf
     if self.sunkCount != 0 {
       try visitor.visitSingularUInt64Field(value: self.sunkCount, fieldNumber: 9)
     }
+    if self.otherLanguageCount != 0 {
+      try visitor.visitSingularUInt64Field(value: self.otherLanguageCount, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -6910,6 +7004,7 @@ nonisolated extension Ocr_V1_ListingTotals: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.wantedCopies != rhs.wantedCopies {return false}
     if lhs.error != rhs.error {return false}
     if lhs.sunkCount != rhs.sunkCount {return false}
+    if lhs.otherLanguageCount != rhs.otherLanguageCount {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -7273,7 +7368,7 @@ nonisolated extension Ocr_V1_SubmitEntry: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_SubmitProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmitProgress"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}chunk\0\u{1}batch\0\u{3}new_count\0\u{3}known_count\0\u{3}changed_count\0\u{1}rejected\0\u{1}copies\0\u{3}wanted_copies\0\u{1}unanswered\0\u{4}\u{6}sunk_count\0\u{4}\u{f}records_submissions\0\u{3}lists_prefixes\0\u{1}listing\0\u{1}unfinished\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}chunk\0\u{1}batch\0\u{3}new_count\0\u{3}known_count\0\u{3}changed_count\0\u{1}rejected\0\u{1}copies\0\u{3}wanted_copies\0\u{1}unanswered\0\u{4}\u{6}sunk_count\0\u{3}other_language_count\0\u{4}\u{e}records_submissions\0\u{3}lists_prefixes\0\u{1}listing\0\u{1}unfinished\0")
 
   fileprivate class _StorageClass {
     var _chunk: UInt64 = 0
@@ -7290,6 +7385,7 @@ nonisolated extension Ocr_V1_SubmitProgress: SwiftProtobuf.Message, SwiftProtobu
     var _wantedCopies: UInt32 = 0
     var _unanswered: UInt64 = 0
     var _sunkCount: UInt64 = 0
+    var _otherLanguageCount: UInt64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -7314,6 +7410,7 @@ nonisolated extension Ocr_V1_SubmitProgress: SwiftProtobuf.Message, SwiftProtobu
       _wantedCopies = source._wantedCopies
       _unanswered = source._unanswered
       _sunkCount = source._sunkCount
+      _otherLanguageCount = source._otherLanguageCount
     }
   }
 
@@ -7342,6 +7439,7 @@ nonisolated extension Ocr_V1_SubmitProgress: SwiftProtobuf.Message, SwiftProtobu
         case 8: try { try decoder.decodeSingularUInt32Field(value: &_storage._wantedCopies) }()
         case 9: try { try decoder.decodeSingularUInt64Field(value: &_storage._unanswered) }()
         case 15: try { try decoder.decodeSingularUInt64Field(value: &_storage._sunkCount) }()
+        case 16: try { try decoder.decodeSingularUInt64Field(value: &_storage._otherLanguageCount) }()
         case 30: try { try decoder.decodeSingularBoolField(value: &_storage._recordsSubmissions) }()
         case 31: try { try decoder.decodeSingularBoolField(value: &_storage._listsPrefixes) }()
         case 32: try { try decoder.decodeSingularMessageField(value: &_storage._listing) }()
@@ -7388,6 +7486,9 @@ nonisolated extension Ocr_V1_SubmitProgress: SwiftProtobuf.Message, SwiftProtobu
       if _storage._sunkCount != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._sunkCount, fieldNumber: 15)
       }
+      if _storage._otherLanguageCount != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._otherLanguageCount, fieldNumber: 16)
+      }
       if _storage._recordsSubmissions != false {
         try visitor.visitSingularBoolField(value: _storage._recordsSubmissions, fieldNumber: 30)
       }
@@ -7423,6 +7524,7 @@ nonisolated extension Ocr_V1_SubmitProgress: SwiftProtobuf.Message, SwiftProtobu
         if _storage._wantedCopies != rhs_storage._wantedCopies {return false}
         if _storage._unanswered != rhs_storage._unanswered {return false}
         if _storage._sunkCount != rhs_storage._sunkCount {return false}
+        if _storage._otherLanguageCount != rhs_storage._otherLanguageCount {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -8298,7 +8400,7 @@ nonisolated extension Ocr_V1_PrintedJobs: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobLine"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}first_page\0\u{3}last_page\0\u{1}outcome\0\u{1}running\0\u{1}language\0\u{1}priority\0\u{1}attempts\0\u{1}epoch\0\u{1}failure\0\u{1}damage\0\u{2}\u{1b}confidence\0\u{3}poor_pages\0\u{3}unread_ink_pages\0\u{1}quality\0\u{2}\u{7}printed\0\u{2}L\u{2}distribution\0\u{2}\u{a}file\0\u{3}file_pages\0\u{3}next_files\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}first_page\0\u{3}last_page\0\u{1}outcome\0\u{1}running\0\u{1}language\0\u{1}priority\0\u{1}attempts\0\u{1}epoch\0\u{1}failure\0\u{1}damage\0\u{1}version\0\u{2}\u{1a}confidence\0\u{3}poor_pages\0\u{3}unread_ink_pages\0\u{1}quality\0\u{2}\u{7}printed\0\u{2}L\u{2}distribution\0\u{2}\u{a}file\0\u{3}file_pages\0\u{3}next_files\0")
 
   fileprivate class _StorageClass {
     var _job: String = String()
@@ -8314,6 +8416,7 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _epoch: UInt32 = 0
     var _failure: Ocr_V1_FailureMessage? = nil
     var _damage: String? = nil
+    var _version: UInt64? = nil
     var _confidence: Float? = nil
     var _poorPages: [UInt32] = []
     var _unreadInkPages: [UInt32] = []
@@ -8346,6 +8449,7 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _epoch = source._epoch
       _failure = source._failure
       _damage = source._damage
+      _version = source._version
       _confidence = source._confidence
       _poorPages = source._poorPages
       _unreadInkPages = source._unreadInkPages
@@ -8386,6 +8490,7 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 11: try { try decoder.decodeSingularUInt32Field(value: &_storage._epoch) }()
         case 12: try { try decoder.decodeSingularMessageField(value: &_storage._failure) }()
         case 13: try { try decoder.decodeSingularStringField(value: &_storage._damage) }()
+        case 14: try { try decoder.decodeSingularFixed64Field(value: &_storage._version) }()
         case 40: try { try decoder.decodeSingularFloatField(value: &_storage._confidence) }()
         case 41: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._poorPages) }()
         case 42: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._unreadInkPages) }()
@@ -8446,6 +8551,9 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
       try { if let v = _storage._damage {
         try visitor.visitSingularStringField(value: v, fieldNumber: 13)
       } }()
+      try { if let v = _storage._version {
+        try visitor.visitSingularFixed64Field(value: v, fieldNumber: 14)
+      } }()
       try { if let v = _storage._confidence {
         try visitor.visitSingularFloatField(value: v, fieldNumber: 40)
       } }()
@@ -8495,6 +8603,7 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._epoch != rhs_storage._epoch {return false}
         if _storage._failure != rhs_storage._failure {return false}
         if _storage._damage != rhs_storage._damage {return false}
+        if _storage._version != rhs_storage._version {return false}
         if _storage._confidence != rhs_storage._confidence {return false}
         if _storage._poorPages != rhs_storage._poorPages {return false}
         if _storage._unreadInkPages != rhs_storage._unreadInkPages {return false}
@@ -9131,7 +9240,7 @@ nonisolated extension Ocr_V1_RedoProgress: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Ocr_V1_CountResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CountResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}count\0\u{3}not_found\0\u{3}unknown_shards\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}count\0\u{3}not_found\0\u{3}unknown_shards\0\u{1}warnings\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9142,6 +9251,7 @@ nonisolated extension Ocr_V1_CountResponse: SwiftProtobuf.Message, SwiftProtobuf
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.count) }()
       case 2: try { try decoder.decodeRepeatedStringField(value: &self.notFound) }()
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self.unknownShards) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.warnings) }()
       default: break
       }
     }
@@ -9157,6 +9267,9 @@ nonisolated extension Ocr_V1_CountResponse: SwiftProtobuf.Message, SwiftProtobuf
     if self.unknownShards != 0 {
       try visitor.visitSingularUInt64Field(value: self.unknownShards, fieldNumber: 3)
     }
+    if !self.warnings.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.warnings, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -9164,6 +9277,7 @@ nonisolated extension Ocr_V1_CountResponse: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.count != rhs.count {return false}
     if lhs.notFound != rhs.notFound {return false}
     if lhs.unknownShards != rhs.unknownShards {return false}
+    if lhs.warnings != rhs.warnings {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -9532,7 +9646,7 @@ nonisolated extension Ocr_V1_RemoveBatchRequest: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Ocr_V1_ExportRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ExportRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}outcomes\0\u{1}partial\0\u{1}after\0\u{2}$natural\0\u{2}D\u{4}records\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}outcomes\0\u{1}partial\0\u{1}after\0\u{1}file\0\u{2}#natural\0\u{2}D\u{4}records\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9544,6 +9658,7 @@ nonisolated extension Ocr_V1_ExportRequest: SwiftProtobuf.Message, SwiftProtobuf
       case 2: try { try decoder.decodeRepeatedStringField(value: &self.outcomes) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._after) }()
+      case 5: try { try decoder.decodeSingularBytesField(value: &self._file) }()
       case 40: try { try decoder.decodeSingularBoolField(value: &self.natural) }()
       case 300: try { try decoder.decodeSingularBoolField(value: &self.records) }()
       default: break
@@ -9568,6 +9683,9 @@ nonisolated extension Ocr_V1_ExportRequest: SwiftProtobuf.Message, SwiftProtobuf
     try { if let v = self._after {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     } }()
+    try { if let v = self._file {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 5)
+    } }()
     if self.natural != false {
       try visitor.visitSingularBoolField(value: self.natural, fieldNumber: 40)
     }
@@ -9582,6 +9700,7 @@ nonisolated extension Ocr_V1_ExportRequest: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.outcomes != rhs.outcomes {return false}
     if lhs.partial != rhs.partial {return false}
     if lhs._after != rhs._after {return false}
+    if lhs._file != rhs._file {return false}
     if lhs.natural != rhs.natural {return false}
     if lhs.records != rhs.records {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -9794,7 +9913,7 @@ nonisolated extension Ocr_V1_ExportHeader: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Ocr_V1_ExportRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ExportRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}first_page\0\u{3}last_page\0\u{1}outcome\0\u{1}language\0\u{1}attempts\0\u{1}failure\0\u{1}result\0\u{1}node\0\u{2}\u{9}specification\0\u{3}file_pages\0\u{2}\u{9}epoch\0\u{2}N\u{4}record\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}first_page\0\u{3}last_page\0\u{1}outcome\0\u{1}language\0\u{1}attempts\0\u{1}failure\0\u{1}result\0\u{1}node\0\u{2}\u{9}specification\0\u{3}file_pages\0\u{2}\u{9}epoch\0\u{1}version\0\u{2}M\u{4}record\0")
 
   fileprivate class _StorageClass {
     var _job: String = String()
@@ -9811,6 +9930,7 @@ nonisolated extension Ocr_V1_ExportRow: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _specification: Ocr_V1_SpecificationMessage? = nil
     var _filePages: UInt32? = nil
     var _epoch: UInt32 = 0
+    var _version: UInt64? = nil
     var _record: Ocr_V1_RecordMessage? = nil
 
       // This property is used as the initial default value for new instances of the type.
@@ -9836,6 +9956,7 @@ nonisolated extension Ocr_V1_ExportRow: SwiftProtobuf.Message, SwiftProtobuf._Me
       _specification = source._specification
       _filePages = source._filePages
       _epoch = source._epoch
+      _version = source._version
       _record = source._record
     }
   }
@@ -9869,6 +9990,7 @@ nonisolated extension Ocr_V1_ExportRow: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._specification) }()
         case 21: try { try decoder.decodeSingularUInt32Field(value: &_storage._filePages) }()
         case 30: try { try decoder.decodeSingularUInt32Field(value: &_storage._epoch) }()
+        case 31: try { try decoder.decodeSingularFixed64Field(value: &_storage._version) }()
         case 300: try { try decoder.decodeSingularMessageField(value: &_storage._record) }()
         default: break
         }
@@ -9924,6 +10046,9 @@ nonisolated extension Ocr_V1_ExportRow: SwiftProtobuf.Message, SwiftProtobuf._Me
       if _storage._epoch != 0 {
         try visitor.visitSingularUInt32Field(value: _storage._epoch, fieldNumber: 30)
       }
+      try { if let v = _storage._version {
+        try visitor.visitSingularFixed64Field(value: v, fieldNumber: 31)
+      } }()
       try { if let v = _storage._record {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 300)
       } }()
@@ -9950,6 +10075,7 @@ nonisolated extension Ocr_V1_ExportRow: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._specification != rhs_storage._specification {return false}
         if _storage._filePages != rhs_storage._filePages {return false}
         if _storage._epoch != rhs_storage._epoch {return false}
+        if _storage._version != rhs_storage._version {return false}
         if _storage._record != rhs_storage._record {return false}
         return true
       }

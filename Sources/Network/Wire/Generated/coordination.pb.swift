@@ -1076,6 +1076,9 @@ package nonisolated struct Ocr_V1_AdmittedMessage: Sendable {
   /// Inventory.bytes.
   package var marks: Data = Data()
 
+  /// Of the known jobs, those that keep another language than the submitted one.
+  package var otherLanguageCount: UInt32 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -3232,7 +3235,7 @@ nonisolated extension Ocr_V1_AdmitMessage: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Ocr_V1_AdmittedMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".AdmittedMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{3}new_count\0\u{3}known_count\0\u{3}changed_count\0\u{1}copies\0\u{1}refusal\0\u{1}marks\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{3}new_count\0\u{3}known_count\0\u{3}changed_count\0\u{1}copies\0\u{1}refusal\0\u{1}marks\0\u{3}other_language_count\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3247,6 +3250,7 @@ nonisolated extension Ocr_V1_AdmittedMessage: SwiftProtobuf.Message, SwiftProtob
       case 5: try { try decoder.decodeSingularUInt32Field(value: &self.copies) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self._refusal) }()
       case 7: try { try decoder.decodeSingularBytesField(value: &self.marks) }()
+      case 8: try { try decoder.decodeSingularUInt32Field(value: &self.otherLanguageCount) }()
       default: break
       }
     }
@@ -3278,6 +3282,9 @@ nonisolated extension Ocr_V1_AdmittedMessage: SwiftProtobuf.Message, SwiftProtob
     if !self.marks.isEmpty {
       try visitor.visitSingularBytesField(value: self.marks, fieldNumber: 7)
     }
+    if self.otherLanguageCount != 0 {
+      try visitor.visitSingularUInt32Field(value: self.otherLanguageCount, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3289,6 +3296,7 @@ nonisolated extension Ocr_V1_AdmittedMessage: SwiftProtobuf.Message, SwiftProtob
     if lhs.copies != rhs.copies {return false}
     if lhs._refusal != rhs._refusal {return false}
     if lhs.marks != rhs.marks {return false}
+    if lhs.otherLanguageCount != rhs.otherLanguageCount {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

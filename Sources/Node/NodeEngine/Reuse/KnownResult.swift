@@ -30,7 +30,7 @@ struct KnownResult: Hashable, Sendable {
         else { return nil }
         // The job that was recognised, not one that has a copy itself.
         result.reused = result.reused ?? job
-        result.milliseconds = 0
+        (result.milliseconds, result.pdfFailure) = (0, nil)
         for index in result.pages.indices {
             // Paid for once, and not by this job.
             result.pages[index].notes.secondReading?.costMicros = 0

@@ -66,7 +66,10 @@ package struct NodeSources: Sendable {
     /// What a slot gets that takes up a job: its image, or its result. Blocks; for the slot's thread.
     package func open(_ assignment: Assignment) -> Result<OpenedSource, Failure> {
         prefetcher.open(assignment).flatMap { source in
-            switch reuse?.answer(assignment) ?? .recognise {
+            if assignment.profile.outputs.contains(.pdfLayer) {
+                resolver.kept.keep(source, for: assignment.specification, key: assignment.key)
+            }
+            return switch reuse?.answer(assignment) ?? .recognise {
             case .recognise: .success(OpenedSource(descriptor: source.descriptor, of: source))
             case .reused(let result): .success(OpenedSource(answer: result))
             case .givenBack:
@@ -78,6 +81,7 @@ package struct NodeSources: Sendable {
     /// A slot has ended an assignment, or given it back.
     func ended(_ assignment: Assignment, _ outcome: WorkOutcome) {
         prefetcher.discard(assignment)
+        resolver.kept.renew(assignment.key)
         reuse?.ended(assignment, outcome)
     }
 

@@ -54,6 +54,7 @@ package struct SpoolSweeper: Service {
         await runUntilShutdown {
             var repairedFor: [NodeID] = []
             repeat {
+                uploads.resolver.kept.removeExpired()
                 do {
                     let members: [NodeID] = uploads.loop.snapshot?.placement.alive.sorted() ?? []
                     if members != repairedFor, try await queue.run({ try uploads.repair() }) { repairedFor = members }

@@ -274,7 +274,7 @@ extension AdminService {
     }
 
     private func proof() async throws -> CopyProof.Outcome {
-        guard case .proof(let outcome) = try await reply({ .prove($0) }) else {
+        guard case .proof(let outcome) = try await changes.reply({ .prove($0) }) else {
             throw OperationError("the node did not report where its records are replicated", code: "internal")
         }
         return outcome

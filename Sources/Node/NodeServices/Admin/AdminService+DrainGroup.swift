@@ -152,7 +152,7 @@ extension AdminService {
             obstacle = try await fleetState(asIdleCheck: false).obstacle
         }
         // A sink that stays open only makes `export --from` ask for --partial; no result depends on it.
-        if obstacle == nil, !request.dryRun { _ = await closeSinks() }
+        if obstacle == nil, !request.dryRun { _ = await sinks.closeSinks() }
         let targets = DrainTargets(others: await questions.otherNodes(), includesSelf: true)
         var reason = obstacle.map(Self.text(of:))
         var lead = "\(Self.nodeCount(targets.count)) would stop"

@@ -5,6 +5,7 @@ import FoundationEssentials
 import Ledger
 import NodeEngine
 import NodeSupport
+import Results
 import Submission
 import SystemSupport
 import Wire
@@ -58,7 +59,7 @@ extension AdminService {
     private func hasRules(of header: Ocr_V1_SubmitHeader, _ batch: Batch) async throws -> Bool {
         let rules: [Data] = header.recipe.languageRules
         guard !rules.isEmpty || header.exactOptions else { return true }
-        let recipes: [Ocr_V1_SubmitRecipe] = try await inventory(of: batch.id).submissions.values
+        let recipes: [Ocr_V1_SubmitRecipe] = try await changes.inventory(of: batch.id).submissions.values
             .compactMap { SubmissionCodec.recipe($0.recipe) }.filter { !$0.unspecified }
         if header.exactOptions { return recipes.allSatisfy { $0.languageRules == rules } }
         return recipes.isEmpty || recipes.contains { $0.languageRules == rules }
@@ -66,7 +67,7 @@ extension AdminService {
 
     /// Whether a submission asks for nothing that a batch has not.
     private func agrees(_ batch: Batch, with header: Ocr_V1_SubmitHeader) throws -> Bool {
-        let sink = header.sink.isEmpty ? batch.sink : try sink(header, nil)
+        let sink = header.sink.isEmpty ? batch.sink : try sinks.sink(header, nil)
         let asked = header.language.isEmpty && header.exactOptions ? facts.defaultLanguage : header.language
         let language = LanguageSpecification.written(asked) ?? asked
         let meant = LanguageWords.specification(language, installed: own.languages.installed()) ?? language
@@ -77,5 +78,28 @@ extension AdminService {
         // Further outputs do not change the text.
         omitted.outputs = batch.profile.outputs
         return try header.profile.applied(to: omitted) == batch.profile
+    }
+}
+
+extension AdminService {
+    /// Batches of a sink among which a submission without a name looks for its earlier one.
+    private static let searchedBatchCount = 1_000
+
+    /// The latest batch in the sink of a submission that has a matching name and the submission's options. Automatic names
+    /// begin with the date, so the same command would otherwise begin a new batch on the next day.
+    fileprivate func nameInSink(_ header: Ocr_V1_SubmitHeader, where matches: (String) -> Bool) async throws -> String?
+    {
+        guard let sink = try sinks.sink(header, nil), let root = try? Sink.storage(sink, stores),
+            // `beginSink` says what is wrong with a sink that cannot be listed.
+            let names = try? await root.children(limit: Self.searchedBatchCount)
+        else { return nil }
+        let profile = try header.profile.applied(to: facts.defaultProfile)
+        let wanted = header.language.isEmpty ? facts.defaultLanguage : header.language
+        for name in names.filter(matches).reversed() {
+            let language = try await admissions.read(language: wanted, models: profile.models).specification
+            let label = try await sinks.using(sink) { try await $0.child(name).label() }
+            if label?.differences(from: profile, language: language).isEmpty == true { return name }
+        }
+        return nil
     }
 }

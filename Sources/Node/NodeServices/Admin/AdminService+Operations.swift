@@ -32,7 +32,7 @@ extension AdminService {
             throw OperationError.badUsage("a pattern must have 1 to \(Limits.sourceByteCount) bytes")
         }
         let models = request.hasBatch ? try await own.batch(named: request.batch).profile.models : .fast
-        let (language, complaint) = try await read(language: request.language, models: models)
+        let (language, complaint) = try await admissions.read(language: request.language, models: models)
         if let complaint {
             throw OperationError.refused("language-not-installed", complaint.message, hint: complaint.hint)
         }
@@ -59,12 +59,14 @@ extension AdminService {
             selection = .jobs(keys)
         }
         let operation = ClusterModel.Operation(kind: kind, selection: selection)
-        guard case .changed(let count, let found, let missing) = try await reply({ .operate($0, operation) }) else {
+        guard case .changed(let count, let found, let missing) = try await changes.reply({ .operate($0, operation) })
+        else {
             throw OperationError("the node did not confirm the operation", code: "internal")
         }
-        if count > 0 { try await journalOrders(for: selection) }
         var response = Ocr_V1_CountResponse()
+        if count > 0 { response.warnings = try await sinks.journalOrders(for: selection) }
         response.count = UInt64(count)
+        if case .retry = kind { response.count += UInt64(try await sinks.retryPDFs(of: selection)) }
         response.unknownShards = UInt64(missing.count)
         let there = Set(found)
         // What lies in a shard that did not answer may well be there.
@@ -120,9 +122,9 @@ extension AdminService {
         var response = Ocr_V1_PauseResponse()
         if request.cluster {
             response.changed = before?.isClusterPaused != isPaused
-            _ = try await reply { .setClusterPaused($0, isPaused) }
+            _ = try await changes.reply { .setClusterPaused($0, isPaused) }
         } else {
-            _ = try await reply { isPaused ? .pause($0) : .resume($0) }
+            _ = try await changes.reply { isPaused ? .pause($0) : .resume($0) }
             response.changed = before?.isPaused != loop.snapshot?.isPaused
         }
         // A node that was paused by itself goes on being so when the cluster is resumed, and the other way round.
@@ -143,7 +145,7 @@ extension AdminService {
         response.count = UInt64(removed.reduce(0) { $0 + (survey.counts[$1.id]?.total ?? 0) })
         response.unknownShards = UInt64(survey.choice.unknown.count)
         let removal = BatchRemoval(seconds: Int64(Date().timeIntervalSince1970), nodeName: facts.name)
-        let answer = try await reply {
+        let answer = try await changes.reply {
             .removeBatch($0, batch.id.name, generation: batch.id.generation, removal: removal)
         }
         if case .refused(let reason) = answer {

@@ -39,7 +39,7 @@ extension AdminService {
         request: Ocr_V1_WaitRequest, response: GRPCCore.RPCWriter<Ocr_V1_WaitProgress>, context: GRPCCore.ServerContext
     ) async throws {
         try await questions.wait(request, to: response) {
-            await closeSinks(named: request.hasBatch ? request.batch : nil)
+            await sinks.closeSinks(named: request.hasBatch ? request.batch : nil, checksWatched: true)
         }
     }
 
@@ -53,7 +53,7 @@ extension AdminService {
         request: Ocr_V1_ExportRequest, response: GRPCCore.RPCWriter<Ocr_V1_ExportMessage>,
         context: GRPCCore.ServerContext
     ) async throws {
-        try await questions.export(request, to: response)
+        try await questions.export(request, to: response) { try await sinks.wholeResults(of: $0, in: $1) }
     }
 
     package func watches(

@@ -77,7 +77,7 @@ extension AdminService {
     ) async throws {
         var request = request
         if request.hasLanguage {
-            let reading = try await read(language: request.language, models: .fast)
+            let reading = try await admissions.read(language: request.language, models: .fast)
             if reading.complaint == nil { request.language = reading.specification }
         }
         let wish = try RedoWish(request)
@@ -95,7 +95,7 @@ extension AdminService {
         }
         for batch in firsts where wish.language != nil || request.hasBatch || firsts.count == 1 || wish.usesBestModels {
             let language = wish.language ?? batch.language
-            if let complaint = try await complaint(about: language, models: wish.profile(of: batch).models) {
+            if let complaint = try await admissions.complaint(about: language, models: wish.profile(of: batch).models) {
                 throw OperationError.refused("language-not-installed", complaint.message, hint: complaint.hint)
             }
         }
@@ -119,7 +119,7 @@ extension AdminService {
 
     /// Throws where this node lacks a model that the wish needs besides those of its languages.
     func checkModels(for wish: RedoWish, of first: Batch) async throws {
-        if wish.changesPages { try await requireModels(for: wish.profile(of: first)) }
+        if wish.changesPages { try await admissions.requireModels(for: wish.profile(of: first)) }
     }
 }
 
@@ -142,7 +142,7 @@ struct SecondPass {
         self.isDryRun = isDryRun
         self.service = service
         profile = wish.profile(of: first)
-        try await service.requireReleases(for: profile)
+        try await service.admissions.requireReleases(for: profile)
         progress.batch = first.id.name
         progress.secondBatch = wish.name(of: first)
         second = try await service.own.secondPasses(of: [first.id]).last { $0.id.name == wish.name(of: first) }?.id
@@ -170,7 +170,7 @@ struct SecondPass {
         }
         if complaints[language] == nil {
             complaints[language] =
-                try await service.complaint(about: language, models: profile.models)?.message ?? ""
+                try await service.admissions.complaint(about: language, models: profile.models)?.message ?? ""
         }
         if let complaint = complaints[language], !complaint.isEmpty {
             progress.skipped += 1
@@ -206,12 +206,13 @@ struct SecondPass {
                 specification: specification)
         }
         let admission =
-            isDryRun ? try await service.preview(entries) : try await service.admission(of: entries)
+            isDryRun ? try await service.admissions.preview(entries) : try await service.changes.admission(of: entries)
         if let refusal = admission.refusal { throw OperationError(refusal, code: "batch-removed") }
         progress.newCount += UInt64(admission.new + admission.changed)
         progress.knownCount += UInt64(admission.known)
         progress.unanswered += UInt64(admission.unanswered)
         guard !isDryRun else { return }
+        if admission.new + admission.changed > 0 { await service.sinks.reopenIfReachable(first.id) }
         let copies = UInt32(admission.copies)
         progress.copies = progress.wantedCopies == 0 ? copies : min(progress.copies, copies)
         progress.wantedCopies = UInt32(admission.wantedCopies)
@@ -221,7 +222,7 @@ struct SecondPass {
         let draft = BatchDraft(
             name: wish.name(of: first), profile: profile, language: wish.language ?? first.language,
             createdSeconds: Int64(Date().timeIntervalSince1970), improves: first.id)
-        switch try await service.reply({ .openBatch($0, draft) }) {
+        switch try await service.changes.reply({ .openBatch($0, draft) }) {
         case .batch(.opened(let batch, _)): return batch.id
         case .batch(.invalidName(let complaint)):
             throw OperationError.refused("batch-name", "the second pass cannot be called \(draft.name): \(complaint)")

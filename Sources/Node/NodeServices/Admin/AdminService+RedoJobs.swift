@@ -30,7 +30,7 @@ extension AdminService {
             }
             try await checkModels(for: wish, of: first)
             let language = wish.language ?? details[0].line.language
-            if let complaint = try await complaint(about: language, models: wish.profile(of: first).models) {
+            if let complaint = try await admissions.complaint(about: language, models: wish.profile(of: first).models) {
                 throw OperationError.refused("language-not-installed", complaint.message, hint: complaint.hint)
             }
             var pass = try await SecondPass(of: first, wish, isDryRun: isDryRun, self)

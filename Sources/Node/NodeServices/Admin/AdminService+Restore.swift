@@ -9,6 +9,7 @@ import FoundationEssentials
 import ImageSources
 import Ledger
 import Membership
+import NodeCore
 import NodeSupport
 import Reports
 import Results
@@ -29,7 +30,8 @@ extension AdminService {
         let sink: SinkContents? = try await sinkContents(of: saved)
         let batch: Batch = try await openRestored(saved)
         let id: UInt64 = Ocr_V1_SubmitRecipe.id(header.backupID)
-        var record = nextRun(id, after: try await inventory(of: batch.id).submissions[id], kind: .client)
+        var record = changes.nextRun(
+            id, after: try await changes.inventory(of: batch.id).submissions[id], kind: .client)
         // Restoring an incomplete backup again would not complete the batch.
         if header.problem.isEmpty {
             let file: String = SourceReference(bytes: Array(header.file)).text
@@ -38,7 +40,7 @@ extension AdminService {
         var progress = Ocr_V1_SubmitProgress()
         progress.batch = batch.id.selector
         do {
-            try await announce(record, in: batch.id)
+            try await admissions.announce(record, in: batch.id)
             var block: Ocr_V1_BackupBlock? = try await next()
             while case .jobs(let jobs) = block?.kind {
                 let requeued = try await admit(jobs.jobs, to: batch, sink: sink, wasRunning: header.wasRunning)
@@ -53,11 +55,11 @@ extension AdminService {
         } catch {
             record.state = .interrupted
             // In a task of its own: this one may be cancelled.
-            await Task { [record] in try? await announce(record, in: batch.id) }.value
+            await Task { [record] in try? await admissions.announce(record, in: batch.id) }.value
             throw error
         }
         record.state = header.problem.isEmpty ? .finished : .interrupted
-        try await announce(record, in: batch.id)
+        try await admissions.announce(record, in: batch.id)
         (progress.knownCount, progress.changedCount, progress.recordsSubmissions) = (0, 0, true)
         try await answer(progress)
     }
@@ -78,7 +80,7 @@ extension AdminService {
     /// What the sink of a batch has; nil if it has no sink. Throws if the sink does not know the batch.
     private func sinkContents(of batch: Batch) async throws -> SinkContents? {
         guard let sink = batch.sink else { return nil }
-        return try await using(sink) { root in
+        return try await sinks.using(sink) { root in
             let place = try root.child(batch.id.name)
             guard try await place.label()?.differences(from: batch.profile, language: batch.language).isEmpty == true
             else {
@@ -86,7 +88,7 @@ extension AdminService {
                     "sink", "its results are in the sink \(place.text), which is missing or holds another batch",
                     hint: "make the sink available on all nodes, or choose other batches with --batch")
             }
-            return try await sinkIndexes.contents(of: place, isFresh: true)
+            return try await sinks.indexes.contents(of: place, isFresh: true)
         }
     }
 
@@ -104,7 +106,7 @@ extension AdminService {
                 return pass
             }
         }
-        guard case .batch(.opened(let batch, _)) = try await reply({ [draft] in .openBatch($0, draft) }) else {
+        guard case .batch(.opened(let batch, _)) = try await changes.reply({ [draft] in .openBatch($0, draft) }) else {
             throw OperationError("the node did not accept the batch", code: "internal")
         }
         return batch
@@ -115,7 +117,7 @@ extension AdminService {
         _ jobs: [Ocr_V1_CopyMessage], to batch: Batch, sink: SinkContents?, wasRunning: Bool
     ) async throws -> Int {
         let origin: NodeID = facts.id
-        let (entries, unread, requeued, superseded) = try await sinkIndexes.queue.run {
+        let (entries, unread, requeued, superseded) = try await sinks.indexes.queue.run {
             var (entries, unread, requeued): ([Submission], [JobSpecification], Int) = ([], [], 0)
             var superseded: Set<SourceReference> = []
             for job in jobs {
@@ -123,7 +125,9 @@ extension AdminService {
                 copy = Self.moved(copy, to: batch.id, origin: origin)
                 let source: SourceReference = copy.record.specification.source
                 let held: [SunkJob] = try sink?.index.jobs(of: source) ?? []
-                if held.contains(where: { $0.supersedes(copy.record) }) { superseded.insert(source) }
+                if held.contains(where: { $0.supersedes(copy.record) || $0.kind == .unprinted }) {
+                    superseded.insert(source)
+                }
                 let isLost: Bool = try batch.sink != nil && Self.isLost(copy, held)
                 if isLost { requeued += 1 }
                 let hasEnded: Bool = copy.record.outcome != .pending && !isLost
@@ -132,15 +136,15 @@ extension AdminService {
                         key: copy.record.key, specification: copy.record.specification,
                         fileEpoch: hasEnded ? 0 : copy.record.epoch, sunk: hasEnded ? copy : nil, isRestored: true))
                 if hasEnded, wasRunning, batch.improves == nil, batch.profile.reader != nil {
-                    unread += [Adoption.unread(copy)].compactMap(\.self)
+                    unread += [Adoption.unread(copy, formats: .standard)].compactMap(\.self)
                 }
             }
             return (entries, unread, requeued, superseded)
         }
         // First, so that no job runs that has ended since the backup was taken.
-        if let sink { try await restore(Array(superseded), of: batch, from: sink.index) }
-        try await admitAll(entries)
-        try await admitToReader(unread, of: batch)
+        if let sink { try await sinks.restore(Array(superseded), of: batch, from: sink.index) }
+        try await changes.admitAll(entries)
+        try await sinks.admitToReader(unread, of: batch)
         return requeued
     }
 
@@ -149,8 +153,7 @@ extension AdminService {
         let old: Record = copy.record
         var specification: JobSpecification = old.specification
         specification.batch = batch
-        // What an API caller has named is never a path of this machine.
-        if specification.origin != .remoteCaller { specification.origin = origin }
+        specification.origin = JobSpecification.origin(specification.origin, movedTo: origin)
         let record = Record(
             key: JobKeys.key(batch: batch, source: specification.source, pages: specification.pages),
             specification: specification, epoch: old.epoch, outcome: old.outcome, attempts: old.attempts,
@@ -163,6 +166,6 @@ extension AdminService {
         guard let stored = copy.result, try !ResultCodec.decode(stored.body, withOutputs: false).isWhole else {
             return false
         }
-        return !held.contains { $0.accountsFor(copy.record) }
+        return SinkReconciler.isLost(copy.record, among: held)
     }
 }

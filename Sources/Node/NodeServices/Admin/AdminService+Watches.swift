@@ -1,5 +1,4 @@
-// `node submit --watch`, `node watch ls` and `node watch stop`; and what watches submit
-// (docs/guides/watch-folders.md).
+// `node submit --watch`, `node watch ls` and `node watch stop` (docs/guides/watch-folders.md).
 
 import ClusterModel
 import Coordination
@@ -43,8 +42,11 @@ extension AdminService {
         }
         let batch = try await open(header)
         let watches = drafts.map { $0.placed(in: batch, by: facts.id) }
-        switch try await reply({ .startWatches($0, watches) }) {
-        case .watches(let started): return try await questions.details(of: started.map(\.id))
+        switch try await changes.reply({ .startWatches($0, watches) }) {
+        case .watches(let started):
+            // Starting a running watch again changes nothing else, and is how a user has its sink checked.
+            try await sinks.reopenSink(of: batch.id)
+            return try await questions.details(of: started.map(\.id))
         case .refused(let reason): throw OperationError.refused("watch-refused", reason)
         default: throw OperationError("the node did not confirm the watch", code: "internal")
         }
@@ -96,7 +98,7 @@ extension AdminService {
             let known = loop.snapshot?.watches.map(\.id) ?? []
             selection = .ids(try request.ids.map { try Self.find($0, among: known) })
         }
-        guard case .watches(let stopped) = try await reply({ .stopWatches($0, selection) }) else {
+        guard case .watches(let stopped) = try await changes.reply({ .stopWatches($0, selection) }) else {
             throw OperationError("the node did not confirm the watch", code: "internal")
         }
         return try await questions.details(of: stopped.map(\.id))
@@ -113,40 +115,6 @@ extension AdminService {
                 "\(found.count) watches begin with \(text)", hint: "use a longer ID prefix", code: "ambiguous")
         }
         return id
-    }
-
-    // MARK: Submitting
-
-    /// Submits what a watch has found, through this node.
-    func submit(_ entries: [Ocr_V1_SubmitEntry], of watch: Watch) async -> WatchSubmission {
-        var outcome = WatchSubmission()
-        do {
-            let reader = own.reader
-            let batches = try await own.reads.run { try reader.batches() }
-            guard var batch = batches.first(where: { $0.id == watch.batch }) else {
-                outcome.error = "batch \(watch.batch.name) has not reached this node yet"
-                return outcome
-            }
-            batch.language = watch.language
-            var header = Ocr_V1_SubmitHeader()
-            header.priority = Int32(clamping: watch.priority)
-            let progress = try await admit(entries, to: batch, header, submission: watch.id.bits.high)
-            outcome.new = Int(clamping: progress.newCount)
-            outcome.changed = Int(clamping: progress.changedCount)
-            outcome.known = Int(clamping: progress.knownCount)
-            outcome.skipped = progress.rejected.count
-            if let last = progress.rejected.last {
-                outcome.skippedReason = "\(SourceReference(bytes: Array(last.source)).text): \(last.reason)"
-            }
-            if progress.unanswered > 0 {
-                outcome.error = "timed out waiting for confirmation of \(progress.unanswered) files; resubmitting them"
-            }
-        } catch let error as OperationError {
-            outcome.error = error.hint.isEmpty ? error.message : "\(error.message); \(error.hint)"
-        } catch {
-            outcome.error = "\(error)"
-        }
-        return outcome
     }
 }
 

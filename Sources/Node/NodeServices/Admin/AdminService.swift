@@ -1,6 +1,6 @@
 // The admin interface of a node: gRPC over the Unix socket in its data directory (Protos/admin.proto).
 //
-// Questions go to `ClusterQuestions`. Changes are here: they go through the step loop and are answered after their commit.
+// Questions go to `ClusterQuestions`. Changes go through `ClusterChanges`, `Admissions` and `BatchSinks`.
 
 import ClusterModel
 import Coordination
@@ -15,27 +15,22 @@ import Wire
 
 /// Serves the commands of this machine.
 package struct AdminService: Ocr_V1_Admin.SimpleServiceProtocol {
-    let questions: ClusterQuestions
+    package let questions: ClusterQuestions
     package let drainControl: DrainControl
-    package let stores: RemoteStores
-    let sinkIndexes: SinkIndexes
+    package let admissions: Admissions
     let resolver: SourceResolver
-    package let sinkKeeper = SinkKeeper()
-    /// Whether a fallback engine takes pages of a language.
-    package let mayRead: @Sendable (_ language: String, _ reader: String) -> Bool
-    let foreignLanguages = ForeignLanguages()
 
-    package init(
-        questions: ClusterQuestions, drainControl: DrainControl, stores: RemoteStores, sinkIndexes: SinkIndexes,
-        resolver: SourceResolver, mayRead: @escaping @Sendable (_ language: String, _ reader: String) -> Bool
-    ) {
-        self.questions = questions
+    package init(admissions: Admissions, drainControl: DrainControl, resolver: SourceResolver) {
+        questions = admissions.questions
+        self.admissions = admissions
         self.drainControl = drainControl
-        self.stores = stores
-        self.sinkIndexes = sinkIndexes
         self.resolver = resolver
-        self.mayRead = mayRead
     }
+
+    package var stores: RemoteStores { admissions.stores }
+    package var sinks: BatchSinks { admissions.sinks }
+    package var webhooks: Webhooks { Webhooks(changes: changes) }
+    var changes: ClusterChanges { own.changes }
 
     /// What this node itself answers.
     package var own: NodeAnswers { questions.own }
@@ -53,20 +48,5 @@ package struct AdminService: Ocr_V1_Admin.SimpleServiceProtocol {
         response.version = NodeFacts.version
         response.pid = UInt32(bitPattern: facts.processID)
         return response
-    }
-
-    // MARK: Changes
-
-    /// Has the core change something; answered after the commit.
-    func reply(_ make: @Sendable (RequestID) -> CoordinatorInput) async throws -> CoordinatorReply {
-        try await Self.answer(of: loop.order(make))
-    }
-
-    static func answer(of reply: StepLoop.Reply) async throws -> CoordinatorReply {
-        do {
-            return try await reply.value()
-        } catch let error as LedgerError {
-            throw OperationError(error.message, hint: error.hint, code: "ledger")
-        }
     }
 }

@@ -98,7 +98,8 @@ extension NodeAnswers {
         }
         row.outcome = record.outcome.name
         row.language = record.specification.language
-        row.attempts = record.attempts
+        (row.attempts, row.epoch) = (record.attempts, record.epoch)
+        if let fingerprint = record.specification.fingerprint { row.version = fingerprint.version }
         if let reason = record.reason { row.failure = Self.message(reason) }
         if let result {
             row.result = Data(result.body)
@@ -128,7 +129,6 @@ extension NodeAnswers {
         var row = row(entry.record, nil)
         row.specification = CoordinationCodec.encode(entry.record.specification)
         row.filePages = UInt32(clamping: pages)
-        row.epoch = entry.record.epoch
         return row
     }
 }

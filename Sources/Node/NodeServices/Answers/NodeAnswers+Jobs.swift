@@ -131,6 +131,7 @@ extension NodeAnswers {
         line.priority = Int32(record.specification.priority)
         line.attempts = record.attempts
         line.epoch = record.epoch
+        if let fingerprint = record.specification.fingerprint { line.version = fingerprint.version }
         if let reason = record.reason { line.failure = message(reason) }
         if let damage = record.damage { line.damage = damage }
         return line

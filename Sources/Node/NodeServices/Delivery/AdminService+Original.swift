@@ -16,10 +16,10 @@ extension AdminService {
         guard let key = Bits128(hex: request.job).map(JobKey.init) else {
             throw OperationError.badUsage("not a job ID")
         }
-        let file: FileJobs = try await file(ofJob: key)
+        let file: FileJobs = try await questions.file(ofJob: key)
         // Only what a batch has made a layer of: this is no way to download any file that a node can read.
         guard file.batch.profile.outputs.contains(.pdfLayer), let first = file.jobs.first,
-            first.line.outcome == Outcome.done.name
+            file.result.parts.contains(where: { $0.outcome == .done })
         else { throw OperationError.notFound("job \(key) has no text layer") }
         let job = JobSpecification(first, batch: file.batch.id)
         let (queue, cancellation) = (BlockingQueue("original"), SourceCancellation())

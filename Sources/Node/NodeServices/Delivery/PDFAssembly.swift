@@ -29,14 +29,33 @@ package struct PDFAssembly {
     ///   - take: gets the bytes in order.
     /// - Throws: why there is no document. What `take` got is then of no use.
     package func write(
-        with workers: WorkerPoolConfiguration, original: (HeldSource) throws(Failure) -> OpenFile,
+        with workers: AssemblyPool, original: (HeldSource) throws(Failure) -> OpenFile,
         take: ([UInt8]) throws(Failure) -> Void
     ) throws(Failure) -> Report {
         var report = Report()
-        var worker: AssemblyProcess?
+        // Before a worker is taken, which a failure would cost.
+        var only: OpenFile?
+        if sources.count == 1, try layers(of: sources[0]) != nil { only = try original(sources[0]) }
+        try workers.withWorker { worker throws(Failure) in
+            var byteCount: Int64 = 0
+            report = try write(with: worker) { source throws(Failure) in
+                if let only { only } else { try original(source) }
+            } take: { bytes throws(Failure) in
+                byteCount += Int64(bytes.count)
+                try take(bytes)
+            }
+            return byteCount
+        }
+        return report
+    }
+
+    private func write(
+        with worker: AssemblyProcess, original: (HeldSource) throws(Failure) -> OpenFile,
+        take: ([UInt8]) throws(Failure) -> Void
+    ) throws(Failure) -> Report {
+        var report = Report()
         func perform(_ step: AssemblyStep, on file: OpenFile) throws(Failure) {
-            if worker == nil { worker = try AssemblyProcess(workers) }
-            report.warnings = try worker?.perform(step, on: file.descriptor, take: take) ?? []
+            report.warnings = try worker.perform(step, on: file.descriptor, take: take)
             guard file.isUnchanged else {
                 throw Failure(.sourceChanged, "the original changed while its PDF was written")
             }
@@ -51,7 +70,6 @@ package struct PDFAssembly {
             if let layers = try layers(of: source) {
                 let file: OpenFile
                 do throws(Failure) { file = try original(source) } catch {
-                    guard sources.count > 1 else { throw error }
                     report.lost[source.source] = error
                     try addEmptyPages(source.pageCount, isLast: isLastSource)
                     continue
@@ -75,7 +93,7 @@ package struct PDFAssembly {
 
     /// The same into a file. Throws `Failure` for a fault of the document, and `OperationError` for one of the disk.
     package func write(
-        to path: [UInt8], with workers: WorkerPoolConfiguration, original: (HeldSource) throws(Failure) -> OpenFile
+        to path: [UInt8], with workers: AssemblyPool, original: (HeldSource) throws(Failure) -> OpenFile
     )
         throws -> Report
     {

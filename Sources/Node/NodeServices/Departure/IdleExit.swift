@@ -69,13 +69,16 @@ package final class IdleExit: Sendable {
         let end = loop.now
         switch state.withLock({ $0.watch?.decide(fleet, at: end) }) {
         case .stay, nil: state.withLock { $0.reasons = [:] }
-        case .drain(let nodes): await drain(Set(nodes), service, because: "is idle")
+        case .drain(let nodes):
+            if fleet.obstacle == .unsunk { await recordStalls(service) }
+            await drain(Set(nodes), service, because: "is idle")
         case .shrink(let nodes):
             await recordStalls(service)
             if !nodes.isEmpty { await drain(Set(nodes), service, because: "cannot progress") }
         case .stopCluster:
-            if let obstacle = await service.closeSinks() {
-                state.withLock { $0.watch?.noteRefusedStop() }
+            if let obstacle = await service.sinks.closeSinks() {
+                let now = loop.now
+                state.withLock { $0.watch?.noteRefusedStop(at: now) }
                 return logger.warning("not exiting yet: \(obstacle)")
             }
             await stopCluster(service)

@@ -13,8 +13,11 @@ import Wire
 
 extension ClusterQuestions {
     /// The results of a batch in their order: a header, the rows, a summary.
+    ///
+    /// - Parameter whole: gives the results of done jobs with their texts, for a request that names one file.
     package func export(
-        _ request: Ocr_V1_ExportRequest, to response: GRPCCore.RPCWriter<Ocr_V1_ExportMessage>
+        _ request: Ocr_V1_ExportRequest, to response: GRPCCore.RPCWriter<Ocr_V1_ExportMessage>,
+        whole: ([Ocr_V1_JobDetail], Batch) async throws -> [JobResult]
     ) async throws {
         let batch = try await own.batch(named: request.batch)
         for name in request.outcomes { _ = try NodeAnswers.outcome(named: name) }
@@ -29,12 +32,15 @@ extension ClusterQuestions {
         header.header.generation = batch.id.generation
         header.header.createdSeconds = batch.createdSeconds
         header.header.outputs = batch.profile.outputs.map(\.rawValue)
-        if let sink = batch.sink { header.header.sink = sink }
+        if let sink = batch.sink, !request.hasFile { header.header.sink = sink }
         header.header.unsunk = UInt64(survey.unsunk[batch.id] ?? 0)
         if request.records {
             header.header.backup = BackupCodec.message(of: batch, watches: own.loop.snapshot?.watches ?? [])
         }
         try await response.write(header)
+        if request.hasFile {
+            return try await export(SourceReference(bytes: Array(request.file)), of: batch, to: response, whole: whole)
+        }
         if batch.sink != nil, !request.records {
             // What is here has no texts.
             var summary = Ocr_V1_ExportMessage()
@@ -60,6 +66,38 @@ extension ClusterQuestions {
         }
         var summary = Ocr_V1_ExportMessage()
         summary.summary.rows = rows.value
+        try await response.write(summary)
+    }
+
+    /// Parts of one file whose results are in memory at once.
+    private static let filePartCount: Int = 32
+
+    /// The rows of one file's current parts, and the summary.
+    private func export(
+        _ source: SourceReference, of batch: Batch, to response: GRPCCore.RPCWriter<Ocr_V1_ExportMessage>,
+        whole: ([Ocr_V1_JobDetail], Batch) async throws -> [JobResult]
+    ) async throws {
+        let jobs: [Ocr_V1_JobDetail] = try await file(source, in: batch, whilePending: true)?.jobs ?? []
+        let keys: [JobKey] = jobs.compactMap { Bits128(hex: $0.line.job).map(JobKey.init) }
+        var summary = Ocr_V1_ExportMessage()
+        summary.summary.rows = 0
+        for start in stride(from: 0, to: keys.count, by: Self.filePartCount) {
+            var parts: [Ocr_V1_JobDetail] = []
+            // One at a time, because a result may fill a message.
+            for key in keys[start...].prefix(Self.filePartCount) {
+                parts += try await answered([key], withResult: true)
+            }
+            var results: ArraySlice<JobResult> = try await whole(parts.filter(\.hasResult), batch)[...]
+            for part in parts {
+                var message = Ocr_V1_ExportMessage()
+                message.row = Ocr_V1_ExportRow(part)
+                if part.hasResult, let result = results.popFirst() {
+                    message.row.result = Data(try ResultCodec.encode(result).body)
+                }
+                try await response.write(message)
+                summary.summary.rows += 1
+            }
+        }
         try await response.write(summary)
     }
 

@@ -34,16 +34,22 @@ extension ClusterQuestions {
         part.clearOutcome()
         part.files.positions = positions.map { Data($0) }
         let running = Set(survey.runningKeys.map(\.description))
-        let tallies = Mutex<[[UInt8]: FileTally]>([:])
+        let jobs = Mutex<[[UInt8]: [Ocr_V1_JobLine]]>([:])
         if !positions.isEmpty {
             try await listFiles(part, survey) { line in
                 let position = FileFilter.position(source: line.source, batch: line.batch)
-                tallies.withLock { $0[position, default: FileTally()].add(line, isRunning: running.contains(line.job)) }
+                jobs.withLock { $0[position, default: []].append(line) }
             }
         }
         for position in positions {
-            guard let line = tallies.withLock({ $0[position]?.line }) else { continue }
-            if outcome == .done, line.file.jobs.done < line.file.jobs.total { continue }
+            var (file, tally) = (FileResult(), FileTally())
+            for job in jobs.withLock({ $0[position] ?? [] }).sorted(by: { $0.firstPage < $1.firstPage })
+            where file.add(job.part) {
+                tally.add(job, isRunning: running.contains(job.job))
+            }
+            let hasOutcome: Bool = file.parts.contains { $0.outcome == outcome ?? $0.outcome }
+            guard let line = tally.line, hasOutcome, outcome != .done || line.file.jobs.done == line.file.jobs.total
+            else { continue }
             try await response.write(line)
         }
         if found.count > limit, let last = positions.last {
@@ -62,9 +68,7 @@ extension ClusterQuestions {
         let passes = request.hasBatch ? [] : try await own.batches(named: nil).filter { $0.improves != nil }
         let hidden = Set(passes.map(\.id.name))
         let receive: @Sendable (Ocr_V1_JobLine) async throws -> Void = { line in
-            // Only the cluster gives a reason when it cancels: the file has changed and no longer has those pages.
-            let isObsolete = line.outcome == Outcome.cancelled.name && line.hasFailure && line.hasFirstPage
-            if filter.admits(line), !hidden.contains(line.batch), !isObsolete { take(line) }
+            if filter.admits(line), !hidden.contains(line.batch), !line.part.isBeyondEnd { take(line) }
         }
         try await withThrowingTaskGroup(of: Void.self) { group in
             for (node, shards) in chosenNodes(survey) {

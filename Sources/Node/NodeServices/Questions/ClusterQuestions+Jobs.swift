@@ -96,6 +96,24 @@ extension ClusterQuestions {
         }
     }
 
+    /// Gives the jobs of a batch that have an outcome, or are damaged. Returns whether every shard answered.
+    func list(_ outcome: String, of batch: BatchID, _ take: @escaping @Sendable (Ocr_V1_JobLine) async throws -> Void)
+        async throws -> Bool
+    {
+        let survey = try await survey()
+        for (node, shards) in chosenNodes(survey) {
+            var request = Ocr_V1_PeerListRequest()
+            (request.batch, request.generation) = (batch.name, batch.generation)
+            (request.outcome, request.shards) = (outcome, shards.words)
+            if let node {
+                try await node.follow(PeerMethod.ListJobs.self, request, receive: take)
+            } else {
+                try await own.listHere(request, take)
+            }
+        }
+        return survey.choice.unknown.isEmpty
+    }
+
     /// How many done jobs there are by their confidence, as far as nodes answer that know the question.
     private func distribution(of batch: BatchID?, _ survey: ClusterSurvey) async throws -> Ocr_V1_JobLine {
         let sums = Mutex<[UInt64]>([])

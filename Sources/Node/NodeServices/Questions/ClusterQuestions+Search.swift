@@ -40,7 +40,9 @@ extension ClusterQuestions {
             lists.compactMap { position < $0.count ? $0[position] : nil }
         }
         var pages: [Ocr_V1_SearchHit] = []
-        for hit in ranked where pages.count <= limit { pages += try await everyPage(of: hit, query: request.query) }
+        for hit in try await current(ranked) where pages.count <= limit {
+            pages += try await everyPage(of: hit, query: request.query)
+        }
         var hits = Self.byFile(pages.prefix(limit))
         if pages.count > limit { hits[hits.count - 1].more = true }
         for hit in hits { try await response.write(hit) }

@@ -146,7 +146,7 @@ extension ClusterQuestions {
         return name == source ? named : named + (try await keys(named: source, in: batches))
     }
 
-    private func keys(named source: SourceReference, in batches: [BatchID]) async throws -> [JobKey] {
+    func keys(named source: SourceReference, in batches: [BatchID]) async throws -> [JobKey] {
         func key(_ batch: BatchID, _ pages: PageRange) -> JobKey {
             JobKeys.key(batch: batch, source: source, pages: pages)
         }

@@ -102,12 +102,12 @@ struct SinkFolder: SinkStorage {
         }
     }
 
-    func write(_ components: [[UInt8]], from file: OpenFile) async throws(SinkError) {
+    func write(_ components: [[UInt8]], from file: OpenFile) async throws {
         let root: String = path
         // A queue of its own: a large file must not hold up the segments.
-        try await BlockingQueue("sink-file").run { () throws(SinkError) in
+        try await BlockingQueue("sink-file").run {
             try Self.requireLabel(in: root)
-            try Self.trying("\(root) cannot be written") { () throws(Errno) in
+            do throws(Errno) {
                 var folder: [UInt8] = Array(root.utf8)
                 for name in components.dropLast() {
                     let parent: [UInt8] = folder
@@ -134,6 +134,11 @@ struct SinkFolder: SinkStorage {
                     throw error
                 }
                 try Self.withFolder(folder) { opened throws(Errno) in try opened.synchronise() }
+            } catch {
+                guard [.fileNameTooLong, .notDirectory, .isDirectory].contains(error) else {
+                    throw Self.error("\(root) cannot be written", error.rawValue)
+                }
+                throw Failure(.unsupportedFormat, "its name cannot be created in the sink: \(error.reason)")
             }
         }
     }

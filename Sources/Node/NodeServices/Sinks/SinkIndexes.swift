@@ -181,7 +181,8 @@ package actor SinkIndexes {
         }
     }
 
-    private static func bytes(of name: String, in place: any SinkStorage) async throws -> [UInt8] {
+    /// A whole segment.
+    static func bytes(of name: String, in place: any SinkStorage) async throws -> [UInt8] {
         var bytes: [UInt8] = []
         try await place.read(name) { piece in
             bytes += piece

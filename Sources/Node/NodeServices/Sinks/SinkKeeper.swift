@@ -1,10 +1,11 @@
 // Closes the sinks of finished batches while nobody waits for them, and remembers which sinks this node has opened and
-// closed (AdminService+SinkProof). One node of the cluster does the closing: the primary of the first shard.
+// closed (BatchSinks+Proof). The nodes take turns by the rule of `Duties`.
 
 import ClusterModel
 import Coordination
 import Ledger
 import Logging
+import NodeCore
 import NodeEngine
 import NodeSupport
 import Results
@@ -22,19 +23,18 @@ package final class SinkKeeper: Sendable {
     struct Unclosed: Hashable, Sendable {
         let found: SinkBatch
         let watches: [Watch]
+
+        var isWatched: Bool { watches.contains(where: \.isRunning) }
     }
 
     private struct State {
         /// Hashes of `Reasons` and `Unclosed`.
         var opened: [BatchID: Int] = [:]
         var closed: [BatchID: Int] = [:]
-        /// The token of the opening during which lost results were last repeated.
-        var repeated: [BatchID: String] = [:]
+        var reconciler = SinkReconciler()
     }
 
     private static let interval = Duration.seconds(2)
-    /// Each attempt asks all nodes, so attempts for batches that do not change here become rarer, up to this.
-    private static let longestPause = Duration.seconds(60)
 
     private let state = Mutex(State())
 
@@ -47,47 +47,39 @@ package final class SinkKeeper: Sendable {
         }
     }
 
-    func forgetOpening(of id: BatchID) { state.withLock { $0.opened[id] = nil } }
+    func forget(_ id: BatchID) { state.withLock { ($0.opened[id], $0.closed[id]) = (nil, nil) } }
 
     func isClosed(_ entry: Unclosed) -> Bool { state.withLock { $0.closed[entry.found.batch.id] } == entry.hashValue }
 
     func noteClosed(_ entry: Unclosed) {
         state.withLock { state in
             state.closed[entry.found.batch.id] = entry.hashValue
-            state.opened[entry.found.batch.id] = nil
+            if !entry.isWatched { state.opened[entry.found.batch.id] = nil }
         }
     }
 
-    /// Whether the results that a sink has lost may be recognised again: once for each opening.
-    ///
-    /// - Parameter isLast: false if more of the same loss are to follow.
-    func mayRepeat(_ id: BatchID, token: String, isLast: Bool) -> Bool {
-        state.withLock { state in
-            guard state.repeated[id] != token else { return false }
-            if isLast { state.repeated[id] = token }
-            return true
-        }
+    /// See `SinkReconciler.repetitions`.
+    func repetitions(of lost: [Record], in batch: BatchID, token: String, isAll: Bool) -> [Submission]? {
+        state.withLock { $0.reconciler.repetitions(of: lost, in: batch, token: token, isAll: isAll) }
     }
 
     /// Runs until its group stops it.
-    package func run(_ service: AdminService, _ logger: Logger) async {
-        await runUntilShutdown {
-            var tried: [Unclosed] = []
-            var pause = Self.interval
-            var nextTry = ContinuousClock.now
+    package func run(_ sinks: BatchSinks, _ logger: Logger) async {
+        await runUntilShutdown { [self] in
+            var duties = Duties<Unclosed>(.sink)
             while (try? await Task.sleep(for: Self.interval)) != nil {
-                await service.loop.waiters.wait(atMost: Self.longestPause) { $0.primaryShards.contains(ShardIndex(0)) }
-                await service.sinkIndexes.removeUnused()
-                guard service.loop.snapshot?.primaryShards.contains(ShardIndex(0)) == true,
-                    let due = try? await service.unclosedSinks().filter({ !$0.found.hasPending }), !due.isEmpty,
-                    due != tried || ContinuousClock.now >= nextTry
+                await sinks.indexes.removeUnused()
+                guard let alive = sinks.loop.snapshot?.placement.alive,
+                    let rank = DutyPolicy.rank(of: sinks.facts.id, for: 0, among: Array(alive)),
+                    rank < DutyPolicy.candidateCount,
+                    let open = try? await sinks.unclosedSinks().filter({ !$0.found.hasPending })
                 else { continue }
-                pause = due == tried ? min(pause * 2, Self.longestPause) : Self.interval
-                tried = due
-                if let obstacle = try? await service.closeSinks(due) { logger.debug("\(obstacle)") }
-                nextTry = .now + pause
+                duties.keep(where: Set(open).contains)
+                let due: [Unclosed] = open.filter { duties.isTurn($0, rank: rank, at: sinks.loop.now) }
+                guard !due.isEmpty else { continue }
+                if let obstacle = try? await sinks.closeSinks(due) { logger.debug("\(obstacle)") }
+                for entry in due where !isClosed(entry) { duties.fail(entry, at: sinks.loop.now) }
             }
         }
     }
-
 }

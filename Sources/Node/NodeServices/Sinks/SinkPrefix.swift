@@ -97,8 +97,12 @@ struct SinkPrefix: SinkStorage {
         do throws(StoreError) { try await s3.put(place(name), bytes) } catch { throw SinkError(error.text) }
     }
 
-    func write(_ components: [[UInt8]], from file: OpenFile) async throws(SinkError) {
+    func write(_ components: [[UInt8]], from file: OpenFile) async throws {
         let key: [UInt8] = place("").key + components.joined(separator: [UInt8(ascii: "/")])
+        guard key.count <= S3Location.keyByteCount else {
+            throw Failure(
+                .unsupportedFormat, "its name in the sink would be longer than \(S3Location.keyByteCount) bytes")
+        }
         let object = GrowingObject(s3, location.with(key: key))
         let (disk, size) = (BlockingQueue("sink-file"), object.partByteCount)
         do {

@@ -25,8 +25,9 @@ package protocol SinkStorage: Sendable {
     func read(_ name: String, _ body: ([UInt8]) throws -> Void) async throws
     /// Writes a file. It appears when it is whole; when this returns, no crash takes it away.
     func write(_ name: String, _ bytes: [UInt8]) async throws(SinkError)
-    /// The same of a file of any size in folders below, which replaces one of its name.
-    func write(_ components: [[UInt8]], from file: OpenFile) async throws(SinkError)
+    /// The same of a file of any size in folders below, which replaces one of its name. Throws `Failure` for a name that
+    /// the sink will never take, and otherwise `SinkError`.
+    func write(_ components: [[UInt8]], from file: OpenFile) async throws
     /// Makes the place of a batch, with its label. Where a sink must be seen by every node, a segment is written only where
     /// the label is seen.
     func begin(_ label: [UInt8], name: String) async throws(SinkError)

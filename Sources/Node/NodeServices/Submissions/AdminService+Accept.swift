@@ -12,7 +12,7 @@ extension AdminService {
         let batch = try await own.batch(named: request.name)
         let survey = try await questions.survey()
         let evidence = survey.evidence[batch.id] ?? Completeness.Evidence()
-        let inventory = try await self.inventory(of: batch.id)
+        let inventory = try await changes.inventory(of: batch.id)
         let loss = survey.waivers[batch.id]
         // A listing that cannot reach its bucket would otherwise be retried for ever.
         var given = inventory.orderedSubmissions.filter { record in
@@ -41,7 +41,7 @@ extension AdminService {
         }
         if loss != nil, let repair, repair.state == .open { given.append(repair) }
         for index in given.indices { given[index].state = .accepted }
-        try await announce(ClusterModel.Inventory(cells: loss?.cells ?? [:], submissions: given), in: batch.id)
+        try await changes.announce(ClusterModel.Inventory(cells: loss?.cells ?? [:], submissions: given), in: batch.id)
         return response
     }
 }

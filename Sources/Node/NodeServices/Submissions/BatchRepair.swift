@@ -88,7 +88,7 @@ extension ClusterQuestions {
     }
 }
 
-extension AdminService {
+extension Admissions {
     /// Opens a repair for each batch that is short, has no submission in progress, and whose loss is new.
     /// - Returns: whether no loss can show without another change to the cluster.
     func startDueRepairs() async throws -> Bool {
@@ -105,10 +105,10 @@ extension AdminService {
                 isSettled = false
             }
             guard stage == .due, evidence.activeSubmissions == 0 else { continue }
-            let inventory = try await self.inventory(of: batch.id)
+            let inventory = try await changes.inventory(of: batch.id)
             let earlier = inventory.submissions[BatchRepair.id]
             guard earlier?.state != .open else { continue }
-            var record = nextRun(BatchRepair.id, after: earlier, kind: .repair)
+            var record = changes.nextRun(BatchRepair.id, after: earlier, kind: .repair)
             let sources = RecordedSource.all(of: batch.id, inventory, watches: snapshot.watches)
             record.owner = BatchRepair.nextLister(of: sources, serving: snapshot.servingNodes, tried: []) ?? facts.id
             try await announce(record, in: batch.id)

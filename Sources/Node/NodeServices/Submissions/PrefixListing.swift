@@ -172,6 +172,7 @@ actor PrefixListing {
             // What an earlier attempt added is known to this one.
             cursor.totals.knownCount += progress.knownCount - min(added, progress.knownCount)
             cursor.totals.sunkCount += progress.sunkCount
+            cursor.totals.otherLanguageCount += progress.otherLanguageCount
             if progress.wantedCopies > 0 {
                 let totals = cursor.totals
                 cursor.totals.copies = totals.wantedCopies == 0 ? progress.copies : min(totals.copies, progress.copies)

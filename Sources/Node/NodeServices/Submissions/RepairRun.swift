@@ -26,7 +26,7 @@ struct RepairRun: Sendable {
     private static let listedLimit: Int = 256
     private static let turnLimit: Int = 64
 
-    private let service: AdminService
+    private let admissions: Admissions
     private let id: BatchID
     private var record: SubmissionRecord
     private var cursor: Ocr_V1_RepairCursor
@@ -36,8 +36,8 @@ struct RepairRun: Sendable {
     /// Whether the latest pass met an error that another pass might not.
     private var mayRecover: Bool = false
 
-    init(_ record: SubmissionRecord, batch: BatchID, _ service: AdminService) {
-        self.service = service
+    init(_ record: SubmissionRecord, batch: BatchID, _ admissions: Admissions) {
+        self.admissions = admissions
         id = batch
         self.record = record
         cursor = record.position.repair
@@ -48,14 +48,14 @@ struct RepairRun: Sendable {
 
     /// Returns whether jobs are still missing.
     mutating func run() async throws -> Bool {
-        guard let batch = try await service.own.batches(named: nil).first(where: { [id] in $0.id == id }) else {
+        guard let batch = try await admissions.own.batches(named: nil).first(where: { [id] in $0.id == id }) else {
             return false
         }
         let waivers = try await currentLoss()
         let isSameLoss = cursor.tried.isEmpty || cursor.loss == BatchRepair.digest(ofLoss: waivers)
-        let inventory = try await service.inventory(of: id)
-        let sources = RecordedSource.all(of: id, inventory, watches: service.loop.snapshot?.watches ?? [])
-        var lost = LostJobs(inventory: inventory, waivers: waivers, layout: service.facts.layout)
+        let inventory = try await admissions.changes.inventory(of: id)
+        let sources = RecordedSource.all(of: id, inventory, watches: admissions.loop.snapshot?.watches ?? [])
+        var lost = LostJobs(inventory: inventory, waivers: waivers, layout: admissions.facts.layout)
         var pauses = Self.retryPauses[...]
         while true {
             cursor.problem = ""
@@ -77,8 +77,8 @@ struct RepairRun: Sendable {
         cursor.loss = isCovered ? BatchRepair.digest(ofLoss: left) : 0
         let stillShort = shards(of: left.cells.keys.filter { !$0.holdsParts })
         cursor.unproven += UInt64(lost.selectedCount(in: stillShort))
-        cursor.tried.append(Data(service.facts.id.bits.bytes))
-        let serving = service.loop.snapshot?.servingNodes ?? []
+        cursor.tried.append(Data(admissions.facts.id.bits.bytes))
+        let serving = admissions.loop.snapshot?.servingNodes ?? []
         if isCovered, !left.isEmpty, cursor.tried.count < Self.turnLimit,
             let next = BatchRepair.nextLister(of: sources, serving: serving, tried: cursor.tried)
         {
@@ -88,14 +88,14 @@ struct RepairRun: Sendable {
             cursor.tried = []
         }
         record.position.repair = cursor
-        try await service.announce(record, in: id)
+        try await admissions.announce(record, in: id)
         return !left.isEmpty
     }
 
     /// The waivers of the loss that is proven now; empty if there is none. Waits until the nodes agree on the inventory.
     private func currentLoss() async throws -> ClusterModel.Inventory {
         for _ in 0..<Self.agreementCount {
-            let survey = try await service.questions.survey()
+            let survey = try await admissions.questions.survey()
             if let waivers = survey.waivers[id] { return waivers }
             guard (survey.evidence[id]?.missing ?? 0) > 0 else { return ClusterModel.Inventory() }
             try await Task.sleep(for: Self.settlePause)
@@ -107,7 +107,7 @@ struct RepairRun: Sendable {
         lastCheckpoint = .now
         record.step += 1
         record.position.repair = cursor
-        service.checkpoint(record, in: id)
+        admissions.changes.checkpoint(record, in: id)
     }
 
     private mutating func count(_ restored: Int) {
@@ -121,15 +121,15 @@ struct RepairRun: Sendable {
     }
 
     private func shards(of cells: some Sequence<InventoryCell>) -> ShardSet {
-        cells.reduce(into: ShardSet(layout: service.facts.layout)) { $0.insert($1.shard) }
+        cells.reduce(into: ShardSet(layout: admissions.facts.layout)) { $0.insert($1.shard) }
     }
 
     /// Restores what the batch's sink knows of some shards. Returns the keys of the files among those jobs.
     private mutating func restoreFromSink(_ batch: Batch, in shards: ShardSet) async -> [JobKey] {
-        let serving = service.loop.snapshot?.servingNodes ?? []
+        let serving = admissions.loop.snapshot?.servingNodes ?? []
         var (files, restoredCount): ([JobKey], Int) = ([], 0)
         do {
-            try await service.restoreFromSink(batch, in: shards, withOrders: false) { record in
+            try await admissions.sinks.restoreFromSink(batch, in: shards) { record in
                 // A file on a machine that is gone stays lost, so that it can be submitted through another.
                 record.outcome != .pending || !record.specification.source.isPath
                     || serving.contains { $0 == record.specification.origin }
@@ -151,12 +151,12 @@ struct RepairRun: Sendable {
     ) async {
         let short = shards(of: waivers.cells.keys.filter { !$0.holdsParts })
         guard !short.isEmpty else { return }
-        let remotes = StoreListing(stores: service.stores)
+        let remotes = StoreListing(stores: admissions.stores)
         for source in sources where !Task.isCancelled {
             do {
                 guard try await isToList(source) else { continue }
                 let isClean = try await source.list(in: id, shards: short, remotes: remotes) { candidates in
-                    let keys = try await service.questions.absent(candidates.map(\.key))
+                    let keys = try await admissions.questions.absent(candidates.map(\.key))
                     try await submit(lost.add(candidates.filter { keys.contains($0.key) }), to: batch)
                 }
                 if isClean, source.isFullyListable, !cursor.listed.contains(source.id),
@@ -178,7 +178,7 @@ struct RepairRun: Sendable {
             // The core recognises restored jobs only if no other admission came between them.
             let restored = lost.restoredShards
             let proven = waivers.cells.filter { !$0.key.holdsParts && restored.contains($0.key.shard) }
-            if !proven.isEmpty { try await service.announce(ClusterModel.Inventory(cells: proven), in: id) }
+            if !proven.isEmpty { try await admissions.changes.announce(ClusterModel.Inventory(cells: proven), in: id) }
         } catch {
             note(error)
         }
@@ -187,11 +187,11 @@ struct RepairRun: Sendable {
     private func isToList(_ source: RecordedSource) async throws -> Bool {
         guard let recipe = source.recipe, recipe.isListable else { return false }
         guard recipe.needsOrigin else { return cursor.tried.isEmpty }
-        let node = service.facts.id
-        if let origin = recipe.originID, service.loop.snapshot?.servingNodes.contains(origin) == true {
+        let node = admissions.facts.id
+        if let origin = recipe.originID, admissions.loop.snapshot?.servingNodes.contains(origin) == true {
             return origin == node
         }
-        return await service.tasks.files.run { recipe.isVisible(on: node) }
+        return await admissions.tasks.files.run { recipe.isVisible(on: node) }
     }
 
     private mutating func submit(_ candidates: [LostJobs.Candidate], to batch: Batch) async throws {
@@ -200,8 +200,10 @@ struct RepairRun: Sendable {
                 let entries = candidates[start...].prefix(Limits.submissionChunkCount).map(\.entry)
                 repeat {
                     try Task.checkCancellation()
-                } while try await service.admit(entries, to: batch, Ocr_V1_SubmitHeader(), submission: BatchRepair.id)
-                    .unanswered > 0
+                } while try await admissions.admit(
+                    entries, to: batch, Ocr_V1_SubmitHeader(), submission: BatchRepair.id
+                )
+                .unanswered > 0
                 count(entries.count)
             }
         } catch {
@@ -217,7 +219,7 @@ struct RepairRun: Sendable {
         let cells = waivers.cells.filter { $0.key.holdsParts }
         guard !cells.isEmpty, !Task.isCancelled else { return }
         let short = shards(of: cells.keys)
-        let questions = service.questions
+        let questions = admissions.questions
         do {
             let survey = try await questions.survey()
             guard survey.choice.unknown.isEmpty else {
@@ -229,7 +231,7 @@ struct RepairRun: Sendable {
             request.outcomes = [Outcome.done.name]
             request.splitFiles = true
             // Parts that the sink has must not run again.
-            try await service.restoreFromSink(batch, in: short, withOrders: false) {
+            try await admissions.sinks.restoreFromSink(batch, in: short) {
                 $0.outcome == .done
             } restored: {
                 count($0.count)
@@ -242,7 +244,7 @@ struct RepairRun: Sendable {
                 parts = []
             }
             try await submit(parts)
-            try await service.announce(ClusterModel.Inventory(cells: cells), in: id)
+            try await admissions.changes.announce(ClusterModel.Inventory(cells: cells), in: id)
         } catch {
             note(error)
         }
@@ -265,8 +267,8 @@ struct RepairRun: Sendable {
     private mutating func submit(_ parts: [Submission]) async throws {
         for start in stride(from: 0, to: parts.count, by: Limits.lookUpCount) {
             let chunk = parts[start...].prefix(Limits.lookUpCount)
-            let keys = try await service.questions.absent(chunk.map(\.key))
-            try await service.admitAll(chunk.filter { keys.contains($0.key) })
+            let keys = try await admissions.questions.absent(chunk.map(\.key))
+            try await admissions.changes.admitAll(chunk.filter { keys.contains($0.key) })
             count(keys.count)
         }
     }

@@ -27,7 +27,7 @@ actor SubmissionIntake {
         let hadFailures: Bool
     }
 
-    private let service: AdminService
+    private let admissions: Admissions
     private let batch: Batch
     private var parts: [Part] = []
     /// A list whose first entry has not arrived.
@@ -39,28 +39,28 @@ actor SubmissionIntake {
     /// The cluster's listing of the prefixes; nil where there are none, or the client lists them.
     private(set) var listing: ListingFollower?
 
-    init(_ service: AdminService, batch: Batch) {
-        self.service = service
+    init(_ admissions: Admissions, batch: Batch) {
+        self.admissions = admissions
         self.batch = batch
     }
 
     /// Records the submission, and starts or joins the listing of its prefixes.
     func open(_ header: Ocr_V1_SubmitHeader) async throws {
-        let (prefixes, rest) = Ocr_V1_SubmitRecipe(header, language: batch.language, origin: service.facts.id).split
+        let (prefixes, rest) = Ocr_V1_SubmitRecipe(header, language: batch.language, origin: admissions.facts.id).split
         if let rest {
             if rest.isList { unidentified = rest } else { try await open(rest, first: nil) }
         }
         guard let prefixes else { return }
-        if header.hasRecipe { listing = try await service.startListing(prefixes, in: batch.id) }
+        if header.hasRecipe { listing = try await admissions.startListing(prefixes, in: batch.id) }
         if listing == nil { try await open(prefixes, first: nil) }
     }
 
     private func open(_ given: Ocr_V1_SubmitRecipe, first: Data?) async throws {
-        let node = service.facts.id
-        let known = try await service.inventory(of: batch.id).submissions
+        let node = admissions.facts.id
+        let known = try await admissions.changes.inventory(of: batch.id).submissions
         let shared = given.id(first: first)
         let other = known[shared].flatMap { SubmissionCodec.recipe($0.recipe) }
-        let (recipe, isSame) = await service.tasks.files.run {
+        let (recipe, isSame) = await admissions.tasks.files.run {
             var recipe = given
             recipe.noteFolders()
             return (recipe, other?.isVisible(on: node) ?? true)
@@ -69,16 +69,16 @@ actor SubmissionIntake {
         let id = isSame ? shared : Ocr_V1_SubmitRecipe.id(InventoryHash.of(node.bits.bytes, seed: shared))
         let earlier = known[id]
         let required = recipe.isList && earlier?.isUnfinished == true ? earlier?.count ?? 0 : 0
-        var record = service.nextRun(id, after: earlier, kind: .client)
+        var record = admissions.changes.nextRun(id, after: earlier, kind: .client)
         // A stream of `submit --watch -` has no end to wait for, like any other watch.
         if recipe.live { record.state = .finished }
         record.count = required
         record.command = recipe.command(batch: batch.id.name)
         record.recipe = recipe.bytes
-        let hadFailures = try await service.mayHaveFailures(id, after: earlier, in: batch.id)
+        let hadFailures = try await admissions.mayHaveFailures(id, after: earlier, in: batch.id)
         record.position.mayHaveFailures = hadFailures
         parts.append(Part(record: record, recipe: recipe, required: required, hadFailures: hadFailures))
-        try await service.announce(record, in: batch.id)
+        try await admissions.announce(record, in: batch.id)
     }
 
     /// Counts a chunk before it is admitted.
@@ -94,7 +94,7 @@ actor SubmissionIntake {
             parts[index].record.count = max(parts[index].required, received)
             guard isDue, parts[index].record.state == .open else { continue }
             parts[index].record.step += 1
-            service.checkpoint(parts[index].record, in: batch.id)
+            admissions.changes.checkpoint(parts[index].record, in: batch.id)
         }
         if isDue { lastCheckpoint = .now }
         return parts.first?.record.id ?? 0
@@ -117,7 +117,7 @@ actor SubmissionIntake {
         var problem: String?
         while let part = parts.first {
             var record = part.record
-            let current = try await service.inventory(of: batch.id).submissions[record.id] ?? record
+            let current = try await admissions.changes.inventory(of: batch.id).submissions[record.id] ?? record
             let rival = part.recipe.isList && current.run > record.run && current.isUnfinished ? current.count : 0
             let required = max(part.required, rival)
             record.step += 1
@@ -129,14 +129,14 @@ actor SubmissionIntake {
             } else {
                 var isWithdrawn = !part.hadFailures
                 if part.hadFailures, rejected.count < Self.rejectedLimit {
-                    isWithdrawn = await service.withdrawRejections(of: record.id, in: batch.id, except: rejected)
+                    isWithdrawn = await admissions.withdrawRejections(of: record.id, in: batch.id, except: rejected)
                 }
                 record.position.mayHaveFailures = !rejected.isEmpty || !isWithdrawn
                 // This run has submitted everything that a concurrent run of the same command would.
                 if current.run > record.run || current.state == .accepted { record.run = current.nextRun }
                 record.finish()
             }
-            try await service.announce(record, in: batch.id)
+            try await admissions.announce(record, in: batch.id)
             parts.removeFirst()
         }
         return problem
@@ -154,7 +154,7 @@ actor SubmissionIntake {
             }
             record.state = .interrupted
             // If this fails the node is stopping, and an open record of a process that is gone counts as interrupted.
-            try? await service.announce(record, in: batch.id)
+            try? await admissions.announce(record, in: batch.id)
         }
     }
 }

@@ -8,6 +8,7 @@ import ClusterModel
 import Coordination
 import Ledger
 import Logging
+import NodeCore
 import NodeEngine
 import NodeSupport
 import Synchronization
@@ -22,6 +23,11 @@ final class SubmissionTasks: Sendable {
         let id: UInt64
     }
 
+    private struct Run: Hashable {
+        let key: Key
+        let number: UInt32
+    }
+
     private struct Running {
         let run: UInt32
         let task: Task<Void, Never>
@@ -33,8 +39,11 @@ final class SubmissionTasks: Sendable {
 
     private struct State {
         var running: [Key: Running] = [:]
-        /// Since when the owner of a task has been gone, as this node sees it.
-        var orphans: [Key: ContinuousClock.Instant] = [:]
+        /// The tasks whose owner is gone, and those of this node that have ended without closing their records.
+        var orphans = Duties<Key>(.orphaned)
+        var restarts = Duties<Run>(.orphaned)
+        /// Whether one of them waits for its turn.
+        var isWaiting: Bool = false
         var followers: [Follower] = []
         var serving: [NodeID] = []
         /// The digest of the inventories when the records were last read, and when that was.
@@ -50,8 +59,6 @@ final class SubmissionTasks: Sendable {
     }
 
     private static let readInterval: Duration = .seconds(1)
-    /// The pause before a task that ended without closing its record starts again.
-    private static let restartPause: Duration = .seconds(1)
     /// The auditor surveys the cluster soon after each change of members, then less and less often.
     private static let shortestAuditPause: Duration = .seconds(2)
     private static let unsettledAuditPause: Duration = .seconds(10)
@@ -72,16 +79,16 @@ final class SubmissionTasks: Sendable {
     }
 
     /// Starts supervising.
-    func start(_ service: AdminService) {
+    func start(_ admissions: Admissions) {
         let task = Task { [self] in
             var known = OpenTasks()
             for await _ in wakeUps.stream {
-                let (reader, before, layout) = (service.own.reader, known, service.facts.layout)
+                let (reader, before, layout) = (admissions.own.reader, known, admissions.facts.layout)
                 // The step loop reports a ledger that cannot be read.
-                let now = try? await service.own.reads.run { try reader.openTasks(updating: before, layout: layout) }
+                let now = try? await admissions.own.reads.run { try reader.openTasks(updating: before, layout: layout) }
                 if let now {
                     known = now
-                    reconcile(now, service)
+                    reconcile(now, admissions)
                 } else {
                     state.withLock { $0.digest = nil }
                 }
@@ -117,26 +124,26 @@ final class SubmissionTasks: Sendable {
     func needsLook(_ snapshot: CoordinatorSnapshot) -> Bool {
         state.withLock { state in
             state.digest != snapshot.inventoryDigest || state.serving != snapshot.servingNodes
-                || !state.orphans.isEmpty || state.audit != nil || state.nextAudit.map { $0 <= .now } == true
+                || state.isWaiting || state.audit != nil || state.nextAudit.map { $0 <= .now } == true
         }
     }
 
     /// Does what is due. Reads nothing while the inventories and the members stay the same.
-    func look(_ snapshot: CoordinatorSnapshot, _ service: AdminService) {
+    func look(_ snapshot: CoordinatorSnapshot, _ admissions: Admissions) {
         let now = ContinuousClock.now
         let isDue = state.withLock { state in
             let hasChanged = state.serving != snapshot.servingNodes
             if hasChanged {
                 state.serving = snapshot.servingNodes
-                state.isAuditor = Self.ranking(0, snapshot.servingNodes).first == node
+                state.isAuditor = DutyPolicy.rank(of: node, for: 0, among: snapshot.servingNodes) == 0
                 state.auditPause = Self.shortestAuditPause
                 state.nextAudit = state.isAuditor ? now + Self.shortestAuditPause : nil
             }
             if let due = state.nextAudit, due <= now, state.audit == nil, !state.isStopped {
                 state.nextAudit = nil
-                state.audit = Task { await audit(service) }
+                state.audit = Task { await audit(admissions) }
             }
-            let mayHaveNews = state.digest != snapshot.inventoryDigest || !state.orphans.isEmpty
+            let mayHaveNews = state.digest != snapshot.inventoryDigest || state.isWaiting
             guard hasChanged || mayHaveNews && now - state.lastRead >= Self.readInterval else { return false }
             state.digest = snapshot.inventoryDigest
             state.lastRead = now
@@ -161,66 +168,73 @@ final class SubmissionTasks: Sendable {
 
     // MARK: Running and taking over
 
-    private static func ranking(_ id: UInt64, _ nodes: [NodeID]) -> [NodeID] {
-        WatchPlacement.ranking(of: WatchID(Bits128(high: id, low: 0)), nodes)
-    }
-
-    private func reconcile(_ open: OpenTasks, _ service: AdminService) {
+    private func reconcile(_ open: OpenTasks, _ admissions: Admissions) {
         let serving = loop.snapshot?.servingNodes ?? []
         var records: [Key: SubmissionRecord] = [:]
         if serving.contains(node) {
             for (batch, record) in open.all { records[Key(batch: batch, id: record.id)] = record }
         }
+        let now: Instant = loop.now
         let claims = state.withLock { state -> [(Key, SubmissionRecord)] in
             guard !state.isStopped else { return [] }
             for (key, running) in state.running where records[key]?.owner != node || records[key]?.run != running.run {
                 running.task.cancel()
                 state.running[key] = nil
             }
-            for (key, record) in records where record.owner == node && state.running[key] == nil {
-                state.running[key] = Running(run: record.run, task: Task { await run(record, key, service) })
-            }
             let orphaned = records.filter { !serving.contains($0.value.owner) }
-            state.orphans = state.orphans.filter { orphaned[$0.key] != nil }
+            state.orphans.keep { orphaned[$0] != nil }
+            state.restarts.keep { records[$0.key]?.run == $0.number }
+            state.isWaiting = !orphaned.isEmpty
+            for (key, record) in records where record.owner == node && state.running[key] == nil {
+                guard state.restarts.isTurn(Run(key: key, number: record.run), at: now) else {
+                    state.isWaiting = true
+                    continue
+                }
+                state.running[key] = Running(run: record.run, task: Task { await run(record, key, admissions) })
+            }
             return orphaned.compactMap { key, record in
-                let since = state.orphans[key] ?? .now
-                let place = Self.ranking(key.id, serving).firstIndex(of: node) ?? 0
-                let isDue = .now - since >= WatchSupervisor.takeOverDelay(place: place)
-                state.orphans[key] = isDue ? .now : since
-                return isDue ? (key, record) : nil
+                let place: Int = DutyPolicy.rank(of: node, for: key.id, among: serving) ?? 0
+                guard state.orphans.isTurn(key, rank: place + 1, at: now) else { return nil }
+                state.orphans.succeed(key)
+                return (key, record)
             }
         }
         for (key, orphan) in claims {
             var record = orphan
-            (record.run, record.step, record.owner, record.boot) = (orphan.nextRun, 0, node, service.facts.boot)
-            service.checkpoint(record, in: key.batch)
+            (record.run, record.step, record.owner, record.boot) = (orphan.nextRun, 0, node, admissions.facts.boot)
+            admissions.changes.checkpoint(record, in: key.batch)
         }
     }
 
-    private func run(_ record: SubmissionRecord, _ key: Key, _ service: AdminService) async {
+    private func run(_ record: SubmissionRecord, _ key: Key, _ admissions: Admissions) async {
         let name = "\(record.kind == .repair ? "the repair" : "a listing") of batch \(key.batch)"
         logger.info("\(name) runs here")
         do {
             if record.kind == .repair {
-                var repair = RepairRun(record, batch: key.batch, service)
+                var repair = RepairRun(record, batch: key.batch, admissions)
                 let missing = try await repair.run()
                 let text = "\(name) has restored \(repair.restoredCount) jobs"
                 if missing { logger.warning("\(text); others are still missing") } else { logger.notice("\(text)") }
             } else {
-                try await service.runListing(record, in: key.batch)
+                try await admissions.runListing(record, in: key.batch)
             }
         } catch {
             if !Task.isCancelled { logger.warning("\(name) failed and will restart: \(error)") }
         }
-        do { try await Task.sleep(for: Self.restartPause) } catch { return }
-        state.withLock { if !Task.isCancelled { $0.running[key] = nil } }
+        let now: Instant = loop.now
+        state.withLock { state in
+            guard !Task.isCancelled else { return }
+            state.running[key] = nil
+            // If it has closed its record, the duty is forgotten.
+            state.restarts.fail(Run(key: key, number: record.run), at: now)
+        }
         wake()
     }
 
     // MARK: Auditing
 
-    private func audit(_ service: AdminService) async {
-        let isSettled = (try? await service.startDueRepairs()) ?? false
+    private func audit(_ admissions: Admissions) async {
+        let isSettled = (try? await admissions.startDueRepairs()) ?? false
         state.withLock { state in
             state.audit = nil
             state.auditPause = min(state.auditPause * 2, isSettled ? Self.longestAuditPause : Self.unsettledAuditPause)

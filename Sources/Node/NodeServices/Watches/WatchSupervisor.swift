@@ -8,6 +8,7 @@ import ClusterModel
 import Coordination
 import Ledger
 import Logging
+import NodeCore
 import NodeEngine
 import NodeSupport
 import ObjectStorage
@@ -25,23 +26,15 @@ package final class WatchSupervisor: Sendable {
 
     private struct State {
         var running: [WatchID: Running] = [:]
-        /// Since when the origin of a folder is away, as this node sees it.
-        var orphans: [WatchID: ContinuousClock.Instant] = [:]
-        /// Those for which the folder is being looked at.
-        var looking: Set<WatchID> = []
+        /// The folders whose origin is away, and the watches that fall to this node and do not run yet.
+        var orphans = Duties<WatchID>(.orphaned)
+        var starts = Duties<WatchID>(.orphaned)
         /// Why a watch could not be begun.
         var failures: [WatchID: String] = [:]
         var isStopped = false
     }
 
     private static let lookInterval = Duration.milliseconds(200)
-    /// A node takes a folder over after so long, and so much later for each node that comes before it.
-    private static let takeOverPatience = Duration.seconds(1)
-    private static let takeOverStep = Duration.seconds(2)
-
-    /// How long the node at a place of a ranking waits before it takes over from a node that is gone.
-    static func takeOverDelay(place: Int) -> Duration { takeOverPatience + takeOverStep * place }
-
     /// Listings and repairs, which move between nodes as watches do.
     let tasks: SubmissionTasks
     private let node: NodeID
@@ -61,12 +54,12 @@ package final class WatchSupervisor: Sendable {
 
     /// Runs until its group stops it. Others take the watches over when they see that the node goes.
     ///
-    /// - Parameter service: takes what the watches find.
-    package func run(_ service: AdminService) async {
-        tasks.start(service)
+    /// - Parameter admissions: takes what the watches find.
+    package func run(_ admissions: Admissions) async {
+        tasks.start(admissions)
         await runUntilShutdown { [self] in
             while !Task.isCancelled {
-                look(service)
+                look(admissions)
                 do { try await Task.sleep(for: Self.lookInterval) } catch { return }
                 guard state.withLock({ $0.running.isEmpty && $0.failures.isEmpty }) else { continue }
                 await loop.waiters.wait(atMost: tasks.timeToAudit) { [tasks] snapshot in
@@ -96,28 +89,30 @@ package final class WatchSupervisor: Sendable {
 
     // MARK: Looking
 
-    private func look(_ service: AdminService) {
+    private func look(_ admissions: Admissions) {
         guard let snapshot = loop.snapshot else { return }
-        tasks.look(snapshot, service)
+        tasks.look(snapshot, admissions)
         let watches = Dictionary(uniqueKeysWithValues: snapshot.watches.map { ($0.id, $0) })
         stopOthers(watches, snapshot.servingNodes)
+        var orphaned: Set<WatchID> = []
         for watch in snapshot.watches {
             let role = WatchPlacement.role(of: node, in: watch, serving: snapshot.servingNodes)
             switch role {
-            case .runs:
-                state.withLock { $0.orphans[watch.id] = nil }
-                begin(watch, service)
-            case .mayTakeOver(let place): considerTakeOver(watch, place)
-            case .stands: state.withLock { $0.orphans[watch.id] = nil }
+            case .runs: begin(watch, admissions)
+            case .mayTakeOver(let place):
+                orphaned.insert(watch.id)
+                considerTakeOver(watch, place)
+            case .stands: break
             }
         }
         state.withLock { state in
-            state.orphans = state.orphans.filter { watches[$0.key] != nil }
+            state.orphans.keep(where: orphaned.contains)
             state.failures = state.failures.filter { id, _ in
                 watches[id].map {
                     WatchPlacement.role(of: node, in: $0, serving: snapshot.servingNodes) == .runs
                 } ?? false
             }
+            state.starts.keep { [failures = state.failures] in failures[$0] != nil }
         }
     }
 
@@ -138,10 +133,12 @@ package final class WatchSupervisor: Sendable {
         }
     }
 
-    private func begin(_ watch: Watch, _ service: AdminService) {
-        guard state.withLock({ $0.running[watch.id] == nil && !$0.isStopped }) else { return }
+    private func begin(_ watch: Watch, _ admissions: Admissions) {
+        let now: Instant = loop.now
+        guard state.withLock({ $0.running[watch.id] == nil && !$0.isStopped && $0.starts.isTurn(watch.id, at: now) })
+        else { return }
         do throws(SubmissionError) {
-            let runner = try makeRunner(watch, service)
+            let runner = try makeRunner(watch, admissions)
             let isKept = state.withLock { state in
                 guard !state.isStopped else { return false }
                 state.running[watch.id] = Running(watch: watch, runner: runner)
@@ -154,6 +151,7 @@ package final class WatchSupervisor: Sendable {
                 metadata: ["watch": "\(watch.id)", "batch": "\(watch.batch.name)"])
         } catch {
             let isNews = state.withLock { state in
+                state.starts.fail(watch.id, at: now)
                 defer { state.failures[watch.id] = error.description }
                 return state.failures[watch.id] != error.description
             }
@@ -165,10 +163,10 @@ package final class WatchSupervisor: Sendable {
         }
     }
 
-    private func makeRunner(_ watch: Watch, _ service: AdminService) throws(SubmissionError) -> any WatchRunner {
-        guard watch.source.isPath else { return try makePrefixRunner(watch, service) }
+    private func makeRunner(_ watch: Watch, _ admissions: Admissions) throws(SubmissionError) -> any WatchRunner {
+        guard watch.source.isPath else { return try makePrefixRunner(watch, admissions) }
         return try FolderRunner(
-            watch, submit: { await service.submit($0, of: watch) },
+            watch, submit: { await admissions.submit($0, of: watch) },
             onFolder: { [loop] folder in
                 // The folder was made anew: who takes the watch over has to find this one.
                 let now = loop.snapshot?.watches.first { $0.id == watch.id }
@@ -176,7 +174,7 @@ package final class WatchSupervisor: Sendable {
             })
     }
 
-    private func makePrefixRunner(_ watch: Watch, _ service: AdminService) throws(SubmissionError) -> PrefixRunner {
+    private func makePrefixRunner(_ watch: Watch, _ admissions: Admissions) throws(SubmissionError) -> PrefixRunner {
         guard let prefix = S3Location(watch.source) else {
             throw SubmissionError("\(watch.source.text) is not an s3://bucket/prefix")
         }
@@ -188,7 +186,7 @@ package final class WatchSupervisor: Sendable {
         }
         let runner = try PrefixRunner(
             watch, lister: StorePrefix(s3: stores.s3, prefix: prefix), queue: queue,
-            submit: { await service.submit($0, of: watch) })
+            submit: { await admissions.submit($0, of: watch) })
         runner.start()
         return runner
     }
@@ -197,23 +195,15 @@ package final class WatchSupervisor: Sendable {
 
     private func considerTakeOver(_ watch: Watch, _ place: Int) {
         guard let wanted = watch.folder else { return }
-        let patience = Self.takeOverDelay(place: place)
-        let isDue = state.withLock { state in
-            let since = state.orphans[watch.id] ?? .now
-            state.orphans[watch.id] = since
-            guard !state.isStopped, .now - since >= patience else { return false }
-            return state.looking.insert(watch.id).inserted
-        }
-        guard isDue else { return }
+        let now: Instant = loop.now
+        guard state.withLock({ !$0.isStopped && $0.orphans.begin(watch.id, rank: place + 1, at: now) }) else { return }
         Task { [self] in
             // On a file system whose server is away this may take long.
             let found = try? await folders.run { try FolderFacts.identity(of: watch.source.bytes) }
             if let found, found.matches(wanted) { loop.post(.claimWatch(watch, found)) }
-            state.withLock { state in
-                state.looking.remove(watch.id)
-                // Not at each look: the folder may never be seen here.
-                state.orphans[watch.id] = .now
-            }
+            // The folder may never be seen here. If the claim holds, the duty is forgotten.
+            let now: Instant = loop.now
+            state.withLock { $0.orphans.fail(watch.id, at: now) }
         }
     }
 }

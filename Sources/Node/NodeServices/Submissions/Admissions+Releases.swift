@@ -3,7 +3,7 @@
 import ClusterModel
 import Membership
 
-extension AdminService {
+extension Admissions {
     /// The name of a member that runs release 0.1; nil if there is none.
     func firstReleaseMember() async -> String? {
         await questions.otherNodes().map(\.member.facts).filter { $0.version.hasPrefix("0.1.") }.map(\.name).min()

@@ -3,14 +3,16 @@
 
 import ClusterModel
 import Coordination
+import ImageSources
 import Logging
+import NodeCore
 import NodeEngine
 import NodeSupport
 import Results
 import SystemSupport
 import Wire
 
-extension AdminService {
+extension BatchSinks {
     /// Jobs that are repeated or restored from one list in memory. The next attempt to close the sink finds the others.
     private static let repeatedLimit: Int = 200_000
     /// Records of one journal file with orders. The longest names keep it below `SegmentSummary.byteLimit`.
@@ -18,51 +20,41 @@ extension AdminService {
 
     /// Called when a batch has finished and its sink does not have the same jobs. Returns why the sink cannot be closed yet.
     ///
-    /// - Parameter token: that of the sink's opening.
-    func reconcile(_ batch: Batch, with place: any SinkStorage, token: String) async throws -> String? {
+    /// - Parameters:
+    ///   - index: from a listing that was made after the batch had finished.
+    ///   - token: that of the sink's opening.
+    func reconcile(_ batch: Batch, with place: any SinkStorage, _ index: SinkIndex, token: String) async throws
+        -> String?
+    {
         let restoring = "restoring the jobs of batch \(batch.id.name) that only its sink has"
         var isAdded = false
-        try await restoreFromSink(batch, in: .all(facts.layout), withOrders: true) { isAdded = isAdded || !$0.isEmpty }
+        try await restoreFromSink(batch, in: .all(facts.layout), listed: index) { isAdded = isAdded || !$0.isEmpty }
         if isAdded { return restoring }
-
-        let index = try await sinkIndexes.contents(of: place, isFresh: false).index
         var lost: [Record] = []
         try await records(of: batch, outcomes: []) { records in
             guard lost.count < Self.repeatedLimit else { return }
             lost += try await lacking(records, in: index)
         }
-        // A job that has ended since the listing is not lost.
         guard try await hasFinished(batch, try await questions.survey()) else { return restoring }
+        guard !lost.isEmpty else { return nil }
         let isAll = lost.count < Self.repeatedLimit
-        lost = try await lacking(lost, in: try await sinkIndexes.contents(of: place, isFresh: true).index)
+        // A job that has ended since the listing is not lost.
+        lost = try await lacking(lost, in: try await indexes.contents(of: place, isFresh: true).index)
         guard !lost.isEmpty else { return nil }
         let loss = "\(place.text) has lost \(HumanText.count(UInt64(lost.count))) results that were delivered to it"
-        // A sink that keeps losing results, or lists them late, must not keep the cluster busy for ever.
-        guard sinkKeeper.mayRepeat(batch.id, token: token, isLast: isAll) else {
+        guard let repetitions = keeper.repetitions(of: lost, in: batch.id, token: token, isAll: isAll) else {
             return "\(loss), for the second time; find out what removes its segments, and submit again"
         }
-        sinkIndexes.logger.warning("\(loss); their jobs run again", metadata: ["batch": "\(batch.id.name)"])
-        try await admitAll(lost.map(Self.repetition))
+        indexes.logger.warning("\(loss); their jobs run again", metadata: ["batch": "\(batch.id.name)"])
+        try await changes.admitAll(repetitions)
         return "\(loss); their jobs run again"
     }
 
     /// The ended jobs for which the sink does not account.
     private func lacking(_ records: [Record], in index: SinkIndex) async throws -> [Record] {
-        try await sinkIndexes.queue.run {
-            try records.filter { record in
-                try record.outcome != .pending
-                    && !index.jobs(of: record.specification.source).contains { $0.accountsFor(record) }
-            }
+        try await indexes.queue.run {
+            try records.filter { SinkReconciler.isLost($0, among: try index.jobs(of: $0.specification.source)) }
         }
-    }
-
-    /// Has a job delivered again, in a new epoch. The text of a done one is gone, so it must run.
-    private static func repetition(of record: Record) -> Submission {
-        var next = record
-        next.epoch = NextEpoch.retry(after: record.epoch)
-        return Submission(
-            key: record.key, specification: record.specification, fileEpoch: next.epoch,
-            sunk: record.outcome == .done ? nil : RecordCopy(sequence: 0, record: next, result: nil), isRestored: true)
     }
 
     // MARK: From the sink to the cluster
@@ -70,20 +62,22 @@ extension AdminService {
     /// Admits the jobs of some shards that the batch's sink has and the cluster lacks.
     ///
     /// - Parameters:
-    ///   - withOrders: whether jobs that the cluster has are compared with the journal too.
+    ///   - listed: the sink's index, if the caller has listed it for closing. The jobs that the cluster has are then compared
+    ///     with the journal too.
     ///   - isWanted: may leave a source out, by the newest state of its first job.
     ///   - restored: gets the keys and pages of the jobs that the cluster lacked, once it has them.
     func restoreFromSink(
-        _ batch: Batch, in shards: ShardSet, withOrders: Bool,
+        _ batch: Batch, in shards: ShardSet, listed: SinkIndex? = nil,
         where isWanted: @escaping @Sendable (Record) -> Bool = { _ in true },
         restored: ([(key: JobKey, pages: PageRange)]) -> Void
     ) async throws {
         guard let sink = batch.sink else { return }
         let place = try Sink.storage(sink, stores).child(batch.id.name)
-        let index = try await sinkIndexes.contents(of: place, isFresh: true).index
+        let index: SinkIndex =
+            if let listed { listed } else { try await indexes.contents(of: place, isFresh: true).index }
         var last: SourceReference?
         while true {
-            let page = try await sinkIndexes.queue.run { [last] in
+            let page = try await indexes.queue.run { [last] in
                 try index.sources(after: last, limit: Limits.lookUpCount)
             }
             guard let end = page.last else { return }
@@ -94,7 +88,7 @@ extension AdminService {
             }
             let absent = try await questions.absent(jobs.joined().map(\.key))
             let wanted = zip(page, jobs).filter { found, jobs in
-                withOrders && found.isJournalled || jobs.contains { absent.contains($0.key) }
+                listed != nil && found.isJournalled || jobs.contains { absent.contains($0.key) }
             }
             let admitted = try await restore(wanted.map(\.0.source), of: batch, from: index, where: isWanted)
             restored(wanted.filter { admitted.contains($0.0.source) }.flatMap(\.1).filter { absent.contains($0.key) })
@@ -106,9 +100,9 @@ extension AdminService {
         guard let batch = try await own.batches(named: nil).first(where: { $0.id == id }), let sink = batch.sink else {
             return
         }
-        let index = try await sinkIndexes.contents(of: try Sink.storage(sink, stores).child(id.name), isFresh: false)
+        let index = try await indexes.contents(of: try Sink.storage(sink, stores).child(id.name), isFresh: false)
             .index
-        let sources = try await sinkIndexes.queue.run { try index.rejectedSources(limit: Self.repeatedLimit) }
+        let sources = try await indexes.queue.run { try index.rejectedSources(limit: Self.repeatedLimit) }
         try await restore(sources, of: batch, from: index) {
             $0.reason.flatMap { RejectedInput.label(in: $0.detail) } == label
         }
@@ -121,15 +115,16 @@ extension AdminService {
         where isWanted: @escaping @Sendable (Record) -> Bool = { _ in true }
     ) async throws -> Set<SourceReference> {
         let (node, serving) = (facts.id, loop.snapshot?.servingNodes ?? [])
-        let entries = try await sinkIndexes.queue.run {
+        let entries = try await indexes.queue.run {
             try sources.compactMap { source -> Submission? in
                 let jobs = try index.jobs(of: source)
                 guard let first = jobs.first, isWanted(first.record) else { return nil }
-                return Adoption.entry(restoring: jobs, to: batch.id) { origin in serving.first { $0 == origin } ?? node
+                return Adoption.entry(restoring: jobs, to: batch.id, formats: .standard) { origin in
+                    JobSpecification.origin(origin, movedTo: serving.first { $0 == origin } ?? node)
                 }
             }
         }
-        try await admitAll(try await adopt(entries, of: batch, isDryRun: false).entries)
+        try await changes.admitAll(try await adopt(entries, of: batch, isDryRun: false).entries)
         return Set(entries.map(\.specification.source))
     }
 
@@ -137,8 +132,19 @@ extension AdminService {
 
     /// Adds the effect of `cancel`, `retry` or `relabel` to the journals, so that it outlives the jobs' replicas. The order
     /// holds without that, because an operator must be able to cancel jobs while their sink is down.
-    func journalOrders(for selection: ClusterModel.Operation.Selection) async throws {
-        for batch in try await own.batches(named: nil) {
+    ///
+    /// - Returns: a warning for each sink that has not recorded it.
+    func journalOrders(for selection: ClusterModel.Operation.Selection) async throws -> [String] {
+        let batches: [Batch] = try await own.batches(named: nil).filter { $0.sink != nil }
+        var named: [JobKey: Ocr_V1_JobDetail] = [:]
+        if case .jobs(let keys) = selection, !batches.isEmpty {
+            for start in stride(from: 0, to: keys.count, by: Limits.lookUpCount) {
+                let found = try await questions.details(of: Array(keys[start...].prefix(Limits.lookUpCount))).found
+                named.merge(found) { first, _ in first }
+            }
+        }
+        var warnings: [String] = []
+        for batch in batches {
             guard let sink = batch.sink else { continue }
             var isReopened = false
             func append(_ records: [Record]) async throws {
@@ -146,29 +152,29 @@ extension AdminService {
                 guard !ordered.isEmpty else { return }
                 if !isReopened, ordered.contains(where: { $0.outcome == .pending }) {
                     isReopened = true
-                    try await reopenSink(afterOrderFor: batch.id)
+                    try await reopenSink(of: batch.id)
                 }
                 let place = try Sink.storage(sink, stores).child(batch.id.name)
-                try await sinkIndexes.append(
-                    ordered, to: SinkJournal(of: try await place.label()), in: place, index: nil)
+                try await indexes.append(ordered, to: SinkJournal(of: try await place.label()), in: place, index: nil)
             }
             do {
                 switch selection {
                 case .batch(let id) where id != batch.id: continue
                 case .batch, .allBatches: try await records(of: batch, outcomes: [.pending, .cancelled], append)
-                case .jobs(let keys):
-                    for start in stride(from: 0, to: keys.count, by: Limits.lookUpCount) {
-                        let found = try await questions.details(of: Array(keys[start...].prefix(Limits.lookUpCount)))
-                            .found
-                        try await append(found.compactMap { Record(order: $1, key: $0, in: batch.id) })
+                case .jobs:
+                    let records: [Record] = named.compactMap { Record(order: $1, key: $0, in: batch.id) }
+                    for start in stride(from: 0, to: records.count, by: Self.orderChunkCount) {
+                        try await append(Array(records[start...].prefix(Self.orderChunkCount)))
                     }
                 }
             } catch {
-                sinkIndexes.logger.warning(
-                    "the sink of batch \(batch.id) has not recorded an order, which a repair or a new cluster may undo: \(error)",
-                    metadata: ["batch": "\(batch.id.name)"])
+                let warning =
+                    "the sink of batch \(batch.id) has not recorded an order, which a repair or a new cluster may undo: \(error)"
+                indexes.logger.warning("\(warning)", metadata: ["batch": "\(batch.id.name)"])
+                warnings.append(warning)
             }
         }
+        return warnings
     }
 
     /// Gives the records of a batch, some at a time.
@@ -200,7 +206,7 @@ extension Record {
             key == JobKeys.key(batch: batch, source: specification.source, pages: specification.pages)
         else { return nil }
         self.init(key: key, specification: specification, epoch: line.epoch, outcome: outcome)
-        if outcome == .cancelled, let code = Failure.Code.allCases.first(where: { $0.name == line.failure.code }) {
+        if outcome == .cancelled, let code = Failure.Code(name: line.failure.code) {
             lastFailure = AttemptFailure(attempt: 0, failure: Failure(code, line.failure.detail))
         }
     }

@@ -5,7 +5,7 @@ import FoundationEssentials
 import Results
 
 /// A JSON Schema, as far as the API needs it.
-indirect enum Schema: Sendable {
+package indirect enum Schema: Sendable {
     /// The range is of Unicode scalars.
     case text(ClosedRange<Int>? = nil)
     /// So many lowercase hexadecimal digits; nil for any whole number of bytes.
@@ -13,6 +13,7 @@ indirect enum Schema: Sendable {
     case integer(ClosedRange<Int>? = nil)
     case integers([Int])
     case number
+    case decimal(ClosedRange<Double>)
     case flag
     case choice([String])
     case array(Schema, ClosedRange<Int>? = nil)
@@ -23,17 +24,17 @@ indirect enum Schema: Sendable {
     case file
 
     /// A member of an object, or a parameter.
-    struct Field: Sendable {
-        let name: String
-        let schema: Schema
-        let summary: String
-        let isRequired: Bool
+    package struct Field: Sendable {
+        package let name: String
+        package let schema: Schema
+        package let summary: String
+        package let isRequired: Bool
 
-        static func required(_ name: String, _ schema: Schema, _ summary: String = "") -> Field {
+        package static func required(_ name: String, _ schema: Schema, _ summary: String = "") -> Field {
             Field(name: name, schema: schema, summary: summary, isRequired: true)
         }
 
-        static func optional(_ name: String, _ schema: Schema, _ summary: String = "") -> Field {
+        package static func optional(_ name: String, _ schema: Schema, _ summary: String = "") -> Field {
             Field(name: name, schema: schema, summary: summary, isRequired: false)
         }
     }
@@ -42,6 +43,7 @@ indirect enum Schema: Sendable {
     func value(of text: String) -> JSONValue {
         switch self {
         case .integer, .integers: Int64(text).map(JSONValue.integer) ?? .text(text)
+        case .decimal: Double(text).map(JSONValue.double) ?? .text(text)
         case .flag: Bool(text.lowercased()).map(JSONValue.bool) ?? .text(text)
         case .array(let item, _):
             .array(text.split(separator: ",", omittingEmptySubsequences: false).map { item.value(of: String($0)) })
@@ -60,6 +62,7 @@ indirect enum Schema: Sendable {
         case (.integer(let range), .integer(let number)) where range?.contains(Int(number)) ?? true: return
         case (.integers(let allowed), .integer(let number)) where allowed.contains(Int(number)): return
         case (.choice(let allowed), .text(let text)) where allowed.contains(text): return
+        case (.decimal(let range), .double(let number)) where range.contains(number): return
         case (.flag, .bool), (.nullable, .null): return
         case (.nullable(let schema), _), (.named(_, let schema), _): try schema.check(value, at: path)
         case (.array(let item, let range), .array(let items)) where range?.contains(items.count) ?? true:
@@ -100,6 +103,7 @@ indirect enum Schema: Sendable {
         case .integers(let allowed): "one of " + allowed.map(String.init).joined(separator: ", ")
         case .choice(let allowed): "one of " + allowed.joined(separator: ", ")
         case .number: "a number"
+        case .decimal(let range): "a number from \(range.lowerBound) to \(range.upperBound)"
         case .flag: "true or false"
         case .array(_, let range): "a list" + span(range, "of", " items")
         case .object: "an object"

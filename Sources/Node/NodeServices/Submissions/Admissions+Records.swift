@@ -1,4 +1,4 @@
-// Reading and writing the records of a batch's submissions, and withdrawing the failures that a rerun has corrected.
+// The records of a batch's submissions, and withdrawing the failures that a rerun has corrected.
 
 import ClusterModel
 import Coordination
@@ -12,44 +12,13 @@ import SystemSupport
 import Transport
 import Wire
 
-extension AdminService {
-    /// What a batch must contain, as far as this node knows.
-    func inventory(of batch: BatchID) async throws -> ClusterModel.Inventory {
-        let reader = own.reader
-        return try await own.reads.run { try reader.inventory(of: batch) }
-    }
-
-    /// Merges an update into a batch's inventory. Returns when the live nodes have it.
-    func announce(_ update: ClusterModel.Inventory, in batch: BatchID) async throws {
-        if case .refused(let reason) = try await reply({ .announce($0, batch, update) }) {
-            throw OperationError(reason, code: "batch-removed")
-        }
-    }
-
-    /// Stores a record. Returns when the live nodes have it and, if it begins a submission, when the batch's sink is open.
-    func announce(_ record: SubmissionRecord, in batch: BatchID) async throws {
-        // An inventory forgets its oldest finished records, so due webhooks are written again with each new one.
-        let webhooks: [SubmissionRecord] = try await inventory(of: batch).submissions.values.filter(\.isDueWebhook)
-        try await announce(ClusterModel.Inventory(submissions: webhooks + [record]), in: batch)
-        if record.state == .open, record.kind != .repair { try await openSink(of: batch) }
-    }
-
-    /// Stores a record without waiting: a node that is down must not slow a submission's progress reports.
-    func checkpoint(_ record: SubmissionRecord, in batch: BatchID) {
-        _ = loop.order { .announce($0, batch, ClusterModel.Inventory(submissions: [record])) }
-    }
-
-    /// A new run of a submission, owned by this node.
-    func nextRun(_ id: UInt64, after earlier: SubmissionRecord?, kind: SubmissionRecord.Kind) -> SubmissionRecord {
-        SubmissionRecord(id: id, run: earlier?.nextRun ?? 1, kind: kind, owner: facts.id, boot: facts.boot)
-    }
-
+extension Admissions {
     /// Whether earlier runs of a submission may have rejected inputs, in this cluster or in one that had the batch's sink.
     func mayHaveFailures(_ submission: UInt64, after earlier: SubmissionRecord?, in id: BatchID) async throws -> Bool {
         // An unfinished run may have rejected inputs after its last checkpoint.
         if let earlier { return earlier.isUnfinished || earlier.position.mayHaveFailures }
         guard let sink = try await own.batches(named: nil).first(where: { $0.id == id })?.sink else { return false }
-        let proof = try await using(sink) { try await $0.child(id.name).proof() }
+        let proof = try await sinks.using(sink) { try await $0.child(id.name).proof() }
         return proof.opening?.submissions.contains { UInt64($0.id, radix: 16) == submission } ?? false
     }
 
@@ -67,26 +36,13 @@ extension AdminService {
             stale.withLock { $0.append(key) }
         }
         do {
-            try await restoreRejections(labelled: label, in: batch)
-            let survey = try await questions.survey()
-            for (node, shards) in questions.chosenNodes(survey) {
-                var request = Ocr_V1_PeerListRequest()
-                request.batch = batch.name
-                request.generation = batch.generation
-                request.outcome = Outcome.failed.name
-                request.shards = shards.words
-                if let node {
-                    try await node.follow(PeerMethod.ListJobs.self, request, receive: take)
-                } else {
-                    try await own.listHere(request, take)
-                }
-            }
-            var isComplete = survey.choice.unknown.isEmpty
+            try await sinks.restoreRejections(labelled: label, in: batch)
+            var isComplete: Bool = try await questions.list(Outcome.failed.name, of: batch, take)
             let keys = stale.withLock { $0 }
             for start in stride(from: 0, to: keys.count, by: Limits.operationJobCount) {
                 let operation = ClusterModel.Operation(
                     kind: .cancel, selection: .jobs(Array(keys[start...].prefix(Limits.operationJobCount))))
-                guard case .changed(_, _, let missing) = try await reply({ .operate($0, operation) }) else {
+                guard case .changed(_, _, let missing) = try await changes.reply({ .operate($0, operation) }) else {
                     return false
                 }
                 isComplete = isComplete && missing.isEmpty

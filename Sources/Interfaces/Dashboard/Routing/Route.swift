@@ -1,19 +1,17 @@
-// What the API knows of each of its routes, and the checked arguments of one request.
+// What the server knows of each route, and the checked arguments of one request.
 
 import ClusterModel
-import Dashboard
 import FoundationEssentials
 import HTTPTypes
 import Hummingbird
 import NIOCore
 import NIOHTTPTypes
-import ObjectStorage
 import Results
 
-/// A row of `Route.all`.
-struct Route: Sendable {
+/// A row of the `RouteTable`.
+package struct Route: Sendable {
     /// What a request carries.
-    enum Body: Sendable {
+    package enum Body: Sendable {
         case none
         /// A JSON object, whose members are arguments.
         case json([Schema.Field])
@@ -22,23 +20,33 @@ struct Route: Sendable {
     }
 
     /// What a successful response carries.
-    enum Reply: Sendable {
+    package enum Reply: Sendable {
         case json(Schema, status: Int = 200)
         case media([String])
     }
 
-    let method: HTTPRequest.Method
+    package let method: HTTPRequest.Method
     /// With "{name}" for a parameter.
-    let path: String
+    package let path: String
     /// The operation's id in the OpenAPI document; nil leaves the route out of it.
-    let name: String?
-    let summary: String
+    package let name: String?
+    package let summary: String
     /// Who may call it; nil for anyone.
-    let role: Role?
-    var parameters: [Schema.Field] = []
-    var body: Body = .none
-    let reply: Reply
-    let handle: @Sendable (API, Call) async throws -> Response
+    package let role: Role?
+    package let parameters: [Schema.Field]
+    package let body: Body
+    package let reply: Reply
+    /// Throws `OperationError`.
+    package var handle: @Sendable (Call) async throws -> Response
+
+    package init(
+        method: HTTPRequest.Method, path: String, name: String? = nil, summary: String = "", role: Role?,
+        parameters: [Schema.Field] = [], body: Body = .none, reply: Reply = .media([]),
+        handle: @escaping @Sendable (Call) async throws -> Response
+    ) {
+        (self.method, self.path, self.name, self.summary, self.role) = (method, path, name, summary, role)
+        (self.parameters, self.body, self.reply, self.handle) = (parameters, body, reply, handle)
+    }
 
     /// The parameters in a request's path; nil if the path is another route's.
     func match(_ segments: [Substring]) -> [(String, [UInt8])]? {
@@ -54,10 +62,10 @@ struct Route: Sendable {
 }
 
 /// A request whose arguments have the shapes that its route declares.
-struct Call: Sendable {
-    let request: Request
-    let role: Role
-    let connection: any Channel
+package struct Call: Sendable {
+    package let request: Request
+    package let role: Role
+    package let connection: any Channel
     private let route: Route
     private var arguments: [(String, JSONValue)] = []
 
@@ -76,15 +84,24 @@ struct Call: Sendable {
                 PercentEncoding.decode(bytes.dropFirst(name.count + 1))
             )
         }
-        try add(path + query)
+        try add(path + (Audience(of: route.path) == .dashboard ? known(query) : query))
         guard case .json(let fields) = route.body else { return }
         let body: JSONValue = try await json()
         try Schema.object(fields).check(body)
         if case .object(let members) = body { arguments += members }
     }
 
+    /// The first value of each parameter that the route has, unless it is empty.
+    private func known(_ query: [(String, [UInt8])]) -> [(String, [UInt8])] {
+        route.parameters.compactMap { field in
+            guard let given = query.first(where: { $0.0 == field.name }), !given.1.isEmpty else { return nil }
+            guard case .hex = field.schema else { return given }
+            return (field.name, Array(String(decoding: given.1, as: UTF8.self).lowercased().utf8))
+        }
+    }
+
     /// Adds parameters from the URL or from a form.
-    mutating func add(_ parameters: [(String, [UInt8])]) throws(OperationError) {
+    package mutating func add(_ parameters: [(String, [UInt8])]) throws(OperationError) {
         for (name, bytes) in parameters {
             guard let text = String(validating: bytes, as: UTF8.self) else {
                 throw .badUsage("a parameter is not UTF-8")
@@ -108,29 +125,30 @@ struct Call: Sendable {
     }
 
     /// The announced size of the body.
-    var bodyByteCount: Int? { request.headers[.contentLength].map { Int($0) ?? .max } }
+    package var bodyByteCount: Int? { request.headers[.contentLength].map { Int($0) ?? .max } }
 
     /// Refuses a body that is announced as too large, and otherwise tells a client that waits for it to send the body.
-    func admitBody(upTo limit: Int, hint: String) throws(OperationError) {
+    package func admitBody(upTo limit: Int, hint: String) throws(OperationError) {
         guard bodyByteCount ?? 0 <= limit else { throw Self.tooLarge(limit, hint: hint) }
         guard request.headers[.expect]?.lowercased() == "100-continue" else { return }
         connection.writeAndFlush(HTTPResponsePart.head(HTTPResponse(status: .continue)), promise: nil)
     }
 
-    static func tooLarge(_ limit: Int, hint: String) -> OperationError {
+    package static func tooLarge(_ limit: Int, hint: String) -> OperationError {
         .refused("too-large", "the body is larger than \(limit) bytes", hint: hint)
     }
 
-    subscript(name: String) -> JSONValue? { arguments.first { $0.0 == name }?.1 }
+    /// An argument from the path, the query, a form or the JSON body.
+    package subscript(name: String) -> JSONValue? { arguments.first { $0.0 == name }?.1 }
 
-    func text(_ name: String) -> String? { self[name]?.plainText }
+    package func text(_ name: String) -> String? { self[name]?.plainText }
 
-    func integer(_ name: String) -> Int? { text(name).flatMap { Int($0) } }
+    package func integer(_ name: String) -> Int? { text(name).flatMap { Int($0) } }
 
-    func flag(_ name: String) -> Bool { text(name) == "true" }
+    package func flag(_ name: String) -> Bool { text(name) == "true" }
 
     /// The recognition options that the caller has set.
-    var options: [String: String] {
+    package var options: [String: String] {
         Dictionary(Profile.options.compactMap { option in text(option.name).map { (option.name, $0) } }) { first, _ in
             first
         }
@@ -139,7 +157,7 @@ struct Call: Sendable {
 
 extension JSONValue {
     /// A scalar, or a list of scalars, as `Profile.options` writes it.
-    var plainText: String {
+    package var plainText: String {
         switch self {
         case .text(let text): text
         case .array(let items): items.map(\.plainText).joined(separator: ",")
@@ -148,12 +166,12 @@ extension JSONValue {
     }
 
     /// A member of an object.
-    subscript(name: String) -> JSONValue? {
+    package subscript(name: String) -> JSONValue? {
         guard case .object(let members) = self else { return nil }
         return members.first { $0.0 == name }?.1
     }
 
-    func response(_ status: HTTPResponse.Status = .ok) -> Response {
+    package func response(_ status: HTTPResponse.Status = .ok) -> Response {
         var bytes: [UInt8] = []
         write(to: &bytes)
         return Response(bytes + [0x0A], type: "application/json", status: status)
@@ -161,7 +179,26 @@ extension JSONValue {
 }
 
 extension Response {
-    init(_ bytes: [UInt8], type: String, status: HTTPResponse.Status = .ok) {
+    /// Warnings of one response, and bytes of each: proxies refuse large headers.
+    private static let warningLimit: Int = 12
+    private static let warningByteLimit: Int = 256
+
+    /// This response with an `OCR-Warning` header for each warning.
+    package func warning(_ warnings: [String]) -> Response {
+        guard let name = HTTPField.Name("OCR-Warning"), !warnings.isEmpty else { return self }
+        var response: Response = self
+        let more: [String] =
+            warnings.count > Self.warningLimit ? ["and \(warnings.count - Self.warningLimit) more"] : []
+        response.headers[values: name] = (warnings.prefix(Self.warningLimit) + more).map { warning in
+            let text: String = warning.utf8.map {
+                (0x20..<0x7F).contains($0) ? String(Unicode.Scalar($0)) : PercentEncoding.encode([$0], keepsSlash: true)
+            }.joined()
+            return text.count > Self.warningByteLimit ? text.prefix(Self.warningByteLimit) + "..." : text
+        }
+        return response
+    }
+
+    package init(_ bytes: [UInt8], type: String, status: HTTPResponse.Status = .ok) {
         self.init(
             status: status, headers: [.contentType: type], body: ResponseBody(byteBuffer: ByteBuffer(bytes: bytes)))
     }

@@ -7,13 +7,29 @@
 // Invariant: the further parts of a file are admitted before the job that was submitted. So a first part is done only when
 // the others are jobs, and a first part that runs finds those known that the sink has.
 
-import ClusterModel
-import Coordination
-import ImageSources
-import NodeEngine
-import Results
-import Wire
-import WorkerMain
+package import ClusterModel
+internal import Coordination
+
+/// What a core cannot do itself, because it knows no encoding.
+package struct SinkFormats: Sendable {
+    let key: @Sendable (BatchID, SourceReference, PageRange) -> JobKey
+    let figures: @Sendable (StoredResult) -> JobResult?
+    let remainder: @Sendable (StoredResult) -> StoredResult?
+    let isDoubtful: @Sendable (JobResult) -> Bool
+
+    /// - Parameters:
+    ///   - figures: decodes a result; its outputs are not needed.
+    ///   - remainder: as `CoordinatorConfiguration.makeRemainder`.
+    ///   - isDoubtful: whether a fallback engine should see some of its pages.
+    package init(
+        key: @escaping @Sendable (BatchID, SourceReference, PageRange) -> JobKey,
+        figures: @escaping @Sendable (StoredResult) -> JobResult?,
+        remainder: @escaping @Sendable (StoredResult) -> StoredResult?,
+        isDoubtful: @escaping @Sendable (JobResult) -> Bool
+    ) {
+        (self.key, self.figures, self.remainder, self.isDoubtful) = (key, figures, remainder, isDoubtful)
+    }
+}
 
 /// The submissions that take the place of one. Decides without I/O.
 package struct Adoption: Sendable {
@@ -28,10 +44,14 @@ package struct Adoption: Sendable {
     /// What the sink's journal must have before `first` is admitted; nil if the sink knows this version of the source.
     package private(set) var acceptance: Record?
 
+    private let formats: SinkFormats
+
     /// The newest state that the sink has of one job.
     private struct Known {
         let copy: RecordCopy
         let isJournalled: Bool
+        /// Its text is in the sink, and its PDF is owed.
+        let isUnprinted: Bool
 
         var record: Record { copy.record }
     }
@@ -39,11 +59,13 @@ package struct Adoption: Sendable {
     /// - Parameters:
     ///   - jobs: all that the sink has of the source.
     ///   - createdSeconds: when the batch in the sink was first created.
-    package init(of entry: Submission, _ jobs: [SunkJob], createdSeconds: Int64) {
-        first = entry
+    package init(of entry: Submission, _ jobs: [SunkJob], createdSeconds: Int64, formats: SinkFormats) {
+        (first, self.formats) = (entry, formats)
         let submitted = entry.specification
         let known = jobs.map {
-            Known(copy: Self.restored($0, for: submitted, createdSeconds), isJournalled: $0.kind == .journalled)
+            Known(
+                copy: Self.restored($0, for: submitted, createdSeconds, formats), isJournalled: $0.kind == .journalled,
+                isUnprinted: $0.kind == .unprinted)
         }
         func isCurrent(_ job: Known) -> Bool {
             // A rejected input restarts when it is submitted in a form that can run.
@@ -55,19 +77,20 @@ package struct Adoption: Sendable {
         var further = known.filter { $0.record.specification.pages != .all }
 
         if let head, isCurrent(head) {
-            first = Self.submission(submitted, epoch: 0, head, like: entry)
+            first = submission(submitted, epoch: 0, head, like: entry)
             isAdopted = !head.isJournalled
-            let result = head.copy.result.flatMap { try? ResultCodec.decode($0.body) }
+            let result = head.copy.result.flatMap(formats.figures)
             let ranges = PageSplit.furtherParts(pageCount: result?.filePageCount ?? 0)
             let byPages = Dictionary(further.map { ($0.record.specification.pages, $0) }) { one, _ in one }
-            parts = ranges.map { Self.part($0, of: head.record, byPages[$0], like: entry) }
+            parts = ranges.map { part($0, of: head.record, byPages[$0], like: entry) }
             let expected = Set(ranges)
             further.removeAll { expected.contains($0.record.specification.pages) }
         } else {
             // Only a job that has begun anew looks for parts beyond the new end of its file.
             let isChanged = head != nil || !further.allSatisfy(isCurrent)
             let epoch = isChanged ? NextEpoch.changedFile(after: head?.record.epoch ?? 0) : 0
-            first = Self.submission(submitted, epoch: epoch, head?.isJournalled == true ? nil : head, like: entry)
+            let line: Known? = head.flatMap { $0.isJournalled || $0.isUnprinted ? nil : $0 }
+            first = submission(submitted, epoch: epoch, line, like: entry)
             acceptance = Record(
                 key: entry.key, specification: submitted, epoch: epoch,
                 outcome: entry.rejection == nil ? .pending : .failed,
@@ -77,30 +100,32 @@ package struct Adoption: Sendable {
             var specification = job.record.specification
             // Nothing is said of the source's version: the first part's run decides what becomes of these.
             specification.fingerprint = nil
-            parts.append(Self.submission(specification, epoch: 0, job, like: entry))
+            parts.append(submission(specification, epoch: 0, job, like: entry))
         }
-        unread = known.filter(isCurrent).map(\.copy).compactMap(Self.unread)
+        unread = known.filter(isCurrent).map(\.copy).compactMap { Self.unread($0, formats: formats) }
     }
 
     /// What stands for a source that nobody has submitted to this cluster, as the sink knows it. Nil if it does not.
     ///
     /// - Parameter origin: gets the node through which the source was submitted, and returns the one that reads it now.
-    package static func entry(restoring jobs: [SunkJob], to batch: BatchID, origin: (NodeID?) -> NodeID) -> Submission?
-    {
+    package static func entry(
+        restoring jobs: [SunkJob], to batch: BatchID, formats: SinkFormats, origin: (NodeID?) -> NodeID?
+    ) -> Submission? {
         guard var specification = jobs.first?.record.specification else { return nil }
         (specification.batch, specification.pages) = (batch, .all)
-        // What an API caller has named is never a path of this machine.
-        if specification.origin != .remoteCaller { specification.origin = origin(specification.origin) }
+        specification.origin = origin(specification.origin)
         return Submission(
-            key: JobKeys.key(batch: batch, source: specification.source, pages: .all), specification: specification,
+            key: formats.key(batch, specification.source, .all), specification: specification,
             isRestored: true)
     }
 
     /// A job of the source of `entry`, with the line that the sink has of it or the order that its journal has.
-    private static func submission(
+    private func submission(
         _ specification: JobSpecification, epoch: UInt32, _ known: Known?, like entry: Submission
     ) -> Submission {
         var (specification, epoch, sunk, isRestored) = (specification, epoch, known?.copy, entry.isRestored)
+        // Like a record of a backup, it has yet to be delivered.
+        if known?.isUnprinted == true { isRestored = true }
         let rejection = specification.pages == .all ? entry.rejection : nil
         if let known, known.isJournalled {
             epoch = max(epoch, known.record.epoch)
@@ -108,18 +133,16 @@ package struct Adoption: Sendable {
             if known.record.outcome == .pending || known.record.outcome == .failed && rejection != nil {
                 sunk = nil
             } else {
-                // Like a record of a backup, it has yet to be delivered.
                 isRestored = true
             }
         }
         return Submission(
-            key: JobKeys.key(batch: specification.batch, source: specification.source, pages: specification.pages),
+            key: formats.key(specification.batch, specification.source, specification.pages),
             specification: specification, fileEpoch: epoch, rejection: rejection, sunk: sunk, isRestored: isRestored)
     }
 
     /// A further part as the run of the first one would submit it.
-    private static func part(_ pages: PageRange, of head: Record, _ known: Known?, like entry: Submission) -> Submission
-    {
+    private func part(_ pages: PageRange, of head: Record, _ known: Known?, like entry: Submission) -> Submission {
         var specification = entry.specification
         specification.pages = pages
         if NextEpoch.hasBegunAnew(head.epoch) { specification.language = head.specification.language }
@@ -129,7 +152,9 @@ package struct Adoption: Sendable {
     }
 
     /// The record of a sink as one of this cluster: under its key, and with the node through which the source is read now.
-    private static func restored(_ job: SunkJob, for submitted: JobSpecification, _ created: Int64) -> RecordCopy {
+    private static func restored(
+        _ job: SunkJob, for submitted: JobSpecification, _ created: Int64, _ formats: SinkFormats
+    ) -> RecordCopy {
         let old = job.record
         var specification = submitted
         specification.pages = old.specification.pages
@@ -138,14 +163,16 @@ package struct Adoption: Sendable {
             job.kind == .unversioned
             ? assumedVersion(submitted.fingerprint, created) : old.specification.fingerprint
         var record = Record(
-            key: JobKeys.key(batch: submitted.batch, source: submitted.source, pages: specification.pages),
+            key: formats.key(submitted.batch, submitted.source, specification.pages),
             specification: specification, epoch: old.epoch, outcome: old.outcome, attempts: old.attempts,
             failures: old.failures, lastFailure: old.lastFailure, resultDigest: old.resultDigest)
         if job.kind == .unversioned, let remainder = job.remainder {
-            let result = try? ResultCodec.decode(remainder.body)
+            let result = formats.figures(remainder)
             record.end(with: remainder, damage: result?.recordedDamage(firstPage: specification.pages.firstPage))
         }
-        return RecordCopy(sequence: 0, record: record, result: job.remainder)
+        return RecordCopy(
+            sequence: 0, record: record,
+            result: job.kind == .unprinted ? job.remainder : job.remainder.map { formats.remainder($0) ?? $0 })
     }
 
     /// The version of a source that an earlier release recognised: the present one if that is older than the batch, else one
@@ -156,8 +183,8 @@ package struct Adoption: Sendable {
     }
 
     /// The job of a second pass for a result with low-confidence pages that no fallback engine has read.
-    static func unread(_ copy: RecordCopy) -> JobSpecification? {
-        guard let result = copy.result.flatMap({ try? ResultCodec.decode($0.body) }), result.isDoubtful,
+    package static func unread(_ copy: RecordCopy, formats: SinkFormats) -> JobSpecification? {
+        guard let result = copy.result.flatMap(formats.figures), formats.isDoubtful(result),
             result.pages.allSatisfy({ $0.notes.readings.isEmpty })
         else { return nil }
         var specification = copy.record.specification

@@ -1,4 +1,4 @@
-// Percent-encoding as Signature Version 4 wants it, and its way back. Everything is bytes: keys may hold any of them.
+// Percent-encoding as Signature Version 4 wants it, and the decoding of URLs. Everything is bytes: keys may hold any of them.
 
 package enum PercentEncoding {
     private static let digits = Array("0123456789ABCDEF".utf8)

@@ -33,7 +33,7 @@ final class ListingFollower: Sendable {
     }
 }
 
-extension AdminService {
+extension Admissions {
     /// How long the node tries to reach a bucket before it leaves the listing to the client.
     private static let probePatience: Duration = .seconds(10)
     private static let firstFollowPause: Duration = .milliseconds(10)
@@ -49,11 +49,11 @@ extension AdminService {
         else { return nil }
         let follower = ListingFollower(SubmissionTasks.Key(batch: batch, id: recipe.id()))
         tasks.add(follower)
-        let earlier = try await inventory(of: batch).submissions[follower.key.id]
+        let earlier = try await changes.inventory(of: batch).submissions[follower.key.id]
         if let earlier, earlier.kind == .listing, earlier.state == .open, earlier.position.totals.error.isEmpty {
             return follower
         }
-        var record = nextRun(follower.key.id, after: earlier, kind: .listing)
+        var record = changes.nextRun(follower.key.id, after: earlier, kind: .listing)
         record.command = recipe.command(batch: batch.name)
         record.recipe = bytes
         record.position.mayHaveFailures = try await mayHaveFailures(record.id, after: earlier, in: batch)
@@ -90,7 +90,7 @@ extension AdminService {
         var pause = Self.firstFollowPause
         var last: Ocr_V1_ListingTotals?
         while true {
-            guard let record = try await inventory(of: key.batch).submissions[key.id] else {
+            guard let record = try await changes.inventory(of: key.batch).submissions[key.id] else {
                 throw OperationError("the batch \(key.batch.name) was removed", code: "batch-removed")
             }
             var progress = Ocr_V1_SubmitProgress()
@@ -139,7 +139,7 @@ extension AdminService {
                 lister: { StorePrefix(s3: stores.s3, prefix: $0) },
                 submit: { [batch, header] in try await admit($0, to: batch, header, submission: start.id) },
                 skipped: { tasks.report($0, to: SubmissionTasks.Key(batch: id, id: start.id)) },
-                checkpoint: { checkpoint(advance($0), in: id) }, sleep: { try await Task.sleep(for: $0) }))
+                checkpoint: { changes.checkpoint(advance($0), in: id) }, sleep: { try await Task.sleep(for: $0) }))
         var cursor = try await listing.run()
         let isListed = cursor.totals.error.isEmpty
         if isListed {

@@ -26,7 +26,7 @@ final class ForeignLanguages: Sendable {
     }
 }
 
-extension AdminService {
+extension Admissions {
     /// What is wrong with a language; nil when this node or another one has its models.
     package func complaint(
         about specification: String, models: Profile.ModelSet

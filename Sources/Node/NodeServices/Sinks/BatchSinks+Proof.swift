@@ -7,13 +7,15 @@
 import ClusterModel
 import Coordination
 import Ledger
+import Logging
+import NodeCore
 import NodeEngine
 import NodeSupport
 import Results
 import SystemSupport
 import Wire
 
-extension AdminService {
+extension BatchSinks {
     // MARK: Opening
 
     /// Records in the sink of a batch that jobs are being added, unless this node has done so for the same submissions and
@@ -27,45 +29,54 @@ extension AdminService {
             }
             guard let batch, let sink = batch.sink else { return }
             let reasons = SinkKeeper.Reasons(submissions: Self.listed(inventory), watches: watches(of: id))
-            guard !sinkKeeper.isOpened(id, for: reasons) else { return }
+            guard !keeper.isOpened(id, for: reasons) else { return }
             try await using(sink) { root in
                 let place = try root.child(id.name)
                 let inherited = try await self.inherited(from: place, by: inventory)
                 guard inherited.isEmpty else {
-                    return try await announce(ClusterModel.Inventory(submissions: inherited), in: id)
+                    return try await changes.announce(ClusterModel.Inventory(submissions: inherited), in: id)
                 }
                 let token = Bits128(high: .random(in: 0 ... .max), low: .random(in: 0 ... .max)).hex
                 try await place.write(
                     SinkOpening.name, SinkOpening(token: token, submissions: reasons.submissions).json)
                 try await correctLabel(of: batch, in: place)
-                sinkKeeper.noteOpened(id, for: reasons)
+                keeper.noteOpened(id, for: reasons)
             }
         }
     }
 
-    /// Opens the sink after a chunk of `submit --watch -` was committed. Such a stream counts as finished all the time, so its
-    /// sink may have been closed since the chunk before.
-    func reopenSink(of id: BatchID, afterChunkOf submission: UInt64) async throws {
-        sinkKeeper.forgetOpening(of: id)
+    /// The record among a batch's submissions that changes with each reopening.
+    private static let reopeningID: UInt64 = InventoryHash.of(Array("reopening".utf8))
+
+    /// Opens the sink of a batch that has got work without a new submission: an order, a second pass, a watch, or a chunk
+    /// of `submit --watch -`.
+    ///
+    /// - Parameter waits: whether the other nodes know of it when this returns.
+    func reopenSink(of id: BatchID, waits: Bool = true) async throws {
+        guard let batch = try await own.batches(named: nil).first(where: { $0.id == id }), batch.sink != nil,
+            try await isRecorded(batch)
+        else { return }
+        keeper.forget(id)
         try await openSink(of: id)
-        guard var record = try await inventory(of: id).submissions[submission] else { return }
-        // A change of the inventory tells the other nodes to close the sink again.
-        record.step += 1
-        checkpoint(record, in: id)
+        // Only a change of the inventory tells the other nodes to close the sink again.
+        let earlier: SubmissionRecord? = try await changes.inventory(of: id).submissions[Self.reopeningID]
+        var record: SubmissionRecord = changes.nextRun(Self.reopeningID, after: earlier, kind: .repair)
+        record.state = .accepted
+        if waits { try await changes.announce(record, in: id) } else { changes.checkpoint(record, in: id) }
     }
 
-    /// Opens the sink of a batch whose jobs an operator has restarted, because its results are no longer the latest.
-    func reopenSink(afterOrderFor id: BatchID) async throws {
-        // Only a change of the inventory tells the other nodes to close the sink again.
-        guard
-            var record = try await inventory(of: id).orderedSubmissions.last(where: {
-                $0.kind != .repair && $0.state != .open
-            })
-        else { return }
-        sinkKeeper.forgetOpening(of: id)
-        try await openSink(of: id)
-        record.step += 1
-        try await announce(record, in: id)
+    /// The same for work that goes ahead while the sink is down.
+    func reopenIfReachable(_ id: BatchID) async {
+        do { try await reopenSink(of: id) } catch {
+            indexes.logger.warning(
+                "the sink of batch \(id) cannot be marked as open: \(error)", metadata: ["batch": "\(id.name)"])
+        }
+    }
+
+    /// False for a batch to which only release 0.1 has submitted. Its sink is never opened or closed.
+    private func isRecorded(_ batch: Batch) async throws -> Bool {
+        guard batch.creations.isEmpty, watches(of: batch.id).isEmpty else { return true }
+        return try await changes.inventory(of: batch.id).hasSubmissions
     }
 
     private static func listed(_ inventory: ClusterModel.Inventory) -> [SinkSubmission] {
@@ -85,8 +96,8 @@ extension AdminService {
         var unfinished = proof.unfinished
         let known = Set(Self.listed(inventory).map(\.id))
         if proof.inventory?.submissions.allSatisfy({ known.contains($0.id) }) == false {
-            let index = try await sinkIndexes.contents(of: place, isFresh: true).index
-            unfinished = proof.unfinished(holding: try await sinkIndexes.queue.run { try index.counts() })
+            let index = try await indexes.contents(of: place, isFresh: true).index
+            unfinished = proof.unfinished(holding: try await indexes.queue.run { try index.counts() })
         }
         return unfinished.compactMap { submission in
             guard let id = UInt64(submission.id, radix: 16), inventory.submissions[id] == nil else { return nil }
@@ -107,27 +118,31 @@ extension AdminService {
 
     // MARK: Closing
 
-    /// The batches whose sinks this node does not know to be closed, and that have no running watch.
+    /// The batches whose sinks this node has not closed or checked in their present state.
     ///
-    /// - Parameter name: nil for all.
-    func unclosedSinks(named name: String? = nil) async throws -> [SinkKeeper.Unclosed] {
+    /// - Parameters:
+    ///   - name: nil for all.
+    ///   - withWatched: whether those with a running watch count.
+    func unclosedSinks(named name: String? = nil, withWatched: Bool = false) async throws -> [SinkKeeper.Unclosed] {
         let wanted = name == nil ? nil : try await own.batches(named: name).map(\.id)
         let (reader, running) = (own.reader, own.watchCounts)
         return try await own.reads.run { try reader.sinkBatches() }.compactMap { found in
             let id = found.batch.id
-            guard wanted?.contains(id) ?? true, running[id, default: 0] == 0 else { return nil }
+            guard wanted?.contains(id) ?? true, withWatched || running[id, default: 0] == 0 else { return nil }
             let entry = SinkKeeper.Unclosed(found: found, watches: watches(of: id))
-            return sinkKeeper.isClosed(entry) ? nil : entry
+            return keeper.isClosed(entry) ? nil : entry
         }
     }
 
     /// Closes the sinks of batches that have finished. Returns why one of them is still open; nil when none is, except under a
     /// running watch.
     ///
-    /// - Parameter name: nil for all.
-    func closeSinks(named name: String? = nil) async -> String? {
+    /// - Parameters:
+    ///   - name: nil for all.
+    ///   - checksWatched: whether a sink that stays open for a watch is compared with its batch. That lists the sink.
+    func closeSinks(named name: String? = nil, checksWatched: Bool = false) async -> String? {
         do {
-            return try await closeSinks(try await unclosedSinks(named: name))
+            return try await closeSinks(try await unclosedSinks(named: name, withWatched: checksWatched))
         } catch {
             return "the sink cannot be marked complete: \(error)"
         }
@@ -152,10 +167,12 @@ extension AdminService {
         let survey = try await questions.survey()
         for (entry, state) in read {
             do {
-                if let reason = try await closeSink(of: entry.found.batch, state, survey) {
+                // A watch may have found more since the caller saw its batch idle, and nobody waits for that.
+                if entry.isWatched, try await !hasFinished(entry.found.batch, survey) { continue }
+                if let reason = try await closeSink(of: entry, state, survey) {
                     obstacle = obstacle ?? reason
                 } else {
-                    sinkKeeper.noteClosed(entry)
+                    keeper.noteClosed(entry)
                 }
             } catch {
                 note(error, entry)
@@ -171,13 +188,11 @@ extension AdminService {
 
     /// Nil where there is nothing to close: the sink is gone, or only earlier releases have submitted to it.
     private func state(of entry: SinkKeeper.Unclosed) async throws -> SinkState? {
-        let (reader, batch) = (own.reader, entry.found.batch)
+        let batch: Batch = entry.found.batch
         guard let sink = batch.sink else { return nil }
         // Such a sink may have become unreadable long ago, which must not keep `wait` from returning.
-        if batch.creations.isEmpty, entry.watches.isEmpty,
-            try await !own.reads.run({ try reader.inventory(of: batch.id).hasSubmissions })
-        {
-            sinkKeeper.noteClosed(entry)
+        guard try await isRecorded(batch) else {
+            keeper.noteClosed(entry)
             return nil
         }
         let place = try Sink.storage(sink, stores).child(batch.id.name)
@@ -186,7 +201,10 @@ extension AdminService {
     }
 
     /// Returns why the sink stays open.
-    private func closeSink(of batch: Batch, _ state: SinkState, _ survey: ClusterSurvey) async throws -> String? {
+    private func closeSink(of entry: SinkKeeper.Unclosed, _ state: SinkState, _ survey: ClusterSurvey) async throws
+        -> String?
+    {
+        let batch: Batch = entry.found.batch
         guard try await hasFinished(batch, survey) else { return "batch \(batch.id.name) has not finished" }
         let total = survey.counts[batch.id]?.total ?? 0
         let submissions = survey.submissions[batch.id] ?? []
@@ -197,23 +215,23 @@ extension AdminService {
             submissions: Self.listed(ClusterModel.Inventory(submissions: submissions)))
         inventory.files = state.proof.inventory?.files
         guard inventory != state.proof.inventory else { return nil }
-        let index = try await sinkIndexes.contents(of: state.place, isFresh: true).index
-        let counts = try await sinkIndexes.queue.run { try index.counts() }
-        if counts.journalled > 0 || counts.jobs != total,
-            let obstacle = try await reconcile(batch, with: state.place, token: inventory.token)
+        let index = try await indexes.contents(of: state.place, isFresh: true).index
+        let counts = try await indexes.queue.run { try index.counts() }
+        if !counts.agrees(withJobCount: total),
+            let obstacle = try await reconcile(batch, with: state.place, index, token: inventory.token)
         {
             return obstacle
         }
+        guard !entry.isWatched, own.watchCounts[batch.id, default: 0] == 0 else { return nil }
         inventory.files = counts.files
         try await state.place.write(SinkInventory.name, inventory.json)
         return nil
     }
 
-    /// Whether every job of a batch has ended and was delivered, and no more will come.
+    /// Whether every job of a batch has ended and was delivered, and every submission has finished.
     func hasFinished(_ batch: Batch, _ survey: ClusterSurvey) async throws -> Bool {
         let ids = try await [batch.id] + own.secondPasses(of: [batch.id]).map(\.id)
         return survey.completeness(of: ids) == .complete && survey.choice.inherited.isEmpty
             && ids.allSatisfy { survey.counts[$0]?.pending ?? 0 == 0 } && survey.unsunk[batch.id, default: 0] == 0
-            && own.watchCounts[batch.id, default: 0] == 0
     }
 }

@@ -1,11 +1,13 @@
 // Admission to a batch with a sink: each job is looked up there first, so that none runs whose result the sink has
 // (docs/guides/sinks.md#resuming-on-a-new-cluster). Submissions, watches, repairs and restores all come this way.
 //
-// Invariant: the sink's journal has a job before the job is admitted.
+// Invariant: the sink's journal has a submitted file before the file is admitted. Further parts follow from their first one,
+// and the jobs of a backup reach the sink when they are delivered.
 
 import ClusterModel
 import Coordination
 import Ledger
+import NodeCore
 import Results
 import SystemSupport
 import Wire
@@ -18,7 +20,7 @@ struct AdoptedChunk: Sendable {
     var sunkCount = 0
 }
 
-extension AdminService {
+extension BatchSinks {
     /// Attaches what the sink has to the entries of a chunk, adds the new ones to its journal, and admits the jobs that must
     /// exist before they do. Throws where the sink fails: nothing of the chunk may be admitted then.
     func adopt(_ entries: [Submission], of batch: Batch, isDryRun: Bool) async throws -> AdoptedChunk {
@@ -31,15 +33,15 @@ extension AdminService {
     private func adopt(
         _ entries: [Submission], of batch: Batch, from place: any SinkStorage, isDryRun: Bool
     ) async throws -> AdoptedChunk {
-        let contents = try await sinkIndexes.contents(of: place, isFresh: false)
+        let contents = try await indexes.contents(of: place, isFresh: false)
         var chunk = AdoptedChunk(entries: [])
         while chunk.entries.count < entries.count {
             let rest = entries.dropFirst(chunk.entries.count)
-            let adoptions = try await sinkIndexes.queue.run { try Self.adoptions(of: rest, contents) }
+            let adoptions = try await indexes.queue.run { try Self.adoptions(of: rest, contents) }
             if !isDryRun {
-                try await sinkIndexes.append(
+                try await indexes.append(
                     adoptions.compactMap(\.acceptance), to: contents.journal, in: place, index: contents.index)
-                try await admitAll(adoptions.flatMap(\.parts))
+                try await changes.admitAll(adoptions.flatMap(\.parts))
                 try await admitToReader(adoptions.flatMap(\.unread), of: batch)
             }
             chunk.entries += adoptions.map(\.first)
@@ -54,33 +56,11 @@ extension AdminService {
         var partCount = 0
         for entry in entries where partCount < Limits.submissionChunkCount {
             let jobs = try contents.index.jobs(of: entry.specification.source)
-            let adoption = Adoption(of: entry, jobs, createdSeconds: contents.createdSeconds)
+            let adoption = Adoption(of: entry, jobs, createdSeconds: contents.createdSeconds, formats: .standard)
             partCount += adoption.parts.count
             adoptions.append(adoption)
         }
         return adoptions
-    }
-
-    /// Times that jobs are offered to primaries that do not answer.
-    private static let admissionTryCount = 3
-
-    /// Returns when all are jobs.
-    func admitAll(_ entries: [Submission]) async throws {
-        for start in stride(from: 0, to: entries.count, by: Limits.submissionChunkCount) {
-            let chunk = Array(entries.dropFirst(start).prefix(Limits.submissionChunkCount))
-            var tryCount = 0
-            while true {
-                let admission = try await admission(of: chunk)
-                if let refusal = admission.refusal { throw OperationError(refusal, code: "batch-removed") }
-                guard admission.unanswered > 0 else { break }
-                tryCount += 1
-                guard tryCount < Self.admissionTryCount else {
-                    throw OperationError(
-                        "no node confirmed \(admission.unanswered) jobs that were restored from the sink",
-                        hint: "check `node status`, then submit again", kind: .incomplete, code: "unanswered")
-                }
-            }
-        }
     }
 
     /// Gives the batch's fallback engine the adopted pages that were still waiting for it (Coordinator+Doubtful).
@@ -97,8 +77,8 @@ extension AdminService {
         let draft = BatchDraft(
             name: name, profile: batch.profile, language: batch.language, createdSeconds: batch.createdSeconds,
             improves: batch.id)
-        guard case .batch(.opened(let pass, _)) = try await reply({ .openBatch($0, draft) }) else { return }
-        try await admitAll(
+        guard case .batch(.opened(let pass, _)) = try await changes.reply({ .openBatch($0, draft) }) else { return }
+        try await changes.admitAll(
             readable.map { job in
                 var job = job
                 job.batch = pass.id

@@ -4,12 +4,30 @@
 import ClusterModel
 import Coordination
 import Ledger
+import NodeCore
 import NodeSupport
+import ObjectStorage
 import Results
 import SystemSupport
 import Wire
+import WorkerMain
 
-extension AdminService {
+/// The sinks of the cluster's batches, as one node opens, reads, reconciles and closes them.
+package struct BatchSinks: ClusterUser {
+    let questions: ClusterQuestions
+    let stores: RemoteStores
+    let indexes: SinkIndexes
+    package let keeper = SinkKeeper()
+    /// Whether a fallback engine takes pages of a language.
+    let mayRead: @Sendable (_ language: String, _ reader: String) -> Bool
+
+    package init(
+        questions: ClusterQuestions, stores: RemoteStores, indexes: SinkIndexes,
+        mayRead: @escaping @Sendable (_ language: String, _ reader: String) -> Bool
+    ) {
+        (self.questions, self.stores, self.indexes, self.mayRead) = (questions, stores, indexes, mayRead)
+    }
+
     /// The sink that a submission goes with: that which it names, or that of the batch.
     package func sink(_ header: Ocr_V1_SubmitHeader, _ existing: Batch?) throws -> String? {
         guard !header.sink.isEmpty else { return existing?.sink }
@@ -50,8 +68,8 @@ extension AdminService {
             if existing != nil {
                 // Each upload is a submission and adds a journal file, so it must not list the whole sink as well.
                 let journal = SinkJournal(of: try await place.label())
-                if try await sinkIndexes.contents(of: place, isFresh: false).journal != journal {
-                    _ = try await sinkIndexes.contents(of: place, isFresh: true)
+                if try await indexes.contents(of: place, isFresh: false).journal != journal {
+                    _ = try await indexes.contents(of: place, isFresh: true)
                 }
                 return
             }
@@ -76,7 +94,7 @@ extension AdminService {
                 if let found, found.journal != label.journal { try await forgetSubmissions(in: place) }
                 try await place.begin(label.json, name: SinkLabel.name)
             }
-            _ = try await sinkIndexes.contents(of: place, isFresh: true)
+            _ = try await indexes.contents(of: place, isFresh: true)
         }
     }
 
@@ -102,11 +120,11 @@ extension AdminService {
     private func checkTakeOver(of place: any SinkStorage, _ found: SinkLabel, _ draft: BatchDraft) async throws {
         var differences = found.differences(from: draft.profile, language: draft.language)
         if differences.isEmpty, found.options == nil {
-            let index = try await sinkIndexes.contents(of: place, isFresh: true).index
+            let index = try await indexes.contents(of: place, isFresh: true).index
             var profile = draft.profile
             profile.reader = nil
             let wanted = profile
-            if try await !sinkIndexes.queue.run({ try index.agrees(with: wanted, language: draft.language) }) {
+            if try await !indexes.queue.run({ try index.agrees(with: wanted, language: draft.language) }) {
                 differences = ["--psm, --dpi, --models, …"]
             }
         }
@@ -118,24 +136,11 @@ extension AdminService {
                 hint: "submit with the same options to resume it, or to another --batch or --sink")
         }
     }
+}
 
-    /// Batches of a sink among which a submission without a name looks for its earlier one.
-    private static let searchedBatchCount = 1_000
-
-    /// The latest batch in the sink of a submission that has a matching name and the submission's options. Automatic names
-    /// begin with the date, so the same command would otherwise begin a new batch on the next day.
-    func nameInSink(_ header: Ocr_V1_SubmitHeader, where matches: (String) -> Bool) async throws -> String? {
-        guard let sink = try sink(header, nil), let root = try? Sink.storage(sink, stores),
-            // `beginSink` says what is wrong with a sink that cannot be listed.
-            let names = try? await root.children(limit: Self.searchedBatchCount)
-        else { return nil }
-        let profile = try header.profile.applied(to: facts.defaultProfile)
-        let wanted = header.language.isEmpty ? facts.defaultLanguage : header.language
-        for name in names.filter(matches).reversed() {
-            let language = try await read(language: wanted, models: profile.models).specification
-            let label = try await using(sink) { try await $0.child(name).label() }
-            if label?.differences(from: profile, language: language).isEmpty == true { return name }
-        }
-        return nil
-    }
+extension SinkFormats {
+    /// Those of real results.
+    package static let standard = SinkFormats(
+        key: JobKeys.key, figures: { try? ResultCodec.decode($0.body, withOutputs: false) },
+        remainder: ResultCodec.remainder, isDoubtful: \.isDoubtful)
 }

@@ -6,7 +6,7 @@ import FoundationEssentials
 import NodeEngine
 import Wire
 
-extension AdminService {
+extension Admissions {
     /// Gives the signatures of submitted files to the parts that earlier submissions made of them.
     func renewParts(of submissions: [Submission]) async throws {
         let signed: [Submission] = submissions.filter { $0.specification.signedURL != nil }
@@ -18,13 +18,13 @@ extension AdminService {
             guard let job = known[submission.key], job.line.outcome == Outcome.done.name,
                 SignedURL(stored: job.signedURL)?.url != file.signedURL?.url
             else { continue }
-            let parts: [Submission] = try await self.file(ofJob: submission.key).jobs.dropFirst().map { detail in
+            let parts: [Submission] = try await questions.file(ofJob: submission.key).jobs.dropFirst().map { detail in
                 var part = JobSpecification(detail, batch: file.batch)
                 part.signedURL = file.signedURL
                 return Submission(
                     key: JobKeys.key(batch: part.batch, source: part.source, pages: part.pages), specification: part)
             }
-            _ = try await admission(of: parts)
+            _ = try await changes.admission(of: parts)
         }
     }
 }

@@ -1,0 +1,150 @@
+// One file, as users think of it. The cluster stores jobs that cover page ranges, and keeps those of a file's earlier
+// versions. Every exit status, HTTP status, manifest and webhook derives from the verdicts here.
+
+/// How a file stands, from best to worst. The verdict on several files is the worst of theirs.
+package enum FileVerdict: Int, Hashable, Comparable, CaseIterable, Codable, Sendable {
+    case whole
+    /// Every page was read, but some are damaged and may lack text.
+    case damaged
+    /// Every page was read, but the sink could not be given the PDF.
+    case lacksPDF
+    /// It has ended, and some pages have no text.
+    case lacksPages
+    case unfinished
+
+    package static func < (left: FileVerdict, right: FileVerdict) -> Bool { left.rawValue < right.rawValue }
+
+    /// Whether every page has its text.
+    package var hasAllText: Bool { self < .lacksPages }
+
+    /// The kind of failure that an operation on such files ends with; nil for success.
+    package var shortfall: OperationError.Kind? {
+        switch self {
+        case .whole, .damaged: nil
+        case .lacksPDF, .lacksPages: .failed
+        case .unfinished: .incomplete
+        }
+    }
+}
+
+/// What one job contributes to its file.
+package struct FilePart: Hashable, Sendable {
+    package let pages: PageRange
+    package let outcome: Outcome
+    /// `Record.reason`.
+    package var failure: Failure?
+    /// `Record.damage`.
+    package var damage: String?
+    /// Pages of the whole file, where the job's result is at hand.
+    package var filePageCount: Int?
+    /// `SourceFingerprint.version`; nil without a fingerprint, and from nodes and sinks before 0.3.
+    package var version: UInt64?
+    /// With `language`, it stands in for an unknown `version`.
+    package var epoch: UInt32 = 0
+    package var language: String = ""
+    /// A rejected input that was corrected, or is no longer wanted.
+    package var isWithdrawn: Bool = false
+
+    package init(pages: PageRange, outcome: Outcome) {
+        self.pages = pages
+        self.outcome = outcome
+    }
+
+    /// Whether the job is done without some of its pages.
+    package var hasUnreadPages: Bool { damage.map(PageNotes.marksUnreadPages) ?? false }
+
+    /// Whether the job is done, and its sink could not be given the PDF.
+    package var lacksPDF: Bool { damage?.hasPrefix(PageNotes.noPDFMark) ?? false }
+
+    /// Whether the cluster has cancelled it, because its file has become shorter.
+    package var isBeyondEnd: Bool { pages != .all && outcome == .cancelled && failure?.code == .sourceChanged }
+
+    /// What the part makes of its file, if it is current.
+    package var verdict: FileVerdict {
+        switch outcome {
+        case .pending: .unfinished
+        case .failed: .lacksPages
+        case .cancelled: isWithdrawn || isBeyondEnd ? .whole : .lacksPages
+        case .done: hasUnreadPages ? .lacksPages : lacksPDF ? .lacksPDF : damage == nil ? .whole : .damaged
+        }
+    }
+}
+
+/// The current parts of a file.
+package struct FileResult: Hashable, Sendable {
+    /// In page order.
+    package private(set) var parts: [FilePart] = []
+
+    /// - Parameter parts: the job that was submitted, then the others in page order.
+    package init(_ parts: some Sequence<FilePart> = []) {
+        for part in parts { add(part) }
+    }
+
+    /// Takes the next job. Returns false, and leaves it out, if it belongs to an earlier version of the file.
+    @discardableResult
+    package mutating func add(_ part: FilePart) -> Bool {
+        guard !isSuperseded(part) else { return false }
+        parts.append(part)
+        return true
+    }
+
+    private var first: FilePart? { parts.first.flatMap { $0.pages == .all ? $0 : nil } }
+
+    private func isSuperseded(_ part: FilePart) -> Bool {
+        guard part.pages != .all, let first, !part.isBeyondEnd else { return part.isBeyondEnd }
+        if let count = first.filePageCount,
+            part.pages.firstPage > count || PageSplit.part(with: part.pages.firstPage, pageCount: count) != part.pages
+        {
+            return true
+        }
+        if let now = first.version, let then = part.version { return now != then }
+        // A job begins anew for another version or another language. A first part that is done has restarted the others.
+        return first.outcome != .done && first.language == part.language
+            && part.epoch / Limits.epochBlockSize < first.epoch / Limits.epochBlockSize
+    }
+
+    /// Nil until a part is done whose result is at hand.
+    package var pageCount: Int? { parts.lazy.compactMap(\.filePageCount).first }
+
+    /// The parts that the file has and that are not here.
+    package var missingParts: [PageRange] {
+        let present = Set(parts.map(\.pages))
+        return ([.all] + PageSplit.furtherParts(pageCount: pageCount ?? 0)).filter { !present.contains($0) }
+    }
+
+    /// Whether every part is here and has ended, so that the file's documents can be written.
+    package var hasEnded: Bool { parts.allSatisfy { $0.outcome != .pending } && missingParts.isEmpty }
+
+    /// The verdict on the parts that are here.
+    package var verdictOnParts: FileVerdict { parts.map(\.verdict).max() ?? .whole }
+
+    package var verdict: FileVerdict {
+        // Only a first part that is done promises that the others exist, so that a repair brings them back.
+        max(verdictOnParts, missingParts.isEmpty ? .whole : first?.outcome == .done ? .unfinished : .lacksPages)
+    }
+
+    /// Pending while the file is unfinished; otherwise the worst outcome of its parts.
+    package var outcome: Outcome {
+        guard verdict != .unfinished else { return .pending }
+        return [.failed, .cancelled].first { outcome in parts.contains { $0.outcome == outcome } } ?? .done
+    }
+
+    /// Why the first part with the file's outcome has it.
+    package var failure: Failure? {
+        let outcome: Outcome = outcome
+        return parts.first { $0.outcome == outcome && $0.failure != nil }?.failure
+    }
+
+    /// That of the first damaged part.
+    package var damage: String? { parts.lazy.compactMap(\.damage).first }
+}
+
+extension Record {
+    /// The job as a part of its file.
+    package var part: FilePart {
+        var part = FilePart(pages: specification.pages, outcome: outcome)
+        (part.failure, part.damage, part.version) = (reason, damage, specification.fingerprint?.version)
+        (part.epoch, part.language) = (epoch, specification.language)
+        return part
+    }
+}

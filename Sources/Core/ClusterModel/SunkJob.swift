@@ -1,0 +1,137 @@
+// The state of a job in a sink, and how several such states merge (docs/internals/completeness.md#the-journal-of-a-sink).
+
+/// An entry of a segment's summary, or of the journal.
+package struct SunkJob: Hashable, Sendable {
+    /// What the sink holds of the job. Raw values are stored in sinks.
+    package enum Kind: UInt8, Sendable {
+        /// The job's whole line.
+        case whole = 0
+        /// Only what fallback engines added to a text that an earlier segment has.
+        case readings = 1
+        /// The whole line, in a segment without a summary: the version of the source is not known.
+        case unversioned = 2
+        /// Nothing: this state is only in the journal, and is never done.
+        case journalled = 3
+        /// The whole line, but its PDF is owed.
+        case unprinted = 4
+        /// A receipt in the journal: the PDF that a line of this state owed has been written.
+        case printed = 5
+    }
+
+    /// Entries compete only with those of the same job and slot.
+    package enum Slot: Int, Sendable { case state, readings, receipt }
+
+    package var kind: Kind
+    package var record: Record
+    /// Set exactly when the job is done. Where a PDF is or was owed it is the whole result, from which the PDF is made.
+    package var remainder: StoredResult?
+
+    package init(kind: Kind, record: Record, remainder: StoredResult?) {
+        self.kind = kind
+        self.record = record
+        self.remainder = remainder
+    }
+
+    package var slot: Slot { kind == .readings ? .readings : kind == .printed ? .receipt : .state }
+
+    /// The greatest wins its slot: the order of `Record.merge`, and then the entry that has delivered most. A receipt has
+    /// the rank of the line that it settles.
+    package var rank: [UInt8] {
+        let delivered: UInt8 =
+            switch kind {
+            case .journalled: 0
+            case .unversioned: 1
+            case .unprinted, .printed: 2
+            case .whole, .readings: 3
+            }
+        return withUnsafeBytes(of: record.epoch.bigEndian) { Array($0) } + [record.outcome.rawValue]
+            + (record.resultDigest?.bytes ?? []) + [delivered]
+    }
+
+    /// The state of each job of a source.
+    ///
+    /// - Parameter winners: of each slot, in the order of pages and then of slots.
+    package static func states(of winners: [SunkJob]) -> [SunkJob] {
+        var states: [SunkJob] = []
+        var line: SunkJob?
+        for entry in winners {
+            if entry.slot == .state {
+                line = entry
+                states.append(entry)
+            }
+            guard let line, line.record.specification.pages == entry.record.specification.pages else { continue }
+            if entry.slot == .readings, line.record.resultDigest == entry.record.resultDigest,
+                line.record.epoch < entry.record.epoch
+            {
+                states[states.count - 1] = entry
+            } else if entry.slot == .receipt, line.rank == entry.rank, states.last?.kind == .unprinted {
+                states[states.count - 1].kind = .whole
+            }
+        }
+        return states
+    }
+
+    /// Whether this is a later state of the same pages.
+    package func supersedes(_ other: Record) -> Bool {
+        record.specification.pages == other.specification.pages
+            && (record.epoch, record.outcome) > (other.epoch, other.outcome)
+    }
+
+    /// Whether this delivers an ended job, or makes it obsolete. A job's epoch may rise without a new text.
+    package func accountsFor(_ ended: Record) -> Bool {
+        guard record.specification.pages == ended.specification.pages else { return false }
+        if kind == .journalled || kind == .unprinted { return record.epoch > ended.epoch }
+        if ended.outcome == .done, record.resultDigest == ended.resultDigest, record.lacksPDF == ended.lacksPDF {
+            return true
+        }
+        return (record.epoch, record.outcome) >= (ended.epoch, ended.outcome)
+    }
+}
+
+/// The jobs of a batch that have ended and are not in its sink, as one ledger has them.
+package struct UnsunkBatch: Hashable, Sendable {
+    /// Those of one shard.
+    package struct Shard: Hashable, Sendable {
+        package let index: ShardIndex
+        package let count: Int
+        /// The ledger's sequence number of the first.
+        package let oldest: Int64
+
+        package init(_ index: ShardIndex, count: Int, oldest: Int64) {
+            self.index = index
+            self.count = count
+            self.oldest = oldest
+        }
+    }
+
+    package let batch: Batch
+    package let shards: [Shard]
+    /// The shards in which the batch has jobs that have not ended.
+    package let pendingShards: ShardSet
+
+    package init(batch: Batch, shards: [Shard], pendingShards: ShardSet) {
+        self.batch = batch
+        self.shards = shards
+        self.pendingShards = pendingShards
+    }
+
+    package var count: Int { shards.reduce(0) { $0 + $1.count } }
+}
+
+/// What a sink has, without repetitions.
+package struct SinkCounts: Hashable, Sendable {
+    package let jobs: Int
+    /// The jobs that were submitted, without the further parts of their files.
+    package let files: Int
+    /// The jobs whose newest state is only in the journal, or whose PDF is owed.
+    package let undelivered: Int
+
+    package init(jobs: Int, files: Int, undelivered: Int) {
+        self.jobs = jobs
+        self.files = files
+        self.undelivered = undelivered
+    }
+
+    /// Whether the sink may be closed for a batch of so many jobs without comparing them one by one.
+    package func agrees(withJobCount count: Int) -> Bool { undelivered == 0 && jobs == count }
+}

@@ -1,0 +1,199 @@
+// Decides when a node writes to the sinks of its batches, and for which shards (docs/internals/completeness.md#delivery).
+//
+// A shard's primary delivers it. A replica that sees no progress takes over, so one node without access holds nothing up. A
+// node that is leaving writes all the text that it holds, because the primaries may be leaving too. Text and PDFs are
+// separate duties, and neither waits for the other.
+
+package import ClusterModel
+package import Coordination
+
+/// The delivery decisions of one node.
+package struct DeliveryPlanner: Sendable {
+    /// What the shell is to do, and to report with `end`.
+    package struct Order: Hashable, Sendable {
+        package enum Kind: Hashable, CaseIterable, Sendable { case text, pdfs }
+
+        package let kind: Kind
+        package let batch: Batch
+        package let shards: ShardSet
+    }
+
+    /// The simulator shortens these.
+    package struct Timing: Sendable {
+        /// How long a result waits for others to share a segment with, while its batch goes on.
+        package var patience: Duration = .seconds(300)
+        /// How long the last results of a batch wait: a hundredth of the time that it has taken, so that a watch does not
+        /// write a segment for each file.
+        package var rest: ClosedRange<Duration> = .milliseconds(500) ... .seconds(30)
+        package var policy: DutyPolicy = .sink
+
+        package init() {}
+    }
+
+    private struct Lane: Hashable {
+        let batch: BatchID
+        let kind: Order.Kind
+    }
+
+    /// The shards of a batch that have one primary, and of which this node is the replica of one rank.
+    private struct Standby: Hashable {
+        let batch: BatchID
+        let primary: NodeID?
+        let rank: Int
+    }
+
+    private struct Backlog {
+        var shards: ShardSet
+        var count: Int = 0
+        var oldest: Int64 = .max
+
+        mutating func add(_ shard: UnsunkBatch.Shard) {
+            shards.insert(shard.index)
+            (count, oldest) = (count + shard.count, min(oldest, shard.oldest))
+        }
+    }
+
+    /// Between two segments of a batch while the node is leaving.
+    private static let drainRest: Duration = .seconds(1)
+    /// Between two searches for owed PDFs while the counts show none.
+    private static let searchInterval: Duration = .seconds(5)
+    /// Batches without a backlog whose age is remembered.
+    private static let rememberedCount: Int = 1_000
+
+    private let node: NodeID
+    private let timing: Timing
+    private var lanes: Duties<Lane>
+    private var standbys: Duties<Standby>
+    private var seen: [Standby: Backlog] = [:]
+    /// Until when this node delivers in place of a primary.
+    private var takenOver: [Standby: Instant] = [:]
+    private var firstSeen: [BatchID: Instant] = [:]
+    private var lastText: [BatchID: Instant] = [:]
+    private var problems: [Lane: String] = [:]
+    private var books: [BatchID: PDFBook] = [:]
+
+    package init(node: NodeID, timing: Timing = Timing()) {
+        (self.node, self.timing) = (node, timing)
+        (lanes, standbys) = (Duties(timing.policy), Duties(timing.policy))
+    }
+
+    /// How far the PDFs of a batch are.
+    package subscript(batch: BatchID) -> PDFBook {
+        get { books[batch] ?? PDFBook() }
+        _modify { yield &books[batch, default: PDFBook()] }
+    }
+
+    /// What keeps results from their sinks now. A problem with the text comes first.
+    package var troubles: [BatchID: String] {
+        problems.reduce(into: [:]) { found, entry in
+            if entry.key.kind == .text || found[entry.key.batch] == nil { found[entry.key.batch] = entry.value }
+        }
+    }
+
+    /// The orders that are due.
+    ///
+    /// - Parameter waiting: all that the ledger has, of any shard.
+    package mutating func plan(
+        _ waiting: [UnsunkBatch], _ snapshot: CoordinatorSnapshot, isLeaving: Bool, at now: Instant
+    )
+        -> [Order]
+    {
+        var wanted: [(order: Order, grace: Duration)] = []
+        var standing: [Standby: Backlog] = [:]
+        for entry in waiting {
+            wanted += wishes(entry, snapshot, isLeaving: isLeaving, &standing, at: now)
+        }
+        seen = standing
+        standbys.keep { standing[$0] != nil }
+        takenOver = takenOver.filter { standing[$0.key] != nil && now < $0.value }
+        forget(except: Set(wanted.map { Self.lane(of: $0.order) }), of: Set(waiting.map(\.batch.id)))
+        // Those that have waited longest get the free writers.
+        let ages: [Duration] = wanted.map { lanes.age(of: Self.lane(of: $0.order), at: now) }
+        return wanted.indices.sorted { (ages[$1], $0) < (ages[$0], $1) }.map { wanted[$0] }.filter { order, grace in
+            let lane: Lane = Self.lane(of: order)
+            return lanes.isTurn(lane, grace: grace, at: now)
+                && lanes.runningCount { $0.kind == order.kind } < Limits.sinkWriterCount
+                && lanes.begin(lane, grace: grace, at: now)
+        }.map(\.order)
+    }
+
+    /// Takes the end of an order.
+    ///
+    /// - Parameters:
+    ///   - trouble: why something was left undelivered.
+    ///   - backsOff: false if the trouble is with single files, which back off by themselves.
+    package mutating func end(_ order: Order, trouble: String?, backsOff: Bool = true, at now: Instant) {
+        let lane: Lane = Self.lane(of: order)
+        problems[lane] = trouble
+        if trouble != nil, backsOff { lanes.fail(lane, at: now) } else { lanes.succeed(lane) }
+        if order.kind == .text { lastText[lane.batch] = now }
+    }
+
+    private static func lane(of order: Order) -> Lane { Lane(batch: order.batch.id, kind: order.kind) }
+
+    private mutating func forget(except wanted: Set<Lane>, of batches: Set<BatchID>) {
+        lanes.keep(where: wanted.contains)
+        problems = problems.filter { wanted.contains($0.key) }
+        books = books.filter { batches.contains($0.key) }
+        guard firstSeen.count > Self.rememberedCount else { return }
+        firstSeen = firstSeen.filter { batches.contains($0.key) }
+        lastText = lastText.filter { batches.contains($0.key) }
+    }
+
+    /// The orders that one batch needs, each with the time that it should wait.
+    private mutating func wishes(
+        _ entry: UnsunkBatch, _ snapshot: CoordinatorSnapshot, isLeaving: Bool, _ standing: inout [Standby: Backlog],
+        at now: Instant
+    ) -> [(order: Order, grace: Duration)] {
+        let (id, placement) = (entry.batch.id, snapshot.placement)
+        let first: Instant = firstSeen[id] ?? now
+        firstSeen[id] = first
+        let rest: Duration = min(max(timing.rest.lowerBound, (now - first) / 100), timing.rest.upperBound)
+        var own = Backlog(shards: ShardSet(layout: placement.layout))
+        var others: [Standby: Backlog] = [:]
+        for shard in entry.shards {
+            if snapshot.primaryShards.contains(shard.index) {
+                own.add(shard)
+            } else if let place = placement.replicas(of: shard.index).filter(placement.alive.contains).firstIndex(
+                of: node)
+            {
+                let standby = Standby(batch: id, primary: placement.primary(of: shard.index), rank: max(place, 1))
+                others[standby, default: Backlog(shards: ShardSet(layout: placement.layout))].add(shard)
+            }
+        }
+        // An idle node has found nothing to steal, so no primary is collecting results for a full segment.
+        let isQuiet: Bool = entry.pendingShards.isEmpty && snapshot.runningCount == 0
+        var grace: Duration =
+            snapshot.primaryShards.shards.contains(where: entry.pendingShards.contains) ? timing.patience : rest
+        for (standby, backlog) in others where !isLeaving {
+            standing[standby] = backlog
+            if takenOver[standby] == nil {
+                if let before = seen[standby], backlog.count < before.count || backlog.oldest > before.oldest {
+                    standbys.succeed(standby)
+                }
+                guard standbys.isTurn(standby, rank: standby.rank, grace: isQuiet ? rest : timing.patience, at: now)
+                else { continue }
+                standbys.succeed(standby)
+                takenOver[standby] = now + timing.patience
+            }
+            grace = min(grace, isQuiet ? rest : timing.rest.upperBound)
+            own.shards.formUnion(backlog.shards)
+            own.count += backlog.count
+        }
+        let book: PDFBook = self[id]
+        var wishes: [(order: Order, grace: Duration)] = []
+        if isLeaving {
+            let isRested: Bool = lastText[id].map { now - $0 >= Self.drainRest } ?? true
+            let order = Order(kind: .text, batch: entry.batch, shards: .all(placement.layout))
+            wishes.append((order, isRested ? .zero : timing.patience))
+        } else if own.count > 0 {
+            let isFull: Bool = own.count - book.writtenCount >= Limits.segmentRecordCount
+            wishes.append((Order(kind: .text, batch: entry.batch, shards: own.shards), isFull ? .zero : grace))
+        }
+        if own.count > 0, entry.batch.profile.outputs.contains(.pdfLayer) {
+            let order = Order(kind: .pdfs, batch: entry.batch, shards: own.shards)
+            wishes.append((order, own.count > book.printedCount ? .zero : Self.searchInterval))
+        }
+        return wishes
+    }
+}

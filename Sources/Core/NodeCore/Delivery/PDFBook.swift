@@ -1,0 +1,109 @@
+// The two halves of delivering a result with a PDF: its line in a segment, and the PDF. They come in either order.
+//
+// Invariants:
+// - A line is written as `unprinted` unless its PDF is there, so another fleet knows what it owes.
+// - The record stays unsunk until both halves are in the sink, and the sink knows that. So another node knows it too, and
+//   this book need not outlive the process.
+
+package import ClusterModel
+internal import Coordination
+
+/// What one node has done for the unsunk records of one batch.
+package struct PDFBook: Sendable {
+    /// What a record needs from the writer of segments.
+    package enum Step: Hashable, Sendable {
+        /// Its line. It is delivered then, unless the PDF is still owed.
+        case write(isOwed: Bool)
+        /// A receipt for its PDF, after which it is delivered.
+        case confirm
+        case wait
+    }
+
+    /// Attempts at a PDF that fails for a reason that may pass.
+    package static let attemptCount: Int = 3
+    /// How long an original may be unreachable. `retry` makes a PDF that was given up.
+    package static let originalPatience: Duration = .seconds(3_600)
+
+    private var written: Set<RecordStamp> = []
+    private var printed: Set<RecordStamp> = []
+    private var retries = Duties<RecordStamp>(.sink)
+    private var attempts: [RecordStamp: Int] = [:]
+
+    package init() {}
+
+    package var writtenCount: Int { written.count }
+    package var printedCount: Int { printed.count }
+    /// Everything that the book has, for `forget`.
+    package var stamps: Set<RecordStamp> { written.union(printed).union(attempts.keys) }
+
+    /// Whether a record's end may change its file's PDF. Even a failure does, if the file's other parts are done.
+    ///
+    /// - Parameter hasLayer: false for a remainder, whose PDF is in the sink.
+    package static func concernsPDF(_ record: Record, hasLayer: Bool) -> Bool {
+        guard record.outcome != .done else { return hasLayer && !record.lacksPDF }
+        let hasNoParts: Bool = record.specification.pages == .all && record.attempts == 0 && record.epoch == 0
+        return !hasNoParts && !record.part.isBeyondEnd
+    }
+
+    /// The record that says of a done job that its PDF cannot be made, or with a nil `damage` that it is to be made again.
+    ///
+    /// - Parameter result: the whole result, which says the same.
+    package static func amendment(of record: Record, result: StoredResult, damage: String?) -> Submission {
+        var next: Record = record
+        next.epoch = NextEpoch.sameResult(after: record.epoch)
+        next.end(with: result, damage: damage)
+        return Submission(
+            key: record.key, specification: record.specification,
+            sunk: RecordCopy(sequence: 0, record: next, result: result), isRestored: true)
+    }
+
+    /// - Parameter concernsPDF: true where the record's result has not been read yet.
+    package func step(for stamp: RecordStamp, concernsPDF: Bool = true) -> Step {
+        let isOwed: Bool = concernsPDF && !printed.contains(stamp)
+        return !written.contains(stamp) ? .write(isOwed: isOwed) : isOwed ? .wait : .confirm
+    }
+
+    /// The sink has these lines as `unprinted`.
+    package mutating func noteWritten(_ stamps: [RecordStamp]) {
+        written.formUnion(stamps.prefix(max(0, Limits.owedPDFCount - written.count)))
+    }
+
+    /// These records are delivered, or are no longer this node's to deliver.
+    package mutating func forget(_ stamps: some Sequence<RecordStamp>) {
+        for stamp in stamps {
+            written.remove(stamp)
+            settle(stamp)
+            printed.remove(stamp)
+        }
+    }
+
+    /// Whether the record's PDF is to be made now.
+    package mutating func isDue(_ stamp: RecordStamp, at now: Instant) -> Bool {
+        guard !printed.contains(stamp), printed.count + attempts.count < Limits.owedPDFCount || written.contains(stamp)
+        else { return false }
+        return attempts[stamp] == nil || retries.isTurn(stamp, at: now)
+    }
+
+    /// The sink has the PDF, or the record needs none.
+    package mutating func notePrinted(_ stamp: RecordStamp) {
+        settle(stamp)
+        printed.insert(stamp)
+    }
+
+    /// Takes the failure of a PDF. Returns whether it is final, and must be recorded with an `amendment`.
+    package mutating func noteFailure(_ failure: Failure, of stamp: RecordStamp, at now: Instant) -> Bool {
+        retries.fail(stamp, at: now)
+        let isUnreachable: Bool = failure.code == .sourceUnreachable
+        attempts[stamp, default: 0] += isUnreachable ? 0 : 1
+        if isUnreachable { return retries.age(of: stamp, at: now) >= Self.originalPatience }
+        return !failure.code.isTransient || attempts[stamp, default: 0] >= Self.attemptCount
+    }
+
+    /// Whether some PDF is waiting for another attempt.
+    package var hasRetries: Bool { !attempts.isEmpty }
+
+    private mutating func settle(_ stamp: RecordStamp) {
+        retries.succeed(stamp)
+        attempts[stamp] = nil
+    }
+}

@@ -1,0 +1,66 @@
+// The one dispatcher for `/api`, `/metrics` and the routes for programs.
+
+import ClusterModel
+import HTTPTypes
+import Hummingbird
+import NIOCore
+
+/// Who a path is for, which decides how its arguments are read and how its errors look.
+enum Audience {
+    /// `/api` and `/metrics`: unknown, empty and repeated parameters are ignored, and an error is `{error, hint}`.
+    case dashboard
+    /// `/v1` and `openPaths`: those parameters are refused, and an error is a problem document.
+    case programs
+
+    /// For load balancers, supervisors and client generators. They need no token, and reveal nothing of the cluster's work.
+    static let openPaths: Set<String> = ["/healthz", "/readyz", "/openapi.json"]
+
+    /// Nil for the pages and their assets.
+    init?(of path: String) {
+        switch path.split(separator: "/").first {
+        case "api", "metrics": self = .dashboard
+        default:
+            guard path == "/v1" || path.hasPrefix("/v1/") || Self.openPaths.contains(path) else { return nil }
+            self = .programs
+        }
+    }
+
+    func response(to error: OperationError) -> Response { self == .dashboard ? error.complaint() : error.problem }
+}
+
+/// Finds a request's route, checks the caller and the arguments, and turns errors into responses.
+struct RouteTable: Sendable {
+    let routes: [Route]
+
+    func respond(to request: Request, for audience: Audience, as role: Role, over connection: any Channel) async
+        -> Response
+    {
+        var segments: [Substring] = request.uri.path.split(separator: "/", omittingEmptySubsequences: false)
+        if audience == .dashboard { segments = [""] + segments.filter { !$0.isEmpty } }
+        let matches = routes.compactMap { route in route.match(segments).map { (route: route, path: $0) } }
+        guard let (route, path) = matches.first(where: { $0.route.method == request.method }) else {
+            let allowed: String = matches.map(\.route.method.rawValue).joined(separator: ", ")
+            var response: Response = audience.response(
+                to: matches.isEmpty || audience == .dashboard
+                    ? .notFound("there is no such route", hint: "see /openapi.json")
+                    : .refused("method-not-allowed", "this route takes \(allowed)"))
+            if !matches.isEmpty { response.headers[.allow] = allowed }
+            return request.method == .head ? response.createHeadResponse() : response
+        }
+        do {
+            if route.role == .operating { try role.requireOperator() }
+            return try await route.handle(Call(request, route, path: path, role: role, connection: connection))
+        } catch {
+            return audience.response(to: error as? OperationError ?? OperationError("\(error)"))
+        }
+    }
+}
+
+extension Role {
+    /// Throws for a caller who may only read.
+    package func requireOperator() throws(OperationError) {
+        guard self == .operating else {
+            throw .refused("forbidden", "your token is read-only", hint: "`node http-token` prints the operator token")
+        }
+    }
+}

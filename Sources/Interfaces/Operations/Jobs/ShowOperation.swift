@@ -1,0 +1,104 @@
+// Looking up a job or a file.
+
+import ClusterModel
+import FoundationEssentials
+import GRPCCore
+import Results
+import Wire
+
+/// A job by its id, or a file by its source. With both, the source is tried if there is no such job.
+package struct JobTarget: Sendable {
+    package let id: String?
+    package let source: [UInt8]?
+
+    package init(id: String? = nil, source: [UInt8]? = nil) { (self.id, self.source) = (id, source) }
+}
+
+/// What one batch has of a target.
+package struct ShownFile: Sendable {
+    /// In page order, including the jobs of the file's earlier versions.
+    package fileprivate(set) var jobs: [(detail: Ocr_V1_JobDetail, record: ExportRecord)] = []
+    /// The current parts.
+    package fileprivate(set) var records: [ExportRecord] = []
+    /// Whether one job was asked for, and not its file.
+    package let isOneJob: Bool
+
+    package var batch: String { jobs[0].record.batch }
+
+    /// The verdict on what was asked for.
+    package var verdict: FileVerdict {
+        let file = FileResult(records.lazy.map(\.part))
+        return isOneJob ? file.verdictOnParts : file.verdict
+    }
+}
+
+extension AdminClient {
+    /// The jobs of a target, by batch and in page order. Throws if there is none.
+    package func jobs(
+        of target: JobTarget, in batch: String? = nil, withResults: Bool, options: CallOptions = .defaults
+    ) async throws -> [Ocr_V1_JobDetail] {
+        var request = Ocr_V1_ShowRequest()
+        if let id = target.id { request.job = id }
+        if let source = target.source { request.source = Data(source) }
+        if let batch { request.batch = batch }
+        request.withResult = withResults
+        let jobs: [Ocr_V1_JobDetail] = try await show(request, options: options).jobs
+        guard !jobs.isEmpty else { throw OperationError.notFound("there is no such job", hint: "see `node jobs`") }
+        return jobs
+    }
+
+    /// The job that was submitted for a source, with the result that the cluster has; nil if there is none.
+    func firstPart(of source: Data, in batch: String) async throws -> ExportRecord? {
+        do {
+            let parts = try await jobs(of: JobTarget(source: Array(source)), in: batch, withResults: false)
+            guard let first = parts.first(where: { !$0.line.hasFirstPage }) else { return nil }
+            let job = try await jobs(of: JobTarget(id: first.line.job), withResults: true)[0]
+            return try ExportRecord(checking: Ocr_V1_ExportRow(job))
+        } catch  where OperationError(from: error).kind == .notFound {
+            return nil
+        }
+    }
+}
+
+extension OperationContext {
+    /// What each batch has of a target. Throws if none has it.
+    ///
+    /// - Parameter withTexts: whether texts and outputs that have left the cluster are read from the batch's sink.
+    package func show(_ target: JobTarget, in batch: String?, withTexts: Bool) async throws -> [ShownFile] {
+        try await withNode { admin in
+            var files: [ShownFile] = []
+            var sieve = FileSieve()
+            for detail in try await admin.jobs(of: target, in: batch, withResults: true) {
+                let record = try ExportRecord(checking: Ocr_V1_ExportRow(detail))
+                if files.last?.batch != record.batch || record.page == nil {
+                    files.append(ShownFile(isOneJob: record.job == target.id))
+                    sieve = FileSieve()
+                }
+                files[files.count - 1].jobs.append((detail, record))
+                if record.job == target.id || !sieve.pass(record).part.isBeyondEnd {
+                    files[files.count - 1].records.append(record)
+                }
+            }
+            for index in files.indices where withTexts {
+                try await complete(&files[index], in: batch ?? files[index].batch, admin)
+            }
+            return files
+        }
+    }
+
+    /// Adds what an answer to `show` lacks: texts that are in the sink, and the last parts of a very long file.
+    private func complete(_ file: inout ShownFile, in batch: String, _ admin: AdminClient) async throws {
+        guard file.records.contains(where: { $0.result?.isWhole == false }) || file.jobs.count >= Limits.lookUpCount
+        else { return }
+        var rows: [ExportRecord] = []
+        try await readFile(file.jobs[0].record.source, in: batch, from: admin) { _ in
+        } take: {
+            rows.append($0)
+        }
+        let byJob = Dictionary(rows.map { ($0.job, $0) }) { first, _ in first }
+        for index in file.jobs.indices {
+            file.jobs[index].record = byJob[file.jobs[index].record.job] ?? file.jobs[index].record
+        }
+        file.records = file.isOneJob ? file.jobs.map(\.record) : rows
+    }
+}

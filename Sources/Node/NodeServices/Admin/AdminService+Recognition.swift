@@ -1,0 +1,32 @@
+// Checks of recognition options against what this node has installed.
+
+import ClusterModel
+import FoundationEssentials
+import NodeEngine
+import NodeSupport
+import Wire
+
+extension AdminService {
+    /// Refuses a variable that Tesseract does not have: it would fail every job.
+    func requireVariables(of profile: Profile) throws {
+        guard let variable = InstalledLanguages.invalidVariable(in: profile) else { return }
+        throw OperationError.refused(
+            "variables", "Tesseract has no such variable, or it takes another value: \(variable)",
+            hint: "tesseract --print-parameters lists them")
+    }
+
+    /// The language and profile with which this node's own workers would recognise a page. Throws if they cannot.
+    package func localRecognition(language: String?, options: [String: String]) async throws -> (String, Profile) {
+        var profile: Profile = try facts.defaultProfile.applying(options)
+        profile.reader = nil
+        try requireVariables(of: profile)
+        if let complaint = own.languages.complaint(about: profile) {
+            throw OperationError.refused("model-not-installed", complaint.message, hint: complaint.hint)
+        }
+        let reading = try await admissions.read(language: language ?? facts.defaultLanguage, models: profile.models)
+        if let complaint = reading.complaint {
+            throw OperationError.refused("language-not-installed", complaint.message, hint: complaint.hint)
+        }
+        return (reading.specification, profile)
+    }
+}

@@ -1,0 +1,108 @@
+// Changes to the cluster's state, for commands and background work alike. Each goes through the step loop, and is answered
+// after its commit.
+
+import ClusterModel
+import Coordination
+import Ledger
+import NodeEngine
+import NodeSupport
+import SystemSupport
+
+/// Makes them through this node.
+struct ClusterChanges: Sendable {
+    /// Times that jobs are offered to primaries that do not answer.
+    private static let admissionTryCount: Int = 3
+
+    let own: NodeAnswers
+
+    /// Has the core change something.
+    func reply(_ make: @Sendable (RequestID) -> CoordinatorInput) async throws -> CoordinatorReply {
+        try await Self.answer(of: own.loop.order(make))
+    }
+
+    static func answer(of reply: StepLoop.Reply) async throws -> CoordinatorReply {
+        do {
+            return try await reply.value()
+        } catch let error as LedgerError {
+            throw OperationError(error.message, hint: error.hint, code: "ledger")
+        }
+    }
+
+    // MARK: Jobs
+
+    /// Submits one chunk as it is.
+    func admission(of submissions: [Submission]) async throws -> Admission {
+        guard !submissions.isEmpty else { return Admission() }
+        guard case .submitted(let admission) = try await reply({ .submit($0, submissions) }) else {
+            throw OperationError("the node did not confirm the submission", code: "internal")
+        }
+        return admission
+    }
+
+    /// Returns when all are jobs.
+    func admitAll(_ entries: [Submission]) async throws {
+        for start in stride(from: 0, to: entries.count, by: Limits.submissionChunkCount) {
+            let chunk = Array(entries.dropFirst(start).prefix(Limits.submissionChunkCount))
+            var tryCount = 0
+            while true {
+                let admission = try await admission(of: chunk)
+                if let refusal = admission.refusal { throw OperationError(refusal, code: "batch-removed") }
+                guard admission.unanswered > 0 else { break }
+                tryCount += 1
+                guard tryCount < Self.admissionTryCount else {
+                    throw OperationError(
+                        "no node confirmed \(admission.unanswered) jobs that were restored from the sink",
+                        hint: "check `node status`, then submit again", kind: .incomplete, code: "unanswered")
+                }
+            }
+        }
+    }
+
+    // MARK: Inventories
+
+    /// What a batch must contain, as far as this node knows.
+    func inventory(of batch: BatchID) async throws -> ClusterModel.Inventory {
+        let reader = own.reader
+        return try await own.reads.run { try reader.inventory(of: batch) }
+    }
+
+    /// Merges an update into a batch's inventory. Returns when the live nodes have it.
+    func announce(_ update: ClusterModel.Inventory, in batch: BatchID) async throws {
+        if case .refused(let reason) = try await reply({ .announce($0, batch, update) }) {
+            throw OperationError(reason, code: "batch-removed")
+        }
+    }
+
+    /// The same for one record.
+    func announce(_ record: SubmissionRecord, in batch: BatchID) async throws {
+        // An inventory forgets its oldest finished records, so due webhooks are written again with each new one.
+        let webhooks: [SubmissionRecord] = try await inventory(of: batch).submissions.values.filter(\.isDueWebhook)
+        try await announce(ClusterModel.Inventory(submissions: webhooks + [record]), in: batch)
+    }
+
+    /// Stores a record without waiting: a node that is down must not slow a submission's progress reports.
+    func checkpoint(_ record: SubmissionRecord, in batch: BatchID) {
+        _ = own.loop.order { .announce($0, batch, ClusterModel.Inventory(submissions: [record])) }
+    }
+
+    /// A new run of a submission, owned by this node.
+    func nextRun(_ id: UInt64, after earlier: SubmissionRecord?, kind: SubmissionRecord.Kind) -> SubmissionRecord {
+        SubmissionRecord(id: id, run: earlier?.nextRun ?? 1, kind: kind, owner: own.facts.id, boot: own.facts.boot)
+    }
+}
+
+extension NodeAnswers {
+    var changes: ClusterChanges { ClusterChanges(own: self) }
+}
+
+/// A part of a node's services that asks the cluster and changes it.
+protocol ClusterUser: Sendable {
+    var questions: ClusterQuestions { get }
+}
+
+extension ClusterUser {
+    var own: NodeAnswers { questions.own }
+    var facts: NodeFacts { own.facts }
+    var loop: StepLoop { own.loop }
+    var changes: ClusterChanges { own.changes }
+}

@@ -1,0 +1,101 @@
+// A submitted file as one unit, although a long one is several jobs.
+
+import ClusterModel
+import FoundationEssentials
+import NodeEngine
+import NodeSupport
+import Wire
+
+/// The jobs of one file in one batch.
+package struct FileJobs: Sendable {
+    package let batch: Batch
+    /// The job that was submitted, then the current further parts in page order; without results.
+    package let jobs: [Ocr_V1_JobDetail]
+    /// Has a part for each of `jobs`.
+    package let result: FileResult
+}
+
+extension ClusterQuestions {
+    /// The file to which a job belongs. Throws if there is no such job, or if a node that has a part of it is silent.
+    package func file(ofJob key: JobKey) async throws -> FileJobs {
+        let unknown = OperationError.notFound("there is no job \(key)")
+        guard let job = try await answered([key], withResult: true).first else { throw unknown }
+        for batch in try await own.batches(named: nil) where batch.id.name == job.line.batch {
+            let named = JobSpecification(job, batch: batch.id)
+            guard JobKeys.key(batch: batch.id, source: named.source, pages: named.pages) == key else { continue }
+            if named.pages == .all { return try await file(beginningWith: job, in: batch, whilePending: false) }
+            if let file = try await file(named.source, in: batch) { return file }
+        }
+        throw unknown
+    }
+
+    /// Nil if the batch has no such file.
+    ///
+    /// - Parameter whilePending: whether further parts are looked for while the first one is pending, which cannot change
+    ///   the verdict.
+    package func file(_ source: SourceReference, in batch: Batch, whilePending: Bool = false) async throws -> FileJobs?
+    {
+        let key: JobKey = JobKeys.key(batch: batch.id, source: source, pages: .all)
+        guard let first = try await answered([key], withResult: true).first else { return nil }
+        return try await file(beginningWith: first, in: batch, whilePending: whilePending)
+    }
+
+    private func file(beginningWith job: Ocr_V1_JobDetail, in batch: Batch, whilePending: Bool) async throws -> FileJobs
+    {
+        var first: Ocr_V1_JobDetail = job
+        first.clearResult()
+        let source = SourceReference(bytes: Array(job.line.source))
+        var keys: [JobKey] = []
+        if job.hasResult {
+            let result: JobResult = try ResultCodec.decode(Array(job.result), withOutputs: false)
+            first.line.filePages = UInt32(clamping: result.filePageCount ?? result.pages.count)
+            keys = PageSplit.furtherParts(pageCount: result.filePageCount ?? 0).map {
+                JobKeys.key(batch: batch.id, source: source, pages: $0)
+            }
+        } else if whilePending || job.line.part.outcome != .pending {
+            keys = try await self.keys(named: source, in: [batch.id]).filter { $0.description != job.line.job }
+        }
+        var result = FileResult()
+        let further: [Ocr_V1_JobDetail] = keys.isEmpty ? [] : try await answered(keys, withResult: false)
+        let jobs: [Ocr_V1_JobDetail] = ([first] + further).filter { result.add($0.line.part) }
+        return FileJobs(batch: batch, jobs: jobs, result: result)
+    }
+
+    /// The jobs that exist, in the order of their keys. Throws if a node that has one of them is silent.
+    func answered(_ keys: [JobKey], withResult: Bool) async throws -> [Ocr_V1_JobDetail] {
+        let (found, missing) = try await details(of: keys, withResult: withResult)
+        guard missing.isEmpty else {
+            throw OperationError("a node that has this job is not responding", hint: "try again", kind: .unavailable)
+        }
+        return keys.compactMap { found[$0] }
+    }
+
+    /// The hits without those on pages of a file's earlier version.
+    func current(_ hits: [Ocr_V1_SearchHit]) async throws -> [Ocr_V1_SearchHit] {
+        let batches = Dictionary(
+            grouping: try await own.batches(named: nil).filter { $0.improves == nil }, by: \.id.name)
+        // Only further parts can be superseded, and theirs are not the first pages.
+        var firsts: [JobKey: [JobKey]] = [:]
+        for hit in hits where hit.page > Limits.partPageCount && hit.pages > Limits.unsplitPageCount {
+            guard let key = Bits128(hex: hit.job).map(JobKey.init) else { continue }
+            let source = SourceReference(bytes: Array(hit.source))
+            let pages: PageRange = PageSplit.part(with: Int(hit.page), pageCount: Int(hit.pages))
+            for batch in batches[hit.batch] ?? []
+            where JobKeys.key(batch: batch.id, source: source, pages: pages) == key {
+                firsts[key] = [JobKeys.key(batch: batch.id, source: source, pages: .all), key]
+            }
+        }
+        let keys = Array(Set(firsts.values.joined()))
+        var parts: [JobKey: FilePart] = [:]
+        for start in stride(from: 0, to: keys.count, by: Limits.lookUpCount) {
+            let found = try await details(of: Array(keys[start...].prefix(Limits.lookUpCount))).found
+            parts.merge(found.mapValues(\.line.part)) { first, _ in first }
+        }
+        let superseded = Set(
+            firsts.filter { _, pair in
+                let known: [FilePart] = pair.compactMap { parts[$0] }
+                return FileResult(known).parts.count < known.count
+            }.keys.map(\.description))
+        return hits.filter { !superseded.contains($0.job) }
+    }
+}

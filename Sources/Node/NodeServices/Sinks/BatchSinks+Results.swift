@@ -1,0 +1,122 @@
+// Single results whose text has left the cluster. The index names their segments, so the rest of the batch is not read.
+
+import ClusterModel
+import Coordination
+import NodeCore
+import NodeEngine
+import NodeSupport
+import Results
+import Synchronization
+import SystemSupport
+import Wire
+
+extension BatchSinks {
+    /// Jobs whose whole results are in memory at once.
+    private static let resultChunkCount: Int = 64
+
+    /// The results of done jobs with their texts and outputs, in the order of the jobs.
+    ///
+    /// - Parameter jobs: with the results that the cluster has.
+    func wholeResults(of jobs: [Ocr_V1_JobDetail], in batch: Batch) async throws -> [JobResult] {
+        var results: [JobResult] = try jobs.map { try ResultCodec.decode(Array($0.result)) }
+        guard let sink = batch.sink, results.contains(where: { !$0.isWhole }) else { return results }
+        let lines: [Ocr_V1_JobLine] = jobs.map(\.line)
+        do {
+            let place = try Sink.storage(sink, stores).child(batch.id.name)
+            for isFresh in [false, true] where results.contains(where: { !$0.isWhole }) {
+                let index: SinkIndex = try await indexes.contents(of: place, isFresh: isFresh).index
+                var segments: [String: [Int]] = [:]
+                for number in results.indices where !results[number].isWhole {
+                    let line: Ocr_V1_JobLine = lines[number]
+                    let name: String? = try await indexes.queue.run {
+                        try index.segment(of: SourceReference(bytes: Array(line.source)), pages: line.pageRange)
+                    }
+                    if let name { segments[name, default: []].append(number) }
+                }
+                for (name, numbers) in segments {
+                    let sources = numbers.map { SourceReference(bytes: Array(lines[$0].source)) }
+                    // An index that is not fresh may name a segment that is gone.
+                    let found: [Bits128: JobResult]
+                    do { found = try await search(name, in: place, for: sources) } catch  where !isFresh { continue }
+                    for number in numbers { results[number].complete(from: found) }
+                }
+            }
+        } catch let error as SinkError {
+            throw OperationError("the sink cannot be read: \(error.message)", hint: error.hint, kind: .unavailable)
+        }
+        if let lost = results.firstIndex(where: { !$0.isWhole }) {
+            throw OperationError(
+                "\(sink) has lost the text of \(SourceText.text(lines[lost].source))",
+                hint: "restore the segments that were removed, or submit again", kind: .incomplete, code: "incomplete")
+        }
+        return results
+    }
+
+    private func search(_ segment: String, in place: any SinkStorage, for sources: [SourceReference]) async throws
+        -> [Bits128: JobResult]
+    {
+        let bytes: [UInt8] = try await SinkIndexes.bytes(of: segment, in: place)
+        return try await BlockingQueue("sink-search").run {
+            let search = try SegmentSearch(for: sources)
+            try search.add(bytes)
+            return search.results
+        }
+    }
+
+    /// Has the PDFs that could not be made attempted again, without recognising anything. Returns their number.
+    func retryPDFs(of selection: ClusterModel.Operation.Selection) async throws -> Int {
+        var count: Int = 0
+        for batch in try await own.batches(named: nil)
+        where batch.sink != nil && batch.profile.outputs.contains(.pdfLayer) {
+            if case .batch(let id) = selection, id != batch.id { continue }
+            let named: Set<JobKey>? = if case .jobs(let keys) = selection { Set(keys) } else { nil }
+            let found = Mutex<[JobKey]>([])
+            _ = try await questions.list(NodeAnswers.damagedOutcome, of: batch.id) { line in
+                guard line.part.lacksPDF, let key = Bits128(hex: line.job).map(JobKey.init),
+                    named?.contains(key) ?? true
+                else { return }
+                found.withLock { $0.append(key) }
+            }
+            let keys: [JobKey] = found.withLock { $0 }
+            for start in stride(from: 0, to: keys.count, by: Self.resultChunkCount) {
+                let jobs = try await questions.details(
+                    of: Array(keys[start...].prefix(Self.resultChunkCount)), withResult: true
+                )
+                .found.filter(\.value.line.part.lacksPDF).map { $0 }
+                let results: [JobResult] = try await wholeResults(of: jobs.map(\.value), in: batch)
+                try await changes.admitAll(
+                    try zip(jobs, results).map { job, result in
+                        let record = Record(
+                            key: job.key, specification: JobSpecification(job.value, batch: batch.id),
+                            epoch: job.value.line.epoch, attempts: job.value.line.attempts)
+                        return try Submission(amending: record, result, pdfFailure: nil)
+                    })
+                count += jobs.count
+            }
+            if !keys.isEmpty { await reopenIfReachable(batch.id) }
+        }
+        return count
+    }
+}
+
+extension JobResult {
+    /// Gives a remainder the texts and outputs of its line, if that is among these.
+    fileprivate mutating func complete(from lines: [Bits128: JobResult]) {
+        guard let digest = wholeDigest, let line = lines[digest], line.pages.count == pages.count else { return }
+        for index in pages.indices { pages[index].text = line.pages[index].text }
+        (outputs, wholeDigest) = (line.outputs, nil)
+    }
+}
+
+extension Submission {
+    /// What records why a done job's PDF cannot be made, or with nil has it made again.
+    ///
+    /// - Parameter result: the whole one.
+    init(amending record: Record, _ result: JobResult, pdfFailure: String?) throws {
+        var result: JobResult = result
+        result.pdfFailure = pdfFailure
+        self = PDFBook.amendment(
+            of: record, result: try ResultCodec.encode(result),
+            damage: result.recordedDamage(firstPage: record.specification.pages.firstPage))
+    }
+}

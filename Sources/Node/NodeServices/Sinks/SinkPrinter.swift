@@ -1,0 +1,165 @@
+// Writes the finished PDFs of a batch with `pdf-layer` to its sink (docs/guides/sinks.md#pdfs).
+//
+// The parts of a long file belong to different nodes. Each stores its result in `layers/` and then looks for the others, so
+// the last of them finds all, and owes the PDF until it is written.
+
+import ClusterModel
+import ImageSources
+import Ledger
+import Logging
+import NodeCore
+import NodeEngine
+import Results
+import SystemPackage
+import SystemSupport
+import Wire
+import WorkerPool
+
+/// Makes them for one node.
+package struct SinkPrinter: Sendable {
+    private typealias Layer = (pages: PageRange, result: JobResult)
+
+    /// Times that a split file's PDF is written in a row because its parts changed meanwhile.
+    private static let roundCount: Int = 3
+
+    /// Files that are written at the same time.
+    let concurrency: Int
+    let workers: AssemblyPool
+    private let sinks: BatchSinks
+    private let resolver: SourceResolver
+    private let logger: Logger
+
+    package init(sinks: BatchSinks, workers: WorkerPoolConfiguration, resolver: SourceResolver, logger: Logger) {
+        (self.sinks, self.resolver, self.logger) = (sinks, resolver, logger)
+        (self.workers, concurrency) = (AssemblyPool(workers), max(4, workers.slots))
+    }
+
+    /// Does what the ends of some parts of one file mean for its PDF.
+    ///
+    /// - Throws: `Failure` where the fault is with the file, and other errors where it is with the sink or the cluster.
+    func write(_ parts: [ReadRecord], of batch: Batch, to place: any SinkStorage) async throws {
+        var own: [PageRange: JobResult] = [:]
+        var concerned: [ReadRecord] = []
+        for part in parts {
+            let result: JobResult? = try part.result.map { try ResultCodec.decode($0.body) }
+            guard PDFBook.concernsPDF(part.record, hasLayer: result?.isWhole ?? false) else { continue }
+            own[part.record.specification.pages] = result
+            concerned.append(part)
+        }
+        guard var job = concerned.first?.record.specification else { return }
+        job.pages = .all
+        if let whole = own[.all], whole.filePageCount == nil {
+            return try await write([(.all, whole)], of: job, to: place)
+        }
+        for part in concerned where part.result != nil || part.record.specification.pages != .all {
+            // Release 0.2 also waits for the parts without a result, which are empty objects.
+            let file: OpenFile = try (part.result?.body ?? []).withUnsafeBytes { try OpenFile.holding($0) }
+            let name: String = Self.layerName(job, part.record.specification.pages)
+            try await place.write(["layers", name].map { Array($0.utf8) }, from: file)
+        }
+        var printed: [String]?
+        for _ in 0...Self.roundCount {
+            // A part that has yet to end owes the PDF then.
+            guard let file = try await sinks.questions.file(job.source, in: batch), file.result.hasEnded,
+                file.jobs.map(\.resultDigest) != printed, let layers = try await layers(of: file, own, in: place)
+            else { return }
+            try await write(layers, of: JobSpecification(file.jobs[0], batch: batch.id), to: place)
+            // Another node may have written a newer PDF before this one arrived.
+            printed = file.jobs.map(\.resultDigest)
+        }
+        throw Failure(.sourceUnreachable, "its parts keep changing")
+    }
+
+    /// Records on the done ones among a file's parts why it has no PDF. Returns those that it has changed.
+    func record(_ failure: Failure, of parts: [ReadRecord]) async throws -> [ReadRecord] {
+        guard let source = parts.first?.record.specification.source else { return [] }
+        logger.warning("the PDF of \(source.text) cannot be made: \(failure.text)")
+        for part in parts {
+            guard let result = try part.result.map({ try ResultCodec.decode($0.body) }), result.isWhole else {
+                continue
+            }
+            try await sinks.changes.admitAll([try Submission(amending: part.record, result, pdfFailure: failure.text)])
+            return [part]
+        }
+        // The file has failed anyway.
+        return []
+    }
+
+    private static func layerName(_ file: JobSpecification, _ pages: PageRange) -> String {
+        "\(JobKeys.key(batch: file.batch, source: file.source, pages: .all))-\(pages.firstPage)"
+    }
+
+    /// The results of a file's done parts. Nil if it has none, or if the node of one has yet to store it.
+    private func layers(of file: FileJobs, _ own: [PageRange: JobResult], in place: any SinkStorage) async throws
+        -> [Layer]?
+    {
+        var layers: [Layer] = []
+        // From the end, where a part is most likely to be missing.
+        for part in file.jobs.reversed() where part.line.part.outcome == .done {
+            let job = JobSpecification(part, batch: file.batch.id)
+            var result: JobResult? = own[job.pages]
+            if result == nil,
+                let body = try await place.contents(
+                    "layers/" + Self.layerName(job, job.pages), limit: Limits.resultByteCount)
+            {
+                result = try? ResultCodec.decode(body)
+            }
+            if result.map({ ResultCodec.digest(of: $0).hex }) != part.resultDigest {
+                let key: JobKey = JobKeys.key(batch: job.batch, source: job.source, pages: job.pages)
+                guard let now = try await sinks.questions.answered([key], withResult: true).first, now.hasResult else {
+                    return nil
+                }
+                let isDelivered: Bool = try !ResultCodec.decode(Array(now.result), withOutputs: false).isWhole
+                guard isDelivered || now.line.part.lacksPDF else { return nil }
+                do { result = try await sinks.wholeResults(of: [now], in: file.batch).first } catch let error
+                    as OperationError where error.kind == .incomplete
+                {
+                    // Closing the sink has that part recognised again, and it owes the PDF then.
+                    return nil
+                }
+            }
+            guard var result else { return nil }
+            result.outputs.removeAll { $0.kind != .pdfLayer }
+            layers.append((job.pages, result))
+        }
+        return layers.isEmpty ? nil : layers.reversed()
+    }
+
+    private func write(_ layers: [Layer], of job: JobSpecification, to place: any SinkStorage) async throws {
+        let key: JobKey = JobKeys.key(batch: job.batch, source: job.source, pages: .all)
+        let rows: [ExportRecord] = layers.map { pages, result in
+            ExportRecord(
+                job: key.description, source: job.source, batch: job.batch.name, page: pages.firstPage, outcome: .done,
+                language: job.language, attempts: 0, result: result)
+        }
+        let cancellation = SourceCancellation()
+        let document: OpenFile = try await withTaskCancellationHandler {
+            try await BlockingQueue("sink-pdf").run { try assemble(rows, key, job, cancellation) }
+        } onCancel: {
+            cancellation.cancel()
+        }
+        try await place.write([Array("pdf".utf8)] + job.source.pdfPath(job: key.description), from: document)
+    }
+
+    /// The document in a file that has no name any more. Blocks.
+    private func assemble(
+        _ rows: [ExportRecord], _ key: JobKey, _ job: JobSpecification, _ cancellation: SourceCancellation
+    )
+        throws -> OpenFile
+    {
+        let held = HeldRecords()
+        for row in rows { try held.add(row) }
+        let original: ResolvedSource = try resolver.original(
+            of: key, job, recogniser: rows.first?.result?.node, cancellation: cancellation
+        ).get()
+        let scratch = try ScratchFolder()
+        defer { withExtendedLifetime((original, scratch)) {} }
+        let path: [UInt8] = scratch.path + Array("/document".utf8)
+        let report = try PDFAssembly(held, sources: held.sources).write(to: path, with: workers) {
+            source throws(Failure) in
+            try original.file.verified(as: source)
+        }
+        for warning in report.warnings { logger.warning("\(job.source.text): \(warning)") }
+        return try FileSource.openFile(SourceReference(bytes: path), maximumBytes: .max).get()
+    }
+}

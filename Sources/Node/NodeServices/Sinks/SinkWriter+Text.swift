@@ -1,0 +1,121 @@
+// Segments, and the receipts for PDFs that came after their lines.
+
+import ClusterModel
+import Ledger
+import NodeCore
+import Results
+import SystemSupport
+import Wire
+
+extension SinkWriter {
+    /// What is written at once.
+    private struct Segment: Sendable {
+        /// Empty where there is nothing to write.
+        var lines: [UInt8] = []
+        var summary: [UInt8] = []
+        var receipts: [UInt8] = []
+        /// The records that the sink has in full afterwards, those whose PDFs it is still owed, and all that were read.
+        var delivered: [RecordStamp] = []
+        var owed: [RecordStamp] = []
+        var seen: [RecordStamp] = []
+        /// Nil when there was nothing left.
+        var lastSequence: Int64?
+        /// A result that cannot be read: it stays where it is.
+        var damage: String?
+    }
+
+    /// Writes the unsunk records of some shards. Returns why some are left.
+    func writeText(_ batch: Batch, _ shards: ShardSet) async -> String? {
+        guard let sink = batch.sink else { return nil }
+        var trouble: String?
+        do {
+            let place = try Sink.storage(sink, stores).child(batch.id.name)
+            var gone: Set<RecordStamp> = withBook(of: batch) { $0.stamps }
+            var afterSequence: Int64 = 0
+            while !Task.isCancelled {
+                let after = afterSequence
+                let segment = try await queue.run { [self] in try makeSegment(batch, shards, afterSequence: after) }
+                guard let last = segment.lastSequence else {
+                    withBook(of: batch) { $0.forget(gone) }
+                    break
+                }
+                afterSequence = last
+                gone.subtract(segment.seen)
+                if !segment.lines.isEmpty {
+                    let name = nextSegmentName()
+                    try await place.write(SegmentSummary.name(ofSegment: name), segment.summary)
+                    try await place.write(name, segment.lines)
+                }
+                withBook(of: batch) { $0.noteWritten(segment.owed) }
+                if !segment.receipts.isEmpty {
+                    let random = Bits128(high: .random(in: 0 ... .max), low: .random(in: 0 ... .max))
+                    try await place.write(SinkJournal(of: try await place.label()).name(random), segment.receipts)
+                }
+                try await tell(segment.delivered)
+                withBook(of: batch) { $0.forget(segment.delivered) }
+                trouble = segment.damage ?? trouble
+            }
+        } catch {
+            trouble = "\(error)"
+        }
+        return trouble
+    }
+
+    /// Reads the next unsunk records, until there are enough for a segment. Blocks.
+    private func makeSegment(_ batch: Batch, _ shards: ShardSet, afterSequence: Int64) throws -> Segment {
+        var segment = Segment()
+        let writer = try SegmentWriter()
+        var (summary, receipts) = (SegmentSummary(), SegmentSummary())
+        let hasLayers: Bool = batch.profile.outputs.contains(.pdfLayer)
+        var page: ArraySlice<(sequence: Int64, record: Record)> = []
+        while writer.byteCount < Limits.segmentByteCount, !summary.isFull, !receipts.isFull {
+            if page.isEmpty {
+                page = try reader.unsunk(
+                    batch.id, shards: shards, afterSequence: segment.lastSequence ?? afterSequence,
+                    limit: Limits.segmentReadCount)[...]
+            }
+            guard let (sequence, listed) = page.popFirst() else { break }
+            segment.lastSequence = sequence
+            if hasLayers {
+                segment.seen.append(listed.stamp)
+                if withBook(of: batch, { $0.step(for: listed.stamp) }) == .wait { continue }
+            }
+            // One that is gone or was retried since is not unsunk any more.
+            guard let entry = try reader.records(at: [sequence]).first, entry.record.outcome != .pending else {
+                continue
+            }
+            let (record, stamp) = (entry.record, entry.record.stamp)
+            let result: JobResult?
+            do throws(ResultCodecError) {
+                result = try entry.result.map { stored throws(ResultCodecError) in try ResultCodec.decode(stored.body) }
+            } catch {
+                segment.damage = "the result of job \(record.key) is damaged: \(error)"
+                continue
+            }
+            let concernsPDF: Bool = hasLayers && PDFBook.concernsPDF(record, hasLayer: result?.isWhole ?? false)
+            switch hasLayers
+                ? withBook(of: batch, { $0.step(for: stamp, concernsPDF: concernsPDF) }) : .write(isOwed: false)
+            {
+            case .wait: break
+            case .confirm:
+                try receipts.add(
+                    SunkJob(kind: .printed, record: record, remainder: entry.result.flatMap(ResultCodec.remainder)))
+                segment.delivered.append(stamp)
+            case .write(let isOwed):
+                // A remainder says by itself that some sink has the whole: what it adds to that is written.
+                let lineCount = writer.lineCount
+                try writer.add(SegmentRecord(record, result, node: result.map { nodeName($0.node) }))
+                if writer.lineCount > lineCount {
+                    try summary.add(
+                        SunkJob(
+                            kind: isOwed ? .unprinted : result?.isWhole ?? true ? .whole : .readings, record: record,
+                            remainder: isOwed ? entry.result : entry.result.flatMap(ResultCodec.remainder)))
+                }
+                if isOwed { segment.owed.append(stamp) } else { segment.delivered.append(stamp) }
+            }
+        }
+        if writer.lineCount > 0 { (segment.lines, segment.summary) = (try writer.finish(), try summary.finish()) }
+        if !receipts.isEmpty { segment.receipts = try receipts.finish() }
+        return segment
+    }
+}

@@ -1,0 +1,220 @@
+// From the entries of a submission to jobs. Commands, watches, listings and repairs all come this way.
+
+import ClusterModel
+import Coordination
+import FoundationEssentials
+import ImageSources
+import NodeEngine
+import NodeSupport
+import ObjectStorage
+import SystemSupport
+import Wire
+
+/// Admits jobs through this node.
+package struct Admissions: ClusterUser {
+    package let sinks: BatchSinks
+    let foreignLanguages = ForeignLanguages()
+
+    package init(sinks: BatchSinks) { self.sinks = sinks }
+
+    var questions: ClusterQuestions { sinks.questions }
+    var stores: RemoteStores { sinks.stores }
+
+    /// Stores a record. Returns when the live nodes have it and, if it begins a submission, when the batch's sink is open.
+    func announce(_ record: SubmissionRecord, in batch: BatchID) async throws {
+        try await changes.announce(record, in: batch)
+        if record.state == .open, record.kind != .repair { try await sinks.openSink(of: batch) }
+    }
+
+    /// Admits a chunk of a submission; answered after its commit.
+    /// - Parameter submission: the id with which rejected inputs are labelled.
+    func admit(
+        _ entries: [Ocr_V1_SubmitEntry], to batch: Batch, _ header: Ocr_V1_SubmitHeader, submission: UInt64
+    ) async throws -> Ocr_V1_SubmitProgress {
+        try await begin(entries, to: batch, header, submission: submission).progress()
+    }
+
+    /// Hands a chunk to the step loop, in the order of the calls. An entry that cannot be processed becomes a failed job.
+    func begin(
+        _ entries: [Ocr_V1_SubmitEntry], to batch: Batch, _ header: Ocr_V1_SubmitHeader, submission: UInt64
+    ) async throws -> SubmissionAnswer {
+        guard entries.count <= Limits.submissionChunkCount else {
+            throw OperationError.badUsage("a chunk has at most \(Limits.submissionChunkCount) entries")
+        }
+        var progress = Ocr_V1_SubmitProgress()
+        var submissions: [Submission] = []
+        submissions.reserveCapacity(entries.count)
+        var rejections: [Submission] = []
+        var readings: [String: (specification: String, complaint: String?)] = [:]
+        // Not asked of self for each entry, which would copy all of it.
+        let origin: NodeID = header.isFromRemoteCaller ? .remoteCaller : facts.id
+        var olderNode: String??
+        let ownOutput: [UInt8]? =
+            batch.profile.outputs.contains(.pdfLayer)
+            ? batch.sink.map { Array("\($0)/\(batch.id.name)/pdf/".utf8) } : nil
+        for entry in entries {
+            let given = SourceReference(bytes: Array(entry.source))
+            // The batch's own PDF of a file that it has already. As a job, it would get a PDF in turn, without end.
+            if let ownOutput, given.bytes.starts(with: ownOutput) {
+                progress.knownCount += 1
+                continue
+            }
+            var source: SourceReference = given.withoutSecrets
+            if source != given || given.remoteScheme == .gs, olderNode == nil {
+                olderNode = .some(await firstReleaseMember())
+            }
+            // Release 0.1 fetches a job from its name.
+            if case .some(.some) = olderNode { source = given }
+            let written = entry.hasLanguage && !entry.language.isEmpty ? entry.language : batch.language
+            let priority = min(
+                max(Int(entry.hasPriority ? entry.priority : header.priority), Limits.priorityRange.lowerBound),
+                Limits.priorityRange.upperBound)
+            func reject(_ failure: Failure) {
+                let name = RejectedInput.source(for: source)
+                // A repair brings the label of the submission that it repeats.
+                let isLabelled = RejectedInput.label(in: failure.detail) != nil
+                rejections.append(
+                    Submission(
+                        key: JobKeys.key(batch: batch.id, source: name, pages: .all),
+                        specification: JobSpecification(
+                            batch: batch.id, source: name,
+                            language: LanguageSpecification.names(in: written) == nil ? batch.language : written,
+                            priority: priority, origin: origin),
+                        rejection: isLabelled ? failure : RejectedInput.failure(failure, of: submission)))
+                if !entry.hasFailure { progress.rejected.append(Ocr_V1_SubmitRejection(source, failure.detail)) }
+            }
+            guard !entry.hasFailure else {
+                let code = Failure.Code(name: entry.failure.code)
+                reject(Failure(code ?? .sourceUnreadable, entry.failure.detail))
+                continue
+            }
+            guard source.isPath || source.remoteScheme != nil, given.bytes.count <= Limits.sourceByteCount,
+                !given.bytes.contains(0)
+            else {
+                reject(
+                    Failure(
+                        .sourceMissing,
+                        "not an absolute path or an s3://, gs://, http:// or https:// URL of at most "
+                            + "\(Limits.sourceByteCount) bytes"))
+                continue
+            }
+            if source.remoteScheme == .gs, case .some(let name?) = olderNode {
+                reject(Failure(.sourceUnreadable, "node \(name) runs release 0.1, which cannot read gs://"))
+                continue
+            }
+            if readings[written] == nil {
+                let wanted: String = LanguageWords.isUndetermined(written) ? batch.language : written
+                let (specification, complaint) = try await read(language: wanted, models: batch.profile.models)
+                readings[written] = (specification, complaint.map { "\($0.message); \($0.hint)" })
+            }
+            let language = readings[written]?.specification ?? written
+            if let complaint = readings[written]?.complaint {
+                reject(Failure(.languageUnavailable, complaint))
+                continue
+            }
+            let fingerprint =
+                entry.hasByteCount && entry.hasModifiedNanoseconds
+                ? SourceFingerprint(
+                    byteCount: entry.byteCount, modifiedNanoseconds: entry.modifiedNanoseconds,
+                    tag: entry.hasTag ? Array(entry.tag) : nil) : nil
+            submissions.append(
+                Submission(
+                    key: JobKeys.key(batch: batch.id, source: source, pages: .all),
+                    specification: JobSpecification(
+                        batch: batch.id, source: source, language: language, priority: priority,
+                        fingerprint: fingerprint, origin: origin, signedURL: source == given ? nil : SignedURL(given))))
+        }
+        if !header.dryRun { try await renewParts(of: submissions) }
+        if !header.dryRun, batch.sink != nil { try await sinks.openSink(of: batch.id) }
+        let adopted = try await sinks.adopt(submissions, of: batch, isDryRun: header.dryRun)
+        submissions = adopted.entries
+        // A source that is gone now may have been recognised before.
+        rejections = try await sinks.adopt(rejections, of: batch, isDryRun: header.dryRun).entries
+        progress.sunkCount = UInt64(adopted.sunkCount)
+        var answer = SubmissionAnswer(told: progress, entryCount: entries.count, rejectedKeys: rejections.map(\.key))
+        if !header.dryRun, batch.sink != nil, header.recipe.live {
+            answer.afterCommit = { try await sinks.reopenSink(of: batch.id, waits: false) }
+        }
+        // Apart from the others, whose counts the client is told.
+        if !header.dryRun, !rejections.isEmpty { answer.rejectionReply = loop.order { .submit($0, rejections) } }
+        if header.dryRun {
+            var admission = try await preview(submissions)
+            admission.copies = 0
+            answer.told.note(admission)
+        } else if submissions.isEmpty {
+            answer.told.note(Admission())
+        } else {
+            answer.reply = loop.order { .submit($0, submissions) }
+        }
+        return answer
+    }
+
+    /// What an admission would count, from the ledgers as they are.
+    func preview(_ submissions: [Submission]) async throws -> Admission {
+        let (found, missing) = try await questions.details(of: submissions.map(\.key))
+        var admission = Admission()
+        for submission in submissions {
+            let detail = found[submission.key]
+            guard detail != nil || submission.sunk != nil else {
+                if missing.contains(facts.layout.shard(of: submission.key)) {
+                    admission.unanswered += 1
+                } else {
+                    admission.new += 1
+                }
+                continue
+            }
+            let before = detail?.fingerprint ?? submission.sunk?.record.specification.fingerprint
+            let after = submission.specification.fingerprint
+            if let before, let after, after.isOther(than: before) {
+                admission.changed += 1
+            } else {
+                admission.known += 1
+                if let detail, detail.line.language != submission.specification.language {
+                    admission.otherLanguage += 1
+                }
+            }
+        }
+        return admission
+    }
+}
+
+/// What a client will be told of a part of its submission.
+struct SubmissionAnswer: Sendable {
+    var told: Ocr_V1_SubmitProgress
+    var entryCount: Int = 0
+    var rejectedKeys: [JobKey] = []
+    /// Come after the commit; nil where nothing is committed.
+    var reply: StepLoop.Reply?
+    var rejectionReply: StepLoop.Reply?
+    var flight: SubmissionWindow.Flight?
+    /// Must succeed before the client is told.
+    var afterCommit: (@Sendable () async throws -> Void)?
+
+    func progress() async throws -> Ocr_V1_SubmitProgress {
+        var progress = told
+        if let reply { progress.note(try await Self.admission(reply)) }
+        if let rejectionReply { progress.unanswered += UInt64(try await Self.admission(rejectionReply).unanswered) }
+        try await afterCommit?()
+        return progress
+    }
+
+    private static func admission(_ reply: StepLoop.Reply) async throws -> Admission {
+        guard case .submitted(let admission) = try await ClusterChanges.answer(of: reply) else {
+            throw OperationError("the node did not confirm the submission", code: "internal")
+        }
+        if let refusal = admission.refusal { throw OperationError(refusal, code: "batch-removed") }
+        return admission
+    }
+}
+
+extension Ocr_V1_SubmitProgress {
+    fileprivate mutating func note(_ admission: Admission) {
+        newCount = UInt64(admission.new)
+        knownCount += UInt64(admission.known)
+        changedCount = UInt64(admission.changed)
+        otherLanguageCount = UInt64(admission.otherLanguage)
+        unanswered = UInt64(admission.unanswered)
+        copies = UInt32(admission.copies)
+        wantedCopies = UInt32(admission.wantedCopies)
+    }
+}

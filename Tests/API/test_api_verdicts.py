@@ -1,0 +1,179 @@
+"""Every front end gives the same verdict on a file, and says what it could not do."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+from dataclasses import dataclass
+from pathlib import Path
+from typing import ClassVar
+
+from api_nodes import BINARY, ENVIRONMENT, LIMIT_SECONDS, APITest, Node, WebServer, command, scratch, until
+from documents import WORDS, DocumentTest, archive, image, scanned, tool, typeset, words_in, words_of
+
+
+@dataclass(frozen=True)
+class Verdict:
+    words: list[str]
+    has_all_text: bool = True
+    lacks_pdf: bool = False
+
+
+class Verdicts(DocumentTest, APITest):
+    hooks: ClassVar[WebServer]
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.hooks = WebServer(cls.addClassCleanup)
+        cls.configuration = f'[api]\nwebhooks = ["{cls.hooks.url}"]\n'
+        super().setUpClass()
+
+    def typeset_book(self, words: list[str]) -> bytes:
+        pages = [self.write(f"pages/{word}.pdf", typeset(word)) for word in words]
+        return tool("qpdf", "--empty", "--pages", *pages, "--", "-")
+
+    def job(self) -> str:
+        return str(self.node.json("GET", "/v1/jobs", params={"batch": self.batch[1]})["items"][0]["id"])
+
+    def assert_verdict(self, source: Path, expected: Verdict) -> None:
+        """The batch has this one file."""
+        name, is_whole = self.batch[1], expected.has_all_text
+        succeeds = is_whole and not expected.lacks_pdf
+        self.ocr("wait", *self.batch, status=0 if succeeds else 1)
+        for arguments in (["--text"], ["--format", "text"]):
+            shown = self.ocr("show", source, *arguments, *self.batch, status=0 if is_whole else 1)
+            self.assertEqual(words_in(shown.stdout), expected.words, arguments)
+        rows = self.ocr("export", *self.batch, status=0 if is_whole else 2).stdout.splitlines()
+        self.assertEqual(words_in(" ".join(json.loads(row)["text"] or "" for row in rows)), expected.words)
+
+        self.node.json("POST", f"/v1/batches/{name}/webhooks", json={"url": self.hooks.url, "secret": "s" * 16})
+        event = json.loads(self.hooks.posts.get(timeout=LIMIT_SECONDS)[1])["data"]
+        for state in (event, self.node.final(f"/v1/batches/{name}")):
+            self.assertEqual(state["state"], "succeeded" if succeeds else "failed")
+            self.assertEqual(state["jobs_without_pdf"], int(expected.lacks_pdf))
+        job = self.node.json("GET", f"/v1/jobs/{self.job()}")
+        self.assertEqual(job["state"] == "done" and not job["has_unread_pages"], is_whole)
+        self.assertEqual(job["lacks_pdf"], expected.lacks_pdf)
+        for path in (
+            f"/v1/jobs/{job['id']}/document",
+            f"/v1/batches/{name}/export",
+            f"/api/export?batch={name}&format=dolma",
+        ):
+            self.assertEqual(self.node.call("GET", path).status_code, 200 if is_whole else 409, path)
+
+    def assert_found(self, expected: list[str]) -> None:
+        question = {"q": " OR ".join(WORDS), "batch": self.batch[1]}
+        printed = self.ocr("search", question["q"], *self.batch, status=0 if expected else 1).stdout.splitlines()
+        counts = [
+            len(printed),
+            len(self.node.json("GET", "/v1/search", params=question)["items"]),
+            len(self.node.json("GET", "/api/search", params=question)["hits"]),
+        ]
+        self.assertEqual(counts, [len(expected)] * 3)
+
+    def replace_book(self, content: bytes, *options: str | Path) -> Path:
+        source = self.write("book.pdf", self.typeset_book(WORDS))
+        self.rows(source, *options)
+        source.write_bytes(content)
+        self.ocr("submit", source, *options, *self.batch)
+        return source
+
+    def test_a_shortened_file_is_whole(self) -> None:
+        source = self.replace_book(self.typeset_book(WORDS[9:]))
+        self.assert_verdict(source, Verdict(WORDS[9:]))
+        self.assert_found(WORDS[9:])
+        self.assertIn("0 jobs", self.ocr("retry", *self.batch).stdout)
+
+    def test_a_corrupt_replacement_has_no_text_of_the_previous_version(self) -> None:
+        source = self.replace_book(b"%PDF-1.7\nand no more")
+        self.assert_verdict(source, Verdict([], has_all_text=False))
+        self.assert_found([])
+
+    def test_a_corrupt_replacement_has_no_old_text_in_a_sink_either(self) -> None:
+        (self.folder / "sink").mkdir()
+        source = self.replace_book(b"%PDF-1.7\nand no more", "--sink", self.folder / "sink")
+        self.assert_verdict(source, Verdict([], has_all_text=False))
+        self.assertEqual(words_in(self.ocr("export", "--from", "sink", "--allow-failed").stdout), [])
+
+    def test_an_unread_page_fails_its_file_and_is_named_in_a_header(self) -> None:
+        source = self.write("a.zip", archive({"1.png": image("anchor"), "2.png": image("barrel")[:60]}))
+        self.ocr("submit", source, *self.batch)
+        self.assert_verdict(source, Verdict(["anchor"], has_all_text=False))
+        for response in (
+            self.node.call("GET", f"/v1/jobs/{self.job()}/document?partial=true"),
+            self.node.call("POST", "/v1/ocr?partial=true", data=source.read_bytes()),
+        ):
+            self.assertRegex(response.headers["OCR-Warning"], "^not read: .* page 2")
+
+    def test_a_document_is_served_before_its_batch_has_been_delivered(self) -> None:
+        source = self.write("a.png", image("anchor"))
+        (self.folder / "sink").mkdir()
+        self.ocr("submit", source, "--sink", self.folder / "sink", *self.batch)
+        job = self.node.final(f"/v1/jobs/{self.job()}")["id"]
+        self.assertEqual(words_in(self.node.call("GET", f"/v1/jobs/{job}/document").text), ["anchor"])
+        self.assert_verdict(source, Verdict(["anchor"]))
+
+    def test_a_pdf_without_its_original_is_a_failure_that_retry_mends(self) -> None:
+        source = self.write("a.pdf", scanned("anchor"))
+        sink = self.folder / "sink"
+        # A file in the place of the folder keeps the PDF owed.
+        self.write(f"sink/{self.batch[1]}/pdf", b"")
+        self.ocr("submit", source, "--sink", sink, "--outputs", "text,pdf-layer", *self.batch)
+        until("the text is delivered", lambda: list(sink.glob("*/*.jsonl*")))
+        source.rename(self.folder / "away")
+        (sink / self.batch[1] / "pdf").unlink()
+        self.assert_verdict(source, Verdict(["anchor"], lacks_pdf=True))
+        self.assert_problem(self.node.call("GET", f"/v1/batches/{self.batch[1]}/export?format=pdf"), 409, "no PDF of")
+
+        (self.folder / "away").rename(source)
+        self.ocr("retry", *self.batch)
+        self.assert_verdict(source, Verdict(["anchor"]))
+        self.assertEqual([words_of(file) for file in sink.glob("*/pdf/**/a.pdf*")], [["anchor"]])
+        self.assertEqual(json.loads(self.ocr("show", source, "--json", *self.batch).stdout)["attempts"], 1)
+
+    def test_downloads_use_the_configuration_with_which_the_node_started(self) -> None:
+        self.rows(self.write("a.png", image("anchor")), "--outputs", "text,pdf-layer")
+        configuration = self.node.folder / "cluster.conf"
+        self.addCleanup(configuration.write_text, configuration.read_text())
+        configuration.write_text("no_such_key = 1\n")
+        for path in (f"/v1/batches/{self.batch[1]}/export", f"/v1/jobs/{self.job()}/document"):
+            self.assertEqual(self.node.call("GET", path, params={"format": "pdf"}).status_code, 200, path)
+
+    def test_another_language_for_a_known_file_is_reported_as_not_applied(self) -> None:
+        source = self.write("a.png", image("anchor"))
+        self.assertNotIn("relabel", self.ocr("submit", source, "-l", "eng", *self.batch).stderr)
+        self.assertIn("relabel --batch", self.ocr("submit", source, "-l", "deu", *self.batch).stderr)
+        self.assertNotIn("relabel", self.ocr("submit", source, *self.batch).stderr)
+        responses = [
+            self.node.call("POST", f"/v1/jobs?batch=uploaded&language={language}", data=source.read_bytes())
+            for language in ("eng", "deu")
+        ]
+        self.assertEqual(["relabel" in response.headers.get("OCR-Warning", "") for response in responses], [False, True])
+
+    def test_remote_runs_of_one_path_never_write_the_text_of_the_other(self) -> None:
+        for is_cloned in (False, True):
+            with self.subTest(is_cloned=is_cloned):
+                node = Node(scratch(self.addCleanup) / "node", self.addCleanup)
+                node.run("pause")
+                runs = {word: self.start_run(node, f"{is_cloned}/{word}", word, is_cloned) for word in WORDS[:2]}
+                node.run("resume")
+                statuses = [run.wait(LIMIT_SECONDS) for run in runs.values()]
+                texts = [words_in("".join(map(Path.read_text, self.folder.glob(f"{is_cloned}/{word}/text/0*")))) for word in runs]
+                self.assertEqual(statuses, [1, 0] if is_cloned else [0, 0])
+                self.assertEqual(texts, [[] if is_cloned else ["anchor"], ["barrel"]])
+
+    def start_run(self, node: Node, place: str, word: str, is_cloned: bool) -> subprocess.Popen[bytes]:
+        """As in a container: the same path is another folder for each client. Returns when it has submitted."""
+        self.write(f"{place}/scans/0.png", image(word))
+        self.write(f"{place}/scans/{word}.png", image(word))
+        if is_cloned:
+            self.write(f"{place}/text/.ocr-client", b"0123456789ab\n")
+        run = subprocess.Popen(
+            [BINARY, "run", "/proc/self/cwd/scans", "--to", "text", "--server", node.url],
+            cwd=self.folder / place,
+            env=ENVIRONMENT,
+            stderr=subprocess.DEVNULL,
+        )
+        self.addCleanup(run.kill)
+        until("its files are jobs", lambda: word in command("jobs", "--server", node.url, cwd=self.folder).stdout)
+        return run
