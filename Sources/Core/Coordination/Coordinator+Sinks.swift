@@ -107,7 +107,7 @@ extension Coordinator {
     }
 
     /// Asks the primaries, a page at a time, for what has been unsunk here for a while: they may have written it, and the
-    /// word of it was lost.
+    /// word of it was lost. A primary asks its replicas, which deliver for it when it cannot.
     mutating func askForSunk(in step: inout Step<some Ledger>) throws(LedgerError) {
         unsunk.count = try step.ledger.unsunkCount()
         guard unsunk.count > 0 else {
@@ -123,15 +123,16 @@ extension Coordinator {
         let page = try step.ledger.unsunk(afterSequence: unsunk.afterSequence, limit: Limits.sunkCount)
         unsunk.afterSequence = page.count < Limits.sunkCount ? 0 : page.last?.sequence ?? 0
         timers[.sinks] = step.now + jittered(timing.sinkQuestion)
-        var byPrimary: [NodeID: [RecordStamp]] = [:]
+        var asked: [NodeID: [RecordStamp]] = [:]
         for (_, key) in page {
-            guard let primary = placement.primary(of: key), primary != node,
-                let record = try step.ledger.record(key)
-            else { continue }
-            byPrimary[primary, default: []].append(record.stamp)
+            guard let primary = placement.primary(of: key), let record = try step.ledger.record(key) else { continue }
+            for peer in primary == node ? placement.replicas(of: key) : [primary]
+            where peer != node && members.isAlive(peer) {
+                asked[peer, default: []].append(record.stamp)
+            }
         }
-        for (primary, stamps) in byPrimary.inOrder {
-            send(.unsunk(stamps), to: primary, in: &step)
+        for (peer, stamps) in asked.inOrder {
+            send(.unsunk(stamps), to: peer, in: &step)
         }
     }
 }
