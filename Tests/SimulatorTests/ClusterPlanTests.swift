@@ -92,6 +92,26 @@ import Testing
         }
     }
 
+    @Test(.bothTiers)
+    func `all kinds of fault together lose nothing, and the cluster comes to rest`() {
+        var faults: [String] = []
+        for seed in Tier.seeds(10, system: 120, long: 5_000) {
+            var plan = ClusterPlan(seed: seed)
+            plan.enableEverything()
+            faults += expectNothing(of: plan).faults
+        }
+        #expect(ClusterPlan.Fault.ofStores.contains { kind in faults.contains { $0.contains(kind.rawValue) } })
+    }
+
+    @Test(arguments: ClusterPlan.Fault.ofStores)
+    func `every result and PDF is delivered in spite of a faulty store`(_ fault: ClusterPlan.Fault) {
+        for seed in Tier.seeds(3, system: 3, long: 300) {
+            var plan = ClusterPlan(seed: seed)
+            (plan.kinds, plan.nodes) = ([fault, .crash], 2...4)
+            expectNothing(of: plan)
+        }
+    }
+
     @Test func `a second pass under faults betters results and loses none`() {
         var improvedCount = 0
         for seed in 1...(Tier.isLong ? 500 : 25) as ClosedRange<UInt64> {

@@ -81,6 +81,7 @@ import Testing
             30_031_701, nil,
             "only a node that crashed knew the end of an attempt, which counted as one more that had none"),
         Regression(2_949, nil, "a restarted node that had found one peer forgot its debts to the others"),
+        Regression(66, nil, sinks: true, "a refused primary never asked its replicas whether they had delivered"),
         Regression(
             25_000_174, nil, sinks: true, "of an equal result of a later epoch only the older one's remainder was kept"),
         Regression(

@@ -18,7 +18,7 @@ struct ClusterCommand: ParsableCommand {
     @Option(help: "Sizes of the clusters, as 1-9.") var nodes = "1-9"
     @Option(help: "Kinds of faults, with commas between them; drawn by the seed if left out.") var faults: String?
     @Option(help: "Break the nodes on purpose.") var sabotage: String?
-    @Flag(help: "Results leave the cluster for a sink.") var sinks = false
+    @Flag(help: "Results leave the cluster for a sink, in a store that fails.") var sinks = false
     @Option(help: "Cores to use.") var jobs = 1
     @Option(help: "Print all that happens with one seed.") var trace: UInt64?
     @Flag(help: "Order second passes too.") var redo = false
@@ -28,6 +28,7 @@ struct ClusterCommand: ParsableCommand {
     var fleet = false
     @Flag(help: "One node half works, or two clusters merge: one such fault per seed, with default timing.")
     var sick = false
+    @Flag(help: "Enable all modes and all kinds of fault together.") var all: Bool = false
     @Flag(help: "Print the faults and the hash of each seed.") var verbose = false
 
     private func plan(_ seed: UInt64) throws -> ClusterPlan {
@@ -61,6 +62,7 @@ struct ClusterCommand: ParsableCommand {
         plan.writesToSinks = sinks
         plan.hasBlunders = blunders
         plan.isFleet = fleet
+        if all { plan.enableEverything() }
         return plan
     }
 

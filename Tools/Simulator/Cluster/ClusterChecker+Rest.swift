@@ -139,6 +139,7 @@ extension ClusterWorld {
             }
             checkSecondPasses(of: job, record)
         case .failed:
+            guard !job.hasMetFailingMachine || !settings.hasPassingSickness else { return }
             switch record.lastFailure?.failure.code {
             case .undecodable: if job.conduct != .failsForGood { complain("it is no bad file") }
             case .workerKilled:
@@ -167,7 +168,9 @@ extension ClusterWorld {
     /// A job that has not begun anew has the best result of all its passes. Simulated results are the better the greater
     /// they are.
     private func checkSecondPasses(of job: SimulatedJob, _ record: Record) {
-        guard !NextEpoch.hasBegunAnew(record.epoch), !job.isFirstMissing, let digest = record.resultDigest else {
+        guard !NextEpoch.hasBegunAnew(record.epoch), !job.isFirstMissing, !job.hasLostLine,
+            let digest = record.resultDigest
+        else {
             return
         }
         // Of two batches that were opened under one name at once, one has won: the jobs of the other may belong to the

@@ -89,9 +89,7 @@ extension ClusterWorld {
         let open = client.gateway.map { [$0] } ?? open.filter { !$0.isSick }
         guard !open.isEmpty else { return after(.seconds(2)) { $0.goOn(with: task) } }
         let node = open[chance.number(below: open.count)]
-        let draft = BatchDraft(
-            name: task.name, profile: .standard, language: task.language, createdSeconds: 0,
-            sink: settings.writesToSinks && task.improves == nil ? "/sink" : nil, improves: task.improves)
+        let draft: BatchDraft = draft(task.name, language: task.language, improves: task.improves)
         ask(node, .open(task)) { .openBatch($0, draft) }
     }
 
@@ -120,6 +118,10 @@ extension ClusterWorld {
             noteAgain(key)
             if client.cancelled.contains(batch.id) { jobs.edit(key) { $0.mayBeCancelled = true } }
             entries.append(Submission(key: key, specification: specification))
+        }
+        if batch.sink != nil {
+            guard let adopted = adopt(entries, through: node) else { return after(.seconds(2)) { $0.goOn(with: task) } }
+            entries = adopted
         }
         if settings.startsWatches { watch(batch.id, task.numbers.lowerBound, through: node) }
         checker.noteSubmission(entries.count)

@@ -63,6 +63,9 @@ package final class ClusterNode {
     var stepNumber: UInt64 = 0
     /// The health core of the running process.
     var health: NodeHealth
+    /// The delivery cores of the running process.
+    var planner: DeliveryPlanner
+    var reconciler = SinkReconciler()
     /// By the index of the peer.
     var outboxes: [Int: SimulatedOutbox] = [:]
     /// Mean time of a commit.
@@ -108,6 +111,7 @@ package final class ClusterNode {
         self.disk = disk
         self.slotCount = slotCount
         health = NodeHealth(node: member.id)
+        planner = DeliveryPlanner(node: member.id)
     }
 
     package var name: String { member.name }

@@ -25,10 +25,22 @@ package struct ClusterPlan: Sendable {
     package var outlastsAbsences = false
     /// The fleet grows and shrinks tenfold and loses any number of disks, and every answer is checked (FleetDriver).
     package var isFleet = false
+    /// Whether sicknesses come and go among the other faults of `kinds`, instead of one being alone.
+    private var hasPassingSickness: Bool = false
     /// Phase two is over by then.
     package var healingBound = Duration.seconds(400)
 
     package init(seed: UInt64) { self.seed = seed }
+
+    /// Turns on every mode and every kind of fault. Two cannot share a world with the others, because they need checkers
+    /// of their own: of 20 seeds, two are fleets with a faulty store, and one is a merge.
+    package mutating func enableEverything() {
+        guard seed % 20 != 1 else { return kinds = [.merge] }
+        (writesToSinks, isFleet) = (true, seed % 10 == 0)
+        guard !isFleet else { return }
+        (startsWatches, ordersSecondPasses, hasBlunders, hasPassingSickness) = (true, true, true, true)
+        kinds = Fault.allCases.filter { $0 != .merge }
+    }
 
     package enum Fault: String, CaseIterable, Hashable, Sendable {
         case crash, crashInStep, pause, partition, oneWay, isolation, loss, latency
@@ -39,6 +51,7 @@ package struct ClusterPlan: Sendable {
         case copiedDisk, tightDisk, silentHost, farHost, lackedLanguage, proof
         case tcpDown, udpDown, largeMessages, oneWayCut, pairCut, badLinks
         case stalledDisk, changedAddress, brokenMachine, failingMachine, overload, merge
+        case storeDown, refusedNode, refusedPDFs, lostSegment, lostOriginal
 
         package static let blunders: [Fault] = [
             .copiedDisk, .tightDisk, .silentHost, .farHost, .lackedLanguage, .proof,
@@ -48,7 +61,9 @@ package struct ClusterPlan: Sendable {
             .tcpDown, .udpDown, .largeMessages, .oneWayCut, .pairCut, .badLinks, .stalledDisk, .changedAddress,
             .brokenMachine, .failingMachine, .overload, .merge,
         ]
-        static let usual = allCases.filter { !blunders.contains($0) && !sicknesses.contains($0) }
+        /// These need sinks.
+        package static let ofStores: [Fault] = [.storeDown, .refusedNode, .refusedPDFs, .lostSegment, .lostOriginal]
+        static let usual = allCases.filter { !(blunders + sicknesses + ofStores).contains($0) }
     }
 
     package struct Outcome: Sendable {
@@ -126,7 +141,9 @@ package struct ClusterPlan: Sendable {
 
     /// The kinds take turns, so that a seed gives the same run when its kind is named alone.
     private func drawSickness() -> Fault? {
-        guard let named = kinds?.filter(Fault.sicknesses.contains), !named.isEmpty else { return nil }
+        guard !hasPassingSickness, let named = kinds?.filter(Fault.sicknesses.contains), !named.isEmpty else {
+            return nil
+        }
         return named[Int(seed % UInt64(named.count))]
     }
 
@@ -165,7 +182,11 @@ package struct ClusterPlan: Sendable {
         settings.timing.replaceAfter = chance.uniform(.seconds(12), .seconds(60))
         settings.sabotage = sabotage
         settings.startsWatches = startsWatches
-        settings.writesToSinks = writesToSinks
+        settings.writesToSinks = writesToSinks || kinds?.contains(where: Fault.ofStores.contains) == true
+        settings.printsPDFs = settings.writesToSinks && seed % 3 != 0
+        (settings.hasPassingSickness, settings.deliversInCalls) = (
+            hasPassingSickness, hasPassingSickness && seed % 2 == 0
+        )
         settings.ordersSecondPasses = ordersSecondPasses
         settings.excusesMoves = excusesMoves
         if isFleet {

@@ -31,6 +31,8 @@ package struct ClusterSettings: Sendable {
     package var startsWatches = false
     /// Results leave the cluster for a sink.
     package var writesToSinks = false
+    /// Their PDFs too.
+    package var printsPDFs: Bool = false
     /// Clients order second passes too.
     package var ordersSecondPasses = false
     /// What runs when a node comes or goes may be run again. Whole nodes hardly ever do, so that a world without other
@@ -40,6 +42,8 @@ package struct ClusterSettings: Sendable {
     package var isFleet = false
     /// Messages travel in calls, which may hang (ClusterWorld+Deliveries), instead of one by one.
     package var deliversInCalls: Bool = false
+    /// Sicknesses come and go among the other faults.
+    package var hasPassingSickness: Bool = false
     package var sabotage: Set<Sabotage> = []
 
     package init() {

@@ -91,7 +91,7 @@ extension ClusterWorld {
         node.stepAt = nil
         let life = node.life
         after(chance.uniform(.zero, .seconds(1))) { $0.tellLoads(node, life) }
-        if settings.writesToSinks { writeToSink(node, life) }
+        if settings.writesToSinks { startDelivery(node) }
     }
 
     /// The process ends without a word; what was committed stays on its disk.

@@ -1,89 +1,156 @@
-// The shell of a simulated node that writes results to the sink of their batches, as `SinkWriter` does, and what the sink has.
+// The shell of a simulated node that carries out the orders of `DeliveryPlanner`, as `SinkWriter` does.
 
 internal import ClusterModel
 internal import Coordination
-
-/// What a line of a sink is about. Equal results have equal texts.
-struct SunkLine: Hashable {
-    let key: JobKey
-    let epoch: UInt32
-    let outcome: Outcome
-    let digest: Bits128?
-
-    init(_ record: Record) {
-        key = record.key
-        epoch = record.epoch
-        outcome = record.outcome
-        digest = record.resultDigest
-    }
-}
+internal import NodeCore
 
 extension ClusterWorld {
-    /// Lets a node write what is unsunk with it, from time to time, as long as its process lives.
-    func writeToSink(_ node: ClusterNode, _ life: Int) {
-        guard node.life == life, let core = node.core else { return }
-        after(chance.uniform(.milliseconds(200), .seconds(3))) { $0.writeToSink(node, life) }
-        guard !world.isHeldUp(node.member), !node.disk.isFull else { return }
-        var lines: [SunkLine] = []
-        var stamps: [RecordStamp] = []
-        do throws(LedgerError) {
-            for (_, key) in try node.disk.unsunk(afterSequence: 0, limit: Limits.sunkCount) {
-                guard core.snapshot.drain != nil || core.snapshot.primaryShards.contains(key),
-                    let record = try node.disk.record(key)
-                else { continue }
-                stamps.append(record.stamp)
-                // A remainder says by itself that the sink has the whole.
-                if try node.disk.result(key)?.body.isEmpty != true { lines.append(SunkLine(record)) }
+    private typealias Unsunk = (sequence: Int64, record: Record, result: StoredResult?)
+
+    /// Starts the delivery of a process.
+    func startDelivery(_ node: ClusterNode) {
+        var timing = DeliveryPlanner.Timing()
+        (timing.patience, timing.rest) = (.seconds(10), .milliseconds(500) ... .seconds(2))
+        timing.policy = DutyPolicy(
+            takeover: .seconds(5), takeoverStep: .seconds(5), backoff: .seconds(1) ... .seconds(8))
+        node.planner = DeliveryPlanner(node: node.id, timing: timing)
+        planDelivery(node, node.life)
+    }
+
+    private func planDelivery(_ node: ClusterNode, _ life: Int) {
+        guard node.life == life, let snapshot = node.core?.snapshot else { return }
+        after(chance.uniform(.milliseconds(200), .seconds(2))) { $0.planDelivery(node, life) }
+        guard !world.isHeldUp(node.member), !node.disk.isFull, node.stalledStep == nil else { return }
+        let orders = node.planner.plan(
+            waiting(at: node), snapshot, isLeaving: node.drain != nil, at: node.member.local(now))
+        for order in orders {
+            trace(node, "delivers \(order.kind) of \(order.batch.id), shards \(order.shards.shards.map(\.rawValue))")
+            let records: [Unsunk] = unsunk(at: node).filter {
+                $0.record.specification.batch == order.batch.id && order.shards.contains($0.record.key)
             }
-        } catch { return violate(.ledger, "\(node.name) cannot read: \(error)") }
-        guard !stamps.isEmpty else { return }
-        if settings.sabotage.contains(.sinkBeforeDurable) { noteSunk(stamps, by: node) }
-        after(chance.uniform(.milliseconds(10), .seconds(4))) { world in
-            // The store is away now and then; a node that ends may have written and not said it.
-            guard world.chance.happens(0.8), node.life == life || world.chance.happens(0.5) else { return }
-            world.sunk.formUnion(lines)
-            if node.life == life { world.noteSunk(stamps, by: node) }
+            if order.kind == .text { writeText(records, order, by: node) } else { writePDFs(records, order, by: node) }
+        }
+    }
+
+    private func unsunk(at node: ClusterNode) -> [Unsunk] {
+        var found: [Unsunk] = []
+        do throws(LedgerError) {
+            for (sequence, key) in try node.disk.unsunk(afterSequence: 0, limit: Limits.sunkCount) {
+                if let record = try node.disk.record(key) {
+                    found.append((sequence, record, try node.disk.result(key)))
+                }
+            }
+        } catch { violate(.ledger, "\(node.name) cannot read: \(error)") }
+        return found
+    }
+
+    /// As `LedgerReader.unsunk(shards:)`.
+    private func waiting(at node: ClusterNode) -> [UnsunkBatch] {
+        let byBatch = Dictionary(grouping: unsunk(at: node), by: \.record.specification.batch)
+        guard !byBatch.isEmpty else { return [] }
+        return batches(of: node).filter { !$0.isRemoved }.compactMap { batch in
+            guard let records = byBatch[batch.id] else { return nil }
+            let shards = Dictionary(grouping: records) { settings.layout.shard(of: $0.record.key) }
+            var pending = ShardSet(layout: settings.layout)
+            for entry in (try? node.disk.records(batch: batch.id, outcome: .pending, afterSequence: 0, limit: .max))
+                ?? []
+            {
+                pending.insert(settings.layout.shard(of: entry.record.key))
+            }
+            return UnsunkBatch(
+                batch: batch,
+                shards: shards.sorted { $0.key < $1.key }.map {
+                    UnsunkBatch.Shard($0.key, count: $0.value.count, oldest: $0.value[0].sequence)
+                }, pendingShards: pending)
+        }
+    }
+
+    private static func concernsPDF(_ entry: Unsunk, of batch: Batch) -> Bool {
+        batch.profile.outputs.contains(.pdfLayer)
+            && PDFBook.concernsPDF(entry.record, hasLayer: entry.result?.body.isEmpty == false)
+    }
+
+    private func writeText(_ records: [Unsunk], _ order: DeliveryPlanner.Order, by node: ClusterNode) {
+        let (id, life) = (order.batch.id, node.life)
+        var (lines, receipts): ([SunkJob], [SunkJob]) = ([], [])
+        var (delivered, owed): ([RecordStamp], [RecordStamp]) = ([], [])
+        for entry in records {
+            let (record, stamp) = (entry.record, entry.record.stamp)
+            let remainder: StoredResult? = entry.result.map { StoredResult(digest: $0.digest, body: []) }
+            switch node.planner[id].step(for: stamp, concernsPDF: Self.concernsPDF(entry, of: order.batch)) {
+            case .wait: break
+            case .confirm:
+                receipts.append(SunkJob(kind: .printed, record: record, remainder: remainder))
+                delivered.append(stamp)
+            case .write(isOwed: true):
+                lines.append(SunkJob(kind: .unprinted, record: record, remainder: entry.result))
+                owed.append(stamp)
+            case .write:
+                // A remainder says by itself that the sink has the whole.
+                if entry.result?.body.isEmpty != true {
+                    lines.append(SunkJob(kind: .whole, record: record, remainder: remainder))
+                }
+                delivered.append(stamp)
+            }
+        }
+        let gone: Set<RecordStamp> = node.planner[id].stamps.subtracting(records.map(\.record.stamp))
+        if settings.sabotage.contains(.sinkBeforeDurable) { noteSunk(delivered, by: node) }
+        request(by: node) { [self] in
+            store.add(segment: lines)
+            store.add(journal: receipts)
+        } then: { [self] isWritten in
+            guard node.life == life else { return }
+            if isWritten {
+                node.planner[id].noteWritten(owed)
+                node.planner[id].forget(gone.union(delivered))
+                noteSunk(delivered, by: node)
+            }
+            node.planner.end(order, trouble: isWritten ? nil : "refused", at: node.member.local(now))
+        }
+    }
+
+    private func writePDFs(_ records: [Unsunk], _ order: DeliveryPlanner.Order, by node: ClusterNode) {
+        let (id, life) = (order.batch.id, node.life)
+        let due: [Unsunk] = records.filter { node.planner[id].isDue($0.record.stamp, at: node.member.local(now)) }
+        let printable: [Unsunk] = due.filter { $0.record.outcome == .done && Self.concernsPDF($0, of: order.batch) }
+        let lost: Set<JobKey> = store.lostOriginals
+        request(by: node, isRefused: now < store.refusesPDFsUntil && !printable.isEmpty) { [self] in
+            store.printed.formUnion(
+                printable.filter { !lost.contains($0.record.key) }.compactMap(\.record.resultDigest))
+        } then: { [self] isWritten in
+            guard node.life == life else { return }
+            let local: Instant = node.member.local(now)
+            for (_, record, result) in due where isWritten {
+                guard lost.contains(record.key), let result, printable.contains(where: { $0.record == record }) else {
+                    node.planner[id].notePrinted(record.stamp)
+                    continue
+                }
+                guard node.planner[id].noteFailure(Failure(.sourceMissing, "gone"), of: record.stamp, at: local) else {
+                    continue
+                }
+                let amended = PDFBook.amendment(of: record, result: result, damage: PageNotes.noPDFMark + "gone")
+                ask(node, .change) { .submit($0, [amended]) }
+                node.planner[id].forget([record.stamp])
+            }
+            node.planner.end(order, trouble: isWritten ? nil : "refused", at: local)
+        }
+    }
+
+    /// A request to the store. It may take effect although its answer is lost, and after its process has ended.
+    private func request(
+        by node: ClusterNode, isRefused: Bool = false, _ write: @escaping () -> Void, then end: @escaping (Bool) -> Void
+    ) {
+        let life: Int = node.life
+        after(chance.uniform(.milliseconds(10), .seconds(2))) { world in
+            let arrives: Bool =
+                !isRefused && world.store.accepts(from: node, at: world.now) && world.chance.happens(0.9)
+                && (node.life == life || world.chance.happens(0.5))
+            if arrives { write() }
+            end(arrives && world.chance.happens(0.9))
         }
     }
 
     private func noteSunk(_ stamps: [RecordStamp], by node: ClusterNode) {
-        let request = RequestID(client.nextRequest)
-        client.nextRequest += 1
-        take(.sunk(request, stamps), by: node)
-    }
-
-    // MARK: Checking
-
-    /// What lost its text in a step is in the sink.
-    func checkSunk(_ records: [Record], by node: ClusterNode) {
-        for record in records where !sunk.contains(SunkLine(record)) {
-            violate(.sink, "\(node.name) dropped the text of \(ClusterText.text(record)), which no sink has")
-        }
-    }
-
-    /// Whose records are not in the sink, or not known to be there; nil when all are.
-    func unsunk() -> String? {
-        guard settings.writesToSinks else { return nil }
-        for node in running {
-            do throws(LedgerError) {
-                let count = try node.disk.unsunkCount()
-                if count > 0 { return "\(count) records are unsunk at \(node.name)" }
-            } catch { return "\(node.name) cannot read: \(error)" }
-        }
-        return nil
-    }
-
-    /// Everything that has ended is in the sink, and its text nowhere else. A second pass has no sink: its better results
-    /// get there as those of the first batch.
-    func checkSink(_ record: Record, _ holders: [ClusterNode]) {
-        guard settings.writesToSinks, record.outcome != .pending, jobs[record.key]?.first == nil else { return }
-        if !sunk.contains(SunkLine(record)) { violate(.sink, "\(ClusterText.text(record)) is not in the sink") }
-        for node in holders where record.outcome == .done {
-            do throws(LedgerError) {
-                if try node.disk.result(record.key)?.body.isEmpty == false {
-                    violate(.sink, "\(node.name) has the text of \(ClusterText.text(record)) yet")
-                }
-            } catch { violate(.ledger, "\(node.name) cannot read: \(error)") }
-        }
+        if !stamps.isEmpty { ask(node, .change) { .sunk($0, stamps) } }
     }
 }

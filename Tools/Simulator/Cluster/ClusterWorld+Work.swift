@@ -73,6 +73,7 @@ extension ClusterWorld {
             }
             end(slot, of: node, .returned)
         case .failure(let failure):
+            if failure.detail == Sickness.failureDetail { jobs.edit(assignment.key) { $0.hasMetFailingMachine = true } }
             if !failure.code.maySucceedElsewhere { jobs.edit(assignment.key) { $0.transientFailures += 1 } }
             end(slot, of: node, .failed(failure))
         case .result:

@@ -33,8 +33,9 @@ package final class ClusterWorld {
     var jobs = JobBook()
     var checker = ClusterChecker()
     var client = ClusterClient()
-    /// What the sink has, durably.
-    var sunk: Set<SunkLine> = []
+    var store = SimulatedStore()
+    /// The one that is among the other faults now.
+    var sickness: Sickness?
     let tables = PlacementTables()
     /// Until when a web server says nothing.
     var silentUntil: [Int: Instant] = [:]

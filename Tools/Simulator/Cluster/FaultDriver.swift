@@ -23,7 +23,9 @@ struct FaultDriver {
         } else {
             let share = self.chance.uniform(.milliseconds(100), .milliseconds(700)).inSeconds
             var drawn: [ClusterPlan.Fault] = []
-            let all = ClusterPlan.Fault.usual + (hasBlunders ? ClusterPlan.Fault.blunders : [])
+            let all =
+                ClusterPlan.Fault.usual + (hasBlunders ? ClusterPlan.Fault.blunders : [])
+                + (world.settings.writesToSinks ? ClusterPlan.Fault.ofStores : [])
             for kind in all where self.chance.happens(share) { drawn.append(kind) }
             self.kinds = drawn
         }
@@ -212,6 +214,9 @@ struct FaultDriver {
             return forTime
         case .copiedDisk, .tightDisk, .silentHost, .farHost, .lackedLanguage, .proof:
             return blunder(kind, node, duration)
+        case _ where ClusterPlan.Fault.ofStores.contains(kind):
+            return world.injectStoreFault(kind, at: node, for: duration)
+        case _ where ClusterPlan.Fault.sicknesses.contains(kind): return sicken(kind, for: duration)
         default: return change(kind)
         }
     }
@@ -249,6 +254,16 @@ struct FaultDriver {
             return node.name
         default: return nil
         }
+    }
+
+    private mutating func sicken(_ kind: ClusterPlan.Fault, for duration: Duration) -> String? {
+        guard world.running.count >= 3, world.sickness == nil else { return nil }
+        world.openWindow(for: duration + .seconds(30))
+        let sickness = Sickness(kind, in: world, chance: &chance)
+        world.client.gateway = nil
+        world.sickness = sickness
+        world.after(duration) { $0.sickness.take()?.end(in: $0) }
+        return "\(sickness.text) for \(duration.inSeconds.text(1)) s"
     }
 
     private mutating func join() -> ClusterNode {
@@ -349,6 +364,8 @@ struct FaultDriver {
 
     func heal() {
         world.silentUntil = [:]
+        world.healStore()
+        world.sickness.take()?.end(in: world)
         // What nobody can read would wait for ever: somebody installs it on one machine.
         world.nodes.first { !$0.isGone && $0.drain != .leave }?.lacked.removeAll()
         world.world.mendPaths()
@@ -387,7 +404,7 @@ struct FaultDriver {
             world.world.run(for: .seconds(2))
             world.checkWait()
             world.checkAbsences()
-            if world.unrest() == nil { return world.now - start }
+            if world.unrest() == nil, world.closeSinks() { return world.now - start }
         }
         return nil
     }

@@ -47,6 +47,7 @@ final class FleetDriver {
         guard settle(within: healingBound) else { return outcome }
         outcome.secondsToRest = (world.now - start).inSeconds
         checkQuietWithoutLoss()
+        checkRestoredFromSinks()
         // What was interrupted is resumed first, and then the repair lists everything again.
         for submission in submissions.filter({ !$0.isConfirmed }) + submissions { repeatToEnd(submission) }
         guard settle(within: healingBound) else { return outcome }
@@ -58,7 +59,13 @@ final class FleetDriver {
     // MARK: Faults
 
     private func inject() -> String {
-        switch chance.number(below: 8) {
+        if world.settings.writesToSinks, chance.happens(0.3), let kind = pick(ClusterPlan.Fault.ofStores),
+            let node = pick(world.running)
+        {
+            return
+                "\(kind) \(world.injectStoreFault(kind, at: node, for: chance.uniform(.seconds(1), .seconds(30))) ?? "")"
+        }
+        return switch chance.number(below: 8) {
         case 0, 1: grow()
         case 2: shrink()
         case 3, 4, 5: loseDisks()
@@ -176,7 +183,7 @@ final class FleetDriver {
         let start = world.now
         while world.now - start < bound, world.stepCount < ClusterPlan.stepLimit {
             watch(for: .seconds(2))
-            if !submissions.contains(where: \.isRunning), world.unrest() == nil { return true }
+            if !submissions.contains(where: \.isRunning), world.unrest() == nil, world.closeSinks() { return true }
         }
         world.violate(.rest, world.unrest() ?? "a submission does not end")
         return false
@@ -188,6 +195,15 @@ final class FleetDriver {
         for batch in batches where world.nodes.allSatisfy({ !$0.isGone }) {
             guard let answer = check(batch, asker), case .short(let count) = answer.completeness else { continue }
             world.violate(.answer, "no disk was lost, and \(asker.name) says that \(batch) is short by \(count)")
+        }
+    }
+
+    /// Whatever a sink has heard of is a job again, without anybody submitting it.
+    private func checkRestoredFromSinks() {
+        let live = Set(world.open.prefix(1).flatMap(world.batches).map(\.id))
+        for job in world.jobs.jobs where live.contains(job.batch) && !world.store.states(of: job.key).isEmpty {
+            guard world.running.allSatisfy({ world.record(job.key, on: $0) == nil }) else { continue }
+            world.violate(.sink, "only the sink has \(ClusterText.text(job.key)), and it was closed")
         }
     }
 

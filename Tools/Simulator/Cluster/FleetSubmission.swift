@@ -40,7 +40,7 @@ final class FleetSubmission {
         isConfirmed = false
         unsent = numbers
         inFlight = 0
-        let draft = BatchDraft(name: batch.name, profile: .standard, language: "deu", createdSeconds: 0)
+        let draft = world.draft(batch.name, language: "deu")
         ask(node, { .openBatch($0, draft) }) { [self] _ in
             let known = (try? node.disk.inventory(of: batch))?.submissions[id]
             let record = SubmissionRecord(id: id, run: (known?.run ?? 0) + 1, owner: node.id, boot: node.member.boot)
@@ -56,7 +56,10 @@ final class FleetSubmission {
 
     private func sendChunks(_ record: SubmissionRecord, through node: ClusterNode) {
         while inFlight < Self.windowCount, !unsent.isEmpty {
-            let entries = unsent.prefix(Self.chunkCount).map { world.soundJob($0, in: batch) }
+            let found = unsent.prefix(Self.chunkCount).map { world.soundJob($0, in: batch) }
+            guard let entries = world.settings.writesToSinks ? world.adopt(found, through: node) : found else {
+                return interrupt()
+            }
             unsent = unsent.dropFirst(Self.chunkCount)
             inFlight += 1
             ask(node, { .submit($0, entries) }) { [self] reply in

@@ -5,6 +5,9 @@ internal import Membership
 
 /// One fault that has been injected into a world.
 struct Sickness {
+    /// Of the failures of `failingMachine`.
+    static let failureDetail: String = "only here"
+
     /// Nodes that the cluster may pass over, though only one of them at a time.
     private(set) var suspects: [ClusterNode] = []
     /// Whether one of them must be passed over, because it cannot serve as a primary.
@@ -13,9 +16,9 @@ struct Sickness {
     private(set) var excusedFailures: UInt32 = 0
     private(set) var text: String = ""
 
-    /// Injects the fault. The world has at least three nodes.
+    /// Injects the fault. At least three nodes are running.
     init(_ kind: ClusterPlan.Fault, in cluster: ClusterWorld, chance: inout Chance) {
-        let nodes = cluster.nodes.shuffled(using: &chance.generator)
+        let nodes = cluster.running.shuffled(using: &chance.generator)
         let (node, others) = (nodes[0], nodes.dropFirst())
         let world = cluster.world
         suspects = [node]
@@ -54,7 +57,7 @@ struct Sickness {
             needsPassingOver = false
         case .failingMachine:
             let codes: [Failure.Code] = [.workerCrashed, .timeout, .sourceUnreadable, .outOfMemory]
-            node.jobFailure = Failure(codes[chance.number(below: codes.count)], "only here")
+            node.jobFailure = Failure(codes[chance.number(below: codes.count)], Self.failureDetail)
             needsPassingOver = false
             excusedFailures = 1
         case .overload:

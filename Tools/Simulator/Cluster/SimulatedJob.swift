@@ -40,6 +40,10 @@ struct SimulatedJob {
     var mayBeCancelled = false
     /// A second pass found nobody who had its result, which was on disks that nobody could ask.
     var isFirstMissing = false
+    /// The sink has lost a segment that had it.
+    var hasLostLine: Bool = false
+    /// It has failed on a machine where every job fails.
+    var hasMetFailingMachine: Bool = false
     var starts = 0
     /// Attempts that ended in a failure that counts, and starts that ended in nothing, in all epochs.
     var transientFailures = 0

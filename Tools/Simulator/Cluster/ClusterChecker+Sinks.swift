@@ -1,0 +1,56 @@
+// What must hold of the sinks of a simulated cluster.
+
+internal import ClusterModel
+internal import Coordination
+
+extension ClusterWorld {
+    /// What lost its text in a step is in the sink, with its PDF.
+    func checkSunk(_ records: [Record], by node: ClusterNode) {
+        for record in records {
+            if !store.written.contains(SunkLine(record)) {
+                violate(.sink, "\(node.name) dropped the text of \(ClusterText.text(record)), which no sink has")
+            }
+            checkPDF(of: record)
+        }
+    }
+
+    private func checkPDF(of record: Record) {
+        guard settings.printsPDFs, let digest = record.resultDigest, !store.printed.contains(digest) else { return }
+        if !record.lacksPDF || !store.lostOriginals.contains(record.key) {
+            violate(.sink, "\(ClusterText.text(record)) counts as delivered without its PDF")
+        }
+    }
+
+    /// Whose records are not in the sink, or not known to be there; nil when all are.
+    func unsunk() -> String? {
+        guard settings.writesToSinks else { return nil }
+        for node in running {
+            do throws(LedgerError) {
+                let count = try node.disk.unsunkCount()
+                if count > 0 { return "\(count) records are unsunk at \(node.name)" }
+            } catch { return "\(node.name) cannot read: \(error)" }
+        }
+        return nil
+    }
+
+    /// Everything that has ended is in the sink, and its text nowhere else. A second pass has no sink: its better results
+    /// get there as those of the first batch.
+    func checkSink(_ record: Record, _ holders: [ClusterNode]) {
+        guard settings.writesToSinks, record.outcome != .pending, jobs[record.key]?.first == nil else { return }
+        // After the loss of disks, the sink may know more than the cluster.
+        let isThere: Bool = store.lines(of: record.key).contains { line in
+            record.outcome == .done && line.resultDigest == record.resultDigest
+                || (line.epoch, line.outcome) >= (record.epoch, record.outcome)
+                    && (settings.isFleet || SunkLine(line) == SunkLine(record))
+        }
+        if !isThere { violate(.sink, "\(ClusterText.text(record)) is not in the sink") }
+        checkPDF(of: record)
+        for node in holders where record.outcome == .done {
+            do throws(LedgerError) {
+                if try node.disk.result(record.key)?.body.isEmpty == false {
+                    violate(.sink, "\(node.name) has the text of \(ClusterText.text(record)) yet")
+                }
+            } catch { violate(.ledger, "\(node.name) cannot read: \(error)") }
+        }
+    }
+}

@@ -1,0 +1,69 @@
+// The object store of a simulated cluster: what its sinks hold, and how it fails.
+
+internal import ClusterModel
+
+/// What a line of a sink is about. Equal results have equal texts.
+struct SunkLine: Hashable {
+    let key: JobKey
+    let epoch: UInt32
+    let outcome: Outcome
+    let digest: Bits128?
+
+    init(_ record: Record) {
+        (key, epoch, outcome, digest) = (record.key, record.epoch, record.outcome, record.resultDigest)
+    }
+}
+
+/// The sinks of all batches.
+struct SimulatedStore {
+    /// Until when it refuses all requests, those for PDFs, and those of single nodes by their index.
+    var downUntil: Instant = .origin
+    var refusesPDFsUntil: Instant = .origin
+    var refusesNodeUntil: [Int: Instant] = [:]
+    /// Jobs whose originals are gone, so that no PDF can be made of them.
+    var lostOriginals: Set<JobKey> = []
+    /// Every line that it has ever been given.
+    private(set) var written: Set<SunkLine> = []
+    /// The results of which a PDF was written.
+    var printed: Set<Bits128> = []
+    /// Changes whenever a sink loses something, as if its user submitted again.
+    private(set) var opening: Int = 0
+    private(set) var segmentCount: Int = 0
+    /// With the number of their segment; nil in the journal.
+    private var entries: [JobKey: [(segment: Int?, job: SunkJob)]] = [:]
+
+    func accepts(from node: ClusterNode, at now: Instant) -> Bool {
+        now >= downUntil && now >= refusesNodeUntil[node.index] ?? .origin
+    }
+
+    mutating func add(segment jobs: [SunkJob]) {
+        guard !jobs.isEmpty else { return }
+        for job in jobs { entries[job.record.key, default: []].append((segmentCount, job)) }
+        written.formUnion(jobs.map { SunkLine($0.record) })
+        segmentCount += 1
+    }
+
+    mutating func add(journal jobs: [SunkJob]) {
+        for job in jobs { entries[job.record.key, default: []].append((nil, job)) }
+    }
+
+    /// Somebody deletes a segment. Returns the jobs that had a line in it.
+    mutating func lose(segment: Int) -> [JobKey] {
+        opening += 1
+        let keys: [JobKey] = entries.filter { $0.value.contains { $0.segment == segment } }.keys.sorted()
+        for key in keys { entries[key]?.removeAll { $0.segment == segment } }
+        return keys
+    }
+
+    /// The lines that an export would find.
+    func lines(of key: JobKey) -> [Record] { (entries[key] ?? []).filter { $0.segment != nil }.map(\.job.record) }
+
+    /// What `SinkIndex` would say of a job.
+    func states(of key: JobKey) -> [SunkJob] {
+        let jobs: [SunkJob] = (entries[key] ?? []).map(\.job)
+        return SunkJob.states(
+            of: [SunkJob.Slot.state, .readings, .receipt].compactMap { slot in
+                jobs.filter { $0.slot == slot }.max { $0.rank.lexicographicallyPrecedes($1.rank) }
+            })
+    }
+}
