@@ -61,10 +61,10 @@ import Testing
             // 20 machines write 12 segments each, with their summaries, and the journal has a file for each 1,000 jobs.
             #expect(
                 [forecast.text.listCount, forecast.text.getCount, forecast.text.putCount] == [1_000, 1_000_000, 1_480])
-            #expect([forecast.pdfLayer.getCount, forecast.pdfLayer.putCount] == [2_000_000, 1_001_480])
+            #expect([forecast.pdfLayer.getCount, forecast.pdfLayer.putCount] == [1_000_000, 1_001_480])
             #expect(isClose(forecast.text.requestDollars, to: row.gets + 0.0124))
             #expect(isClose(forecast.text.retrievalDollars, to: row.retrieval))
-            #expect(isClose(forecast.pdfLayer.dollars, to: forecast.text.dollars + 5 + row.gets + row.retrieval))
+            #expect(isClose(forecast.pdfLayer.dollars, to: forecast.text.dollars + 5))
             let coldCount = row.storageClass == .standard ? 0 : 1
             #expect(forecast.coldStorage.count == coldCount)
         }
@@ -79,8 +79,8 @@ import Testing
         let forecast = try #require(S3Forecast(found, sample: sample, machines: 4, hours: nil))
         #expect([forecast.text.getCount, forecast.text.putCount] == [5, 9])
         #expect(isClose(forecast.text.retrievalDollars, to: 0.04), "all bytes are in the file that four machines read")
-        // GET: 7 downloads and 10 layers. PUT: 9 for the text, 10 layers, the small PDF, and 64 + 2 for the large one.
-        #expect([forecast.pdfLayer.getCount, forecast.pdfLayer.putCount] == [17, 86])
+        // GET: 6 downloads and 10 layers. PUT: 9 for the text, 10 layers, the small PDF, and 64 + 2 for the large one.
+        #expect([forecast.pdfLayer.getCount, forecast.pdfLayer.putCount] == [16, 86])
         #expect(isClose(forecast.pdfLayer.retrievalDollars, to: 0.05))
         let large = try #require(S3Forecast(found, sample: sample, machines: 200, hours: nil))
         #expect(large.text.getCount == 11, "ten parts keep only ten machines busy")

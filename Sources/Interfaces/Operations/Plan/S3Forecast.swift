@@ -139,8 +139,8 @@ package struct S3Forecast: Hashable, Sendable {
                 var fileDownloads = min(partCount, machines)
                 if makesPDFs {
                     uploadCount += Self.requests(toUpload: file.byteCount)
-                    // The node that assembles the PDF fetches the original, and the text layers of its parts from the sink.
-                    fileDownloads += 1
+                    // Only a small file that is one job is still in memory when its PDF is made.
+                    if partCount > 1 || file.byteCount > Limits.keptOriginalByteCount / 4 { fileDownloads += 1 }
                     if partCount > 1 { layerCount += partCount }
                 }
                 jobCount += partCount
