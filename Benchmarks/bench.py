@@ -2,8 +2,8 @@
 
     Benchmarks/run.sh [--only PART,…] [FOLDER]
 
-Parts: images, smallest, speed, exact, engine, cluster, submit, pages, s3, reuse, outputs, quality, tables, pdf, export,
-search, web, api, fleet.
+Parts: images, smallest, speed, exact, engine, cluster, submit, pages, s3, reuse, outputs, quality, tables, pdf,
+delivery, export, search, web, api, fleet.
 FOLDER holds the images (default: those of fetch_pages.py, else Samples). Settings come from the environment, see
 Benchmarks/README.md.
 Exit codes: 0 all measured · 1 something could not be measured, or with BENCH_STRICT=1 a target is missed.
@@ -25,6 +25,7 @@ import export_jobs
 import fleet_jobs
 import output_jobs
 import page_jobs
+import pdf_delivery
 import pdf_documents
 import reuse_jobs
 import s3_jobs
@@ -212,7 +213,7 @@ def add_image_rows(settings: Settings, report: Report, parts: list[str]) -> None
 
 
 PARTS = ["images", "smallest", "speed", "exact", "engine", "cluster", "submit", "pages", "s3", "reuse", "outputs",
-         "quality", "tables", "pdf", "export", "search", "web", "api", "fleet"]
+         "quality", "tables", "pdf", "delivery", "export", "search", "web", "api", "fleet"]
 
 
 def main() -> int:
@@ -258,6 +259,8 @@ def main() -> int:
         table_costs.add_rows(settings, report)
     if "pdf" in parts:
         pdf_documents.add_rows(settings, report)
+    if "delivery" in parts:
+        pdf_delivery.add_rows(settings, report)
     if "export" in parts:
         export_jobs.add_rows(settings, report)
     if "search" in parts:

@@ -1,4 +1,4 @@
-"""Many real nodes on loopback for the part `fleet`, and a web server with a tiny image for every name."""
+"""Many real nodes on loopback for `fleet` and `delivery`, and a web server with a tiny image for every name."""
 
 from __future__ import annotations
 
@@ -151,15 +151,17 @@ class Fleet:
         return bool(status["cluster"]["nodes_alive"] == self.count and status["work"]["complete"]
                     and not status["cluster"]["under_replicated_shards"])
 
-    def submit(self, sources: list[str]) -> None:
+    def submit(self, sources: list[str], *options: str) -> Ran:
         """Submits the sources as batch `b`. Raises Failed unless each became a job."""
         path = self.folder / "sources"
         path.write_text("".join(f"{source}\n" for source in sources))
-        counts = json.loads(self.command("submit", "-", "--batch", "b", "--json", stdin=path).out)
+        ran = self.command("submit", "-", "--batch", "b", "--json", *options, stdin=path)
+        counts = json.loads(ran.out)
         # A job that is sent again, to another replica, is already known there.
         accepted = counts["new"] + counts["known"]
         if accepted != len(sources):
             raise Failed(f"{accepted:,} of {len(sources):,} sources became jobs: {counts}")
+        return ran
 
     def cpu_seconds(self) -> float:
         """CPU time of all node processes, without their workers. Finer than the ticks of /proc/PID/stat."""
