@@ -134,11 +134,11 @@ class Fleet:
 
         until(f"{len(self.processes)} nodes have settled", is_settled, seconds)
 
-    def exported(self, *flags: str) -> Export:
-        """Exports the batch as JSON Lines."""
+    def exported(self, *flags: str, batch: str = "b") -> Export:
+        """Exports a batch as JSON Lines."""
         with tempfile.TemporaryDirectory(dir=self.folder) as folder:
             path = Path(folder) / "out.jsonl"
-            words = ("export", "--batch", "b", "-o", str(path), *flags)
+            words = ("export", "--batch", batch, "-o", str(path), *flags)
             answer = self.run(*words) if "--from" in flags else self.ask(*words)
             if not path.exists():
                 check(answer.returncode != 0, "an export exited with 0 and wrote nothing")
