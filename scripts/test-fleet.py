@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
 """Runs real nodes through the life of a rented fleet, and checks that no answer is complete while it lacks jobs.
 
-    scripts/test-fleet.py [--node BINARY] growth scale-in lost-machines
+    scripts/test-fleet.py [--node BINARY] growth scale-in
     scripts/test-fleet.py [--node BINARY] --scans DIR --weed PATH [--copies 40] [--nodes 20] bucket
     scripts/test-fleet.py [--node BINARY] model [--seeds 1-200] [--jobs 3] [--without KIND,...]
+
+`growth` and `scale-in` add nodes to a cluster, and stop most of them without a handover. The model does neither.
 
 `bucket` is the main job from end to end: copies of the scans in DIR (with a manifest.csv) on SeaweedFS, a fleet that
 grows and loses half and then all of its machines, and a new fleet that finishes from the sink and exits by itself.
@@ -104,33 +106,6 @@ def scale_in(fleet: Fleet, _options: argparse.Namespace) -> None:
         check(fleet.status()["work"]["total"] == jobs, "submitting again did not restore the batch")
 
 
-def lost_machines(fleet: Fleet, _options: argparse.Namespace) -> None:
-    """Two thirds of the machines vanish and new ones take their shards. Nothing claims that the batch is complete."""
-    jobs = 150
-    fleet.configure(rest='[membership]\nforget_after = "1m"')
-    fleet.add(6)
-    fleet.settle()
-    fleet.submit_blank_pages(jobs)
-    check(fleet.ask("wait").returncode == 0, "the batch did not finish")
-    fleet.destroy(list(fleet.processes)[2:])
-
-    def is_short() -> bool:
-        status = fleet.status()
-        check(not status or not status["work"]["complete"], "status is complete after the loss")
-        return bool(
-            status
-            and status["work"]["completeness"]["state"] == "short"
-            and status["work"]["total"] + status["work"]["completeness"]["missing"] == jobs
-        )
-
-    until("the lost jobs are counted", is_short)
-    check(not fleet.export()[0], "the export is complete after the loss")
-    fleet.submit_blank_pages(jobs)
-    check(fleet.ask("wait").returncode == 0, "the batch did not finish after it was submitted again")
-    is_complete, rows = fleet.export()
-    check(is_complete and len(rows) == jobs, f"the restored batch has {len(rows)} of {jobs} jobs")
-
-
 def bucket(fleet: Fleet, options: argparse.Namespace) -> None:
     """The main job: a bucket of scans on machines that all disappear, finished by a new fleet from the sink."""
     # The other scenarios work without the packages that this needs.
@@ -142,7 +117,6 @@ def bucket(fleet: Fleet, options: argparse.Namespace) -> None:
 SCENARIOS: dict[str, Callable[[Fleet, argparse.Namespace], None]] = {
     "growth": growth,
     "scale-in": scale_in,
-    "lost-machines": lost_machines,
     "bucket": bucket,
 }
 

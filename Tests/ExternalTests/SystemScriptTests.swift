@@ -30,7 +30,17 @@ import Testing
             "--without", unsupported)
     }
 
-    @Test(.runsAlone, arguments: ["growth", "scale-in", "lost-machines"])
+    @Test func `a fleet that loses most of its machines agrees with its model`() throws {
+        // The deleted sources cannot be listed again, so the loss of their jobs has to be reported.
+        let plan = """
+            nodes=3 replicas=1; add a/1.png o; add a/2.png o; add a/3.png o; add a/4.png o; add a/5.png o; \
+            add a/6.png o; submit a/; work; delete a/1.png; delete a/2.png; delete a/3.png; delete a/4.png; lose-nodes
+            """
+        try ExternalSuite.run(
+            APIModules.python, "scripts/test-fleet.py", "--node", Checkout.node, "model", "--replay", plan)
+    }
+
+    @Test(.runsAlone, arguments: ["growth", "scale-in"])
     func `a fleet`(scenario: String) throws {
         try ExternalSuite.run("scripts/test-fleet.py", "--node", Checkout.node, scenario)
     }
