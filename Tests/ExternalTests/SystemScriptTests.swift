@@ -22,12 +22,10 @@ import Testing
     @Test func `the model of a fleet`() throws { try ExternalSuite.unittest(APIModules.python, in: "Tests/Fleet") }
 
     @Test func `a fleet agrees with its model`() throws {
-        // Losing nodes takes two minutes. With the others, the product does not agree with the model yet.
-        let unsupported = "pdfs,replace,refuse-one,refuse-pdfs,one-webhook,other-language,lose-nodes,miscounted"
+        // Losing nodes takes two minutes, and has its own test.
         try ExternalSuite.run(
             APIModules.python, "scripts/test-fleet.py", "--node", Checkout.node, "model", "--seeds", "1-3", "--jobs",
-            "1",
-            "--without", unsupported)
+            "1", "--without", "lose-nodes")
     }
 
     @Test func `a fleet that loses most of its machines agrees with its model`() throws {
