@@ -113,6 +113,23 @@ class Verdicts(DocumentTest, APITest):
         self.assertEqual(words_in(self.node.call("GET", f"/v1/jobs/{job}/document").text), ["anchor"])
         self.assert_verdict(source, Verdict(["anchor"]))
 
+    def test_a_document_is_read_from_its_own_segment_and_a_lost_one_makes_the_cluster_unsafe(self) -> None:
+        node = Node(scratch(self.addCleanup) / "node", self.addCleanup)
+        sink = self.folder / "sink"
+        sink.mkdir()
+        segments: list[Path] = []
+        for word in WORDS[:2]:
+            node.run("submit", self.write(f"{word}.png", image(word)), "--sink", sink, "--batch", "b")
+            node.run("wait")
+            segments += [segment for segment in sink.glob("b/*.jsonl.zst") if segment not in segments]
+        segments[0].write_bytes(b"no reader gets past this")
+        self.assertEqual(words_in(node.run("show", "--text", self.folder / "barrel.png")), ["barrel"])
+        node.run("drain", "--cluster", "--dry-run")
+        segments[0].unlink()
+        refused = command("drain", "--cluster", "--dry-run", "--data-dir", node.data, cwd=self.folder)
+        self.assertEqual(refused.returncode, 3)
+        self.assertIn("has lost results", refused.stdout + refused.stderr)
+
     def test_a_pdf_without_its_original_is_a_failure_that_retry_mends(self) -> None:
         source = self.write("a.pdf", scanned("anchor"))
         sink = self.folder / "sink"

@@ -62,7 +62,7 @@ class S3PlanTests(unittest.TestCase):
             output: [s3[output][f"{kind}_requests"] for kind in ("list", "get", "put")]
             for output in ("text", "pdf_layer")
         }
-        self.assertEqual(counts, {"text": [1, 4, 5], "pdf_layer": [1, 10, 11]})
+        self.assertEqual(counts, {"text": [1, 4, 5], "pdf_layer": [1, 8, 11]})
         self.assertGreater(s3["pdf_layer"]["retrieval_dollars"], s3["text"]["retrieval_dollars"])
         self.assertEqual(
             [(row["storage_class"], row["objects"], row["bytes"], row["needs_restore"]) for row in s3["cold_storage"]],

@@ -115,9 +115,7 @@ struct SinkTests {
             #expect(try cluster.record(number, at: fresh)?.outcome == .done)
             #expect(try fresh.ledger.result(MiniCluster.key(number))?.body == [])
         }
-        // Those of which it is primary itself its shell has to look at; all others it has asked for.
-        let own = Self.numbers.filter { cluster.primary(of: $0) === fresh }
-        #expect(try unsunk(fresh) == Set(own.map(MiniCluster.key)))
+        #expect(try unsunk(fresh).isEmpty, "it has asked the other replicas")
     }
 
     @Test("A node that drains leaves what no sink has to others, with its text, even where it had the only copy")

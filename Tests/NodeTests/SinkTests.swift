@@ -61,12 +61,12 @@ struct SinkTests {
         let access = try #require(FileStatus(sink + "/b/" + firstSegment))
         #expect(access.group == group && access.permissions == 0o660)
 
-        // The cluster has figures, and no text.
+        // The cluster has figures, and reads the text from the sink.
         let source = images + "/eng_simple.gif"
         let shown = node.command("show", source, "--batch", "b", "--text")
-        #expect(shown.exitCode == 1 && shown.errors.contains("is in the sink of batch b"), "\(shown.errors)")
+        #expect(shown.exitCode == 0 && shown.output.contains("Lighthouse"), "\(shown.errors)")
         let job = node.command("show", source, "--batch", "b", "--text", "--json").json
-        #expect((job["words"] as? Int ?? 0) > 0 && job["text"] is NSNull)
+        #expect((job["words"] as? Int ?? 0) > 0 && job["text"] as? String == shown.output)
 
         let kept = node.command("export", "--batch", "kept", "--partial")
         let through = node.command("export", "--batch", "b")

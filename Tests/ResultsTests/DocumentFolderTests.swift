@@ -88,27 +88,30 @@ import Testing
         #expect(place.names == ["a.png.txt", "b.png.txt"])
     }
 
+    private var second: ExportRecord { record("/scans/book.pdf", "two", pages: (5, 8), of: 9) }
+    private var third: ExportRecord { record("/scans/book.pdf", "three", pages: (9, 9), of: 9) }
+
     @Test func `a file of many parts appears when its last part has ended`() throws {
         let place = Place()
-        let first = record("/scans/book.pdf", "one", pages: (1, 1), of: 2)
+        let first = record("/scans/book.pdf", "one", of: 9)
         try run(place, [first])
         #expect(place.names.isEmpty)
-        try run(place, [first, record("/scans/book.pdf", nil, outcome: .pending, pages: (2, 2))])
+        try run(place, [first, second, record("/scans/book.pdf", nil, outcome: .pending, pages: (9, 9))])
         #expect(place.names.isEmpty)
-        try run(place, [first, record("/scans/book.pdf", "two", pages: (2, 2), of: 2)])
-        #expect(place.text("book.pdf.txt") == "one\u{0C}two")
+        try run(place, [first, second, third])
+        #expect(place.text("book.pdf.txt") == "one\u{0C}two\u{0C}three")
     }
 
     @Test func `a pass that broke off leaves nothing to the next`() throws {
         let place = Place()
         let folder = try DocumentFolder(Array(place.path.utf8), kinds: [.text], base: Array("scans".utf8))
-        let first = record("/scans/book.pdf", "one", pages: (1, 1), of: 2)
+        let first = record("/scans/book.pdf", "one", of: 9)
         try folder.write(first)
         folder.beginPass()
         try folder.write(first)
-        try folder.write(record("/scans/book.pdf", "two", pages: (2, 2), of: 2))
+        for part in [second, third] { try folder.write(part) }
         try folder.endPass()
-        #expect(place.text("book.pdf.txt") == "one\u{0C}two")
+        #expect(place.text("book.pdf.txt") == "one\u{0C}two\u{0C}three")
     }
 
     @Test func `what a person has corrected stays, and is set aside when the scan changes`() throws {

@@ -71,6 +71,7 @@ import Wire
             let line = SegmentRecord(record: record, epoch: 3, digest: Self.digest(1)).line
             let read = try SegmentRecord(line: line)
             var expected = record
+            expected.epoch = 3
             // The name stands for it.
             expected.result?.node = NodeID(Bits128(high: 0, low: 0))
             #expect(read.record == expected && read.epoch == 3 && read.digest == Self.digest(1))

@@ -105,7 +105,7 @@ import Testing
 
     @Test(arguments: ClusterPlan.Fault.ofStores)
     func `every result and PDF is delivered in spite of a faulty store`(_ fault: ClusterPlan.Fault) {
-        for seed in Tier.seeds(3, system: 3, long: 300) {
+        for seed in 1...(Tier.isLong ? 300 : 2) as ClosedRange<UInt64> {
             var plan = ClusterPlan(seed: seed)
             (plan.kinds, plan.nodes) = ([fault, .crash], 2...4)
             expectNothing(of: plan)

@@ -108,7 +108,7 @@ package struct FileResult: Hashable, Sendable {
 
     /// The parts that the file has and that are not here.
     package var missingParts: [PageRange] {
-        let present = Set(parts.map(\.pages))
+        let present = Set(parts.map { PageSplit.firstPass(of: $0.pages) })
         return ([.all] + PageSplit.furtherParts(pageCount: pageCount ?? 0)).filter { !present.contains($0) }
     }
 

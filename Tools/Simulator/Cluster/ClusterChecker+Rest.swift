@@ -168,7 +168,7 @@ extension ClusterWorld {
     /// A job that has not begun anew has the best result of all its passes. Simulated results are the better the greater
     /// they are.
     private func checkSecondPasses(of job: SimulatedJob, _ record: Record) {
-        guard !NextEpoch.hasBegunAnew(record.epoch), !job.isFirstMissing, !job.hasLostLine,
+        guard !NextEpoch.hasBegunAnew(record.epoch), !job.isFirstMissing,
             let digest = record.resultDigest
         else {
             return

@@ -35,6 +35,9 @@ extension ClusterWorld {
         after(arrives || isRefused ? .nanoseconds(world.latency()) : Self.deliveryTimeout) { world in
             if arrives, target.life == targetLife {
                 for message in messages { world.take(.message(message, from: node.id), by: target) }
+            } else if world.settings.hasPassingSickness {
+                // Those that have waited behind the call may come too late as well.
+                for message in messages + (node.outboxes[target.index]?.messages ?? []) { world.noteLost(message) }
             }
             if node.life == life { world.deliverNext(from: node, to: target) }
         }

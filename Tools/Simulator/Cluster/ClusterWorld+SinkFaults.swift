@@ -60,6 +60,18 @@ extension ClusterWorld {
         store.refusesNodeUntil = store.refusesNodeUntil.filter { $0.key == kept && !settings.isFleet }
     }
 
+    /// The results that these jobs have from second passes.
+    private func improvements(of records: [Record]) -> [JobKey: StoredResult] {
+        var kept: [JobKey: StoredResult] = [:]
+        for record in records where record.outcome == .done {
+            let results: [StoredResult] = jobs.jobs.filter { $0.first == record.key }.flatMap { pass in
+                running.compactMap { try? $0.disk.result(pass.key) }
+            }
+            kept[record.key] = results.first { $0.digest == record.resultDigest }
+        }
+        return kept
+    }
+
     /// Compares the batches of a cluster at rest with their sinks, as `SinkKeeper` does. Returns whether all may be closed.
     func closeSinks() -> Bool {
         guard settings.writesToSinks, let node = open.first(where: { store.accepts(from: $0, at: now) }) else {
@@ -82,7 +94,8 @@ extension ClusterWorld {
             isClosed = false
             let entries: [Submission]? =
                 absent.isEmpty
-                ? node.reconciler.repetitions(of: lost, in: batch.id, token: "\(store.opening)", isAll: true)
+                ? node.reconciler.repetitions(
+                    of: lost, kept: improvements(of: lost), in: batch.id, token: "\(store.opening)", isAll: true)
                 : adopt(absent, through: node)
             guard let entries else {
                 violate(.sink, "the sink of \(batch.id) lacks \(lost.map(ClusterText.text)) after a repetition")

@@ -293,7 +293,7 @@ package final class ClusterWorld {
     }
 
     /// What a lost message may lead to: jobs that it spoke of are given out again.
-    private func noteLost(_ message: CoordinationMessage) {
+    func noteLost(_ message: CoordinationMessage) {
         switch message {
         case .grant(let grant): checker.allowDuplicates(grant.jobs.count)
         case .renew(let jobs), .giveBack(let jobs): checker.allowDuplicates(jobs.count)

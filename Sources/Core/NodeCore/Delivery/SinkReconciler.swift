@@ -16,21 +16,26 @@ package struct SinkReconciler: Sendable {
         record.outcome != .pending && !states.contains { $0.accountsFor(record) }
     }
 
-    /// What has lost jobs delivered again, each in a new epoch. The text of a done one is gone, so it must run.
+    /// What has lost jobs delivered again, each in a new epoch. A done one must run, unless the cluster still has its text.
     ///
-    /// - Parameter isAll: false if more of the same loss are to follow.
+    /// - Parameters:
+    ///   - kept: the whole results of those that a second pass has improved, whose own jobs keep them.
+    ///   - isAll: false if more of the same loss are to follow.
     /// - Returns: nil for the second loss of one opening. A sink that keeps losing results, or lists them late, must not
     ///   keep the cluster busy for ever.
-    package mutating func repetitions(of lost: [Record], in batch: BatchID, token: String, isAll: Bool) -> [Submission]?
-    {
+    package mutating func repetitions(
+        of lost: [Record], kept: [JobKey: StoredResult], in batch: BatchID, token: String, isAll: Bool
+    ) -> [Submission]? {
         guard repeated[batch] != token else { return nil }
         if isAll { repeated[batch] = token }
         return lost.map { record in
             var next: Record = record
             next.epoch = NextEpoch.retry(after: record.epoch)
+            let result: StoredResult? = kept[record.key]
             return Submission(
                 key: record.key, specification: record.specification, fileEpoch: next.epoch,
-                sunk: record.outcome == .done ? nil : RecordCopy(sequence: 0, record: next, result: nil),
+                sunk: record.outcome == .done && result == nil
+                    ? nil : RecordCopy(sequence: 0, record: next, result: result),
                 isRestored: true)
         }
     }

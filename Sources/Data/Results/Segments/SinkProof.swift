@@ -70,6 +70,8 @@ package struct SinkInventory: SinkFile, Hashable {
     package let jobs: Int
     /// How many sources they have; nil before version 0.3. The journal has these, but not the further parts of split files.
     package var files: Int?
+    /// How many segments there were; nil before version 0.3. While a listing finds as many, none needs to be read again.
+    package var segments: Int?
     /// `KeyTally.checksum`, hexadecimal; nil where a node of an earlier release answered for some jobs.
     package let checksum: String?
     package let submissions: [SinkSubmission]

@@ -73,8 +73,9 @@ package final class SingleDocument {
     /// What the reader of the document cannot see in it: missing pages, damage, and ink that gave no words.
     package var warnings: [String] {
         let missing: [PageRange] = file.missingParts + file.parts.filter { $0.outcome != .done }.map(\.pages)
+        let opening: PageRange = PageSplit.firstPart(pageCount: file.pageCount ?? 0)
         let ranges: [String] = missing.sorted { $0.firstPage < $1.firstPage }.map { pages in
-            guard case .pages(let first, let last) = pages else { return "1-\(Limits.partPageCount)" }
+            guard case .pages(let first, let last) = pages == .all ? opening : pages else { return "all" }
             return first == last ? "\(first)" : "\(first)-\(last)"
         }
         return (ranges.isEmpty ? [] : ["missing pages: " + ranges.joined(separator: ", ")]) + damage.warnings

@@ -3,6 +3,7 @@
 import ClusterModel
 import FoundationEssentials
 import GRPCCore
+import Reports
 import Results
 import Wire
 
@@ -21,14 +22,16 @@ package struct ShownFile: Sendable {
     /// The current parts.
     package fileprivate(set) var records: [ExportRecord] = []
     /// Whether one job was asked for, and not its file.
-    package let isOneJob: Bool
+    fileprivate let isOneJob: Bool
+    /// A second pass has only those parts of a file that it was to improve.
+    fileprivate let isSecondPass: Bool
 
     package var batch: String { jobs[0].record.batch }
 
     /// The verdict on what was asked for.
     package var verdict: FileVerdict {
         let file = FileResult(records.lazy.map(\.part))
-        return isOneJob ? file.verdictOnParts : file.verdict
+        return isOneJob || isSecondPass ? file.verdictOnParts : file.verdict
     }
 }
 
@@ -71,7 +74,9 @@ extension OperationContext {
             for detail in try await admin.jobs(of: target, in: batch, withResults: true) {
                 let record = try ExportRecord(checking: Ocr_V1_ExportRow(detail))
                 if files.last?.batch != record.batch || record.page == nil {
-                    files.append(ShownFile(isOneJob: record.job == target.id))
+                    let named = record.page == nil ? nil : try await admin.batches(.init()).batch(named: record.batch)
+                    files.append(
+                        ShownFile(isOneJob: record.job == target.id, isSecondPass: named?.hasImproves ?? false))
                     sieve = FileSieve()
                 }
                 files[files.count - 1].jobs.append((detail, record))

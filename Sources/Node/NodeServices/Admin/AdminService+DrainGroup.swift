@@ -155,6 +155,7 @@ extension AdminService {
         if obstacle == nil, !request.dryRun { _ = await sinks.closeSinks() }
         let targets = DrainTargets(others: await questions.otherNodes(), includesSelf: true)
         var reason = obstacle.map(Self.text(of:))
+        if reason == nil, !request.restart { reason = try await sinks.lostResults() }
         var lead = "\(Self.nodeCount(targets.count)) would stop"
         if !request.dryRun {
             var order = request

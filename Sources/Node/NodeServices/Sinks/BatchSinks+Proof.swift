@@ -213,8 +213,9 @@ extension BatchSinks {
             token: state.proof.token, generation: batch.id.generation, jobs: total,
             checksum: held.count == total ? held.checksum : nil,
             submissions: Self.listed(ClusterModel.Inventory(submissions: submissions)))
-        inventory.files = state.proof.inventory?.files
+        (inventory.files, inventory.segments) = (state.proof.inventory?.files, state.proof.inventory?.segments)
         guard inventory != state.proof.inventory else { return nil }
+        inventory.segments = try await state.place.segmentCount()
         let index = try await indexes.contents(of: state.place, isFresh: true).index
         let counts = try await indexes.queue.run { try index.counts() }
         if !counts.agrees(withJobCount: total),
@@ -228,10 +229,46 @@ extension BatchSinks {
         return nil
     }
 
+    /// Says which sink lacks results of a cluster that has delivered everything; nil if none is known to. Changes nothing.
+    func lostResults() async throws -> String? {
+        let survey = try await questions.survey()
+        for batch in try await own.batches(named: nil) {
+            guard let sink = batch.sink, let total = survey.counts[batch.id]?.total else { continue }
+            let counts: SinkCounts
+            do {
+                let place = try Sink.storage(sink, stores).child(batch.id.name)
+                let proof: SinkProof = try await place.proof()
+                if let closed = proof.inventory, closed.token == proof.token,
+                    try await place.segmentCount() >= closed.segments ?? 0
+                {
+                    continue
+                }
+                let index = try await indexes.contents(of: place, isFresh: true).index
+                counts = try await indexes.queue.run { try index.counts() }
+            } catch {
+                // Users move finished sinks away, and the disks have no copy of their text anyway.
+                indexes.logger.warning("the sink of batch \(batch.id) cannot be checked: \(error)")
+                continue
+            }
+            guard counts.undelivered > 0 || counts.jobs < total else { continue }
+            return
+                "the sink of batch \(batch.id.name) has lost results; repeat its submission to have them recognised again"
+        }
+        return nil
+    }
+
     /// Whether every job of a batch has ended and was delivered, and every submission has finished.
     func hasFinished(_ batch: Batch, _ survey: ClusterSurvey) async throws -> Bool {
         let ids = try await [batch.id] + own.secondPasses(of: [batch.id]).map(\.id)
         return survey.completeness(of: ids) == .complete && survey.choice.inherited.isEmpty
             && ids.allSatisfy { survey.counts[$0]?.pending ?? 0 == 0 } && survey.unsunk[batch.id, default: 0] == 0
+    }
+}
+
+extension SinkStorage {
+    fileprivate func segmentCount() async throws -> Int {
+        var count: Int = 0
+        try await names { count += $0.count { $0.hasSuffix(SegmentWriter.nameEnding) } }
+        return count
     }
 }

@@ -42,12 +42,32 @@ extension BatchSinks {
         lost = try await lacking(lost, in: try await indexes.contents(of: place, isFresh: true).index)
         guard !lost.isEmpty else { return nil }
         let loss = "\(place.text) has lost \(HumanText.count(UInt64(lost.count))) results that were delivered to it"
-        guard let repetitions = keeper.repetitions(of: lost, in: batch.id, token: token, isAll: isAll) else {
+        let kept: [JobKey: StoredResult] = try await improvements(of: lost, in: batch)
+        guard let repetitions = keeper.repetitions(of: lost, kept: kept, in: batch.id, token: token, isAll: isAll)
+        else {
             return "\(loss), for the second time; find out what removes its segments, and submit again"
         }
         indexes.logger.warning("\(loss); their jobs run again", metadata: ["batch": "\(batch.id.name)"])
         try await changes.admitAll(repetitions)
         return "\(loss); their jobs run again"
+    }
+
+    /// The results of those jobs that have them from a second pass. Running them again would give the worse text.
+    private func improvements(of records: [Record], in batch: Batch) async throws -> [JobKey: StoredResult] {
+        var kept: [JobKey: StoredResult] = [:]
+        let passes: [Batch] = try await own.secondPasses(of: [batch.id])
+        for record in records where record.outcome == .done && record.epoch > 0 && !passes.isEmpty {
+            let job: JobSpecification = record.specification
+            let keys: [JobKey] = passes.flatMap { pass in
+                PageSplit.secondPasses(of: job.pages).map { JobKeys.key(batch: pass.id, source: job.source, pages: $0) }
+            }
+            let found: [Ocr_V1_JobDetail] = try await questions.answered(keys, withResult: true)
+            guard let digest = record.resultDigest,
+                let giver = found.first(where: { $0.hasResult && $0.resultDigest == digest.hex })
+            else { continue }
+            kept[record.key] = StoredResult(digest: digest, body: Array(giver.result))
+        }
+        return kept
     }
 
     /// The ended jobs for which the sink does not account.

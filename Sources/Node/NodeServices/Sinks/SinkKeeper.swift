@@ -59,8 +59,10 @@ package final class SinkKeeper: Sendable {
     }
 
     /// See `SinkReconciler.repetitions`.
-    func repetitions(of lost: [Record], in batch: BatchID, token: String, isAll: Bool) -> [Submission]? {
-        state.withLock { $0.reconciler.repetitions(of: lost, in: batch, token: token, isAll: isAll) }
+    func repetitions(of lost: [Record], kept: [JobKey: StoredResult], in batch: BatchID, token: String, isAll: Bool)
+        -> [Submission]?
+    {
+        state.withLock { $0.reconciler.repetitions(of: lost, kept: kept, in: batch, token: token, isAll: isAll) }
     }
 
     /// Runs until its group stops it.
