@@ -7,6 +7,7 @@ import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 from typing import ClassVar
+from unittest import mock
 
 from api_nodes import BINARY, ENVIRONMENT, LIMIT_SECONDS, APITest, Node, WebServer, command, scratch, until
 from documents import WORDS, DocumentTest, archive, image, scanned, tool, typeset, words_in, words_of
@@ -31,6 +32,13 @@ class Verdicts(DocumentTest, APITest):
     def typeset_book(self, words: list[str]) -> bytes:
         pages = [self.write(f"pages/{word}.pdf", typeset(word)) for word in words]
         return tool("qpdf", "--empty", "--pages", *pages, "--", "-")
+
+    def block_pdfs(self, batch: str) -> Path:
+        """Keeps the PDFs of a sink owed until the returned link is removed."""
+        link = self.folder / "sink" / batch / "pdf"
+        link.parent.mkdir(parents=True)
+        link.symlink_to("unmounted")
+        return link
 
     def job(self) -> str:
         return str(self.node.json("GET", "/v1/jobs", params={"batch": self.batch[1]})["items"][0]["id"])
@@ -84,6 +92,44 @@ class Verdicts(DocumentTest, APITest):
         self.assert_found(WORDS[9:])
         self.assertIn("0 jobs", self.ocr("retry", *self.batch).stdout)
 
+    def test_a_new_cluster_lists_a_shortened_file(self) -> None:
+        (self.folder / "sink").mkdir()
+        source = self.replace_book(self.typeset_book(WORDS[9:]), "--sink", self.folder / "sink")
+        self.ocr("wait", *self.batch)
+        self.enterContext(
+            mock.patch.object(self, "node", Node(self.folder / "new", self.addCleanup, self.configuration))
+        )
+        self.ocr("submit", source, "--sink", self.folder / "sink", *self.batch)
+        self.assert_verdict(source, Verdict(WORDS[9:]))
+
+    def test_older_lines_do_not_stand_in_for_a_lost_segment(self) -> None:
+        sink = self.folder / "sink"
+        sink.mkdir()
+        source = self.write("a.png", image("anchor"))
+        self.rows(source, "--sink", sink)
+        older = set(sink.glob("*/*.jsonl.zst"))
+        source.write_bytes(image("barrel"))
+        self.rows(source, "--sink", sink)
+        for segment in set(sink.glob("*/*.jsonl.zst")) - older:
+            segment.unlink()
+        for arguments in (self.batch, ["--from", "sink"]):
+            self.assertEqual(self.ocr("export", *arguments, status=2).stdout, "")
+        self.ocr("submit", source, "--sink", sink, *self.batch)
+        self.assert_verdict(source, Verdict(["barrel"]))
+
+    def test_a_drain_hands_over_an_upload_whose_pdf_is_owed(self) -> None:
+        sink = self.folder / "sink"
+        blocker = self.block_pdfs("b")
+        first = Node(scratch(self.addCleanup) / "first", self.addCleanup, f'[api]\nsinks = ["{sink}"]\n')
+        first.upload("b", "a.png", image("anchor"), sink=str(sink), outputs="pdf-layer")
+        until("the text is delivered", lambda: list(sink.glob("b/*.jsonl.zst")))
+        second = Node(scratch(self.addCleanup) / "second", self.addCleanup, seed=first)
+        until("they are a cluster", lambda: second.is_settled(2))
+        second.run("drain", "first", "--allow-fewer-replicas")
+        blocker.unlink()
+        second.run("wait")
+        self.assertEqual([words_of(file) for file in sink.glob("b/pdf/**/*.pdf")], [["anchor"]])
+
     def test_a_corrupt_replacement_has_no_text_of_the_previous_version(self) -> None:
         source = self.replace_book(b"%PDF-1.7\nand no more")
         self.assert_verdict(source, Verdict([], has_all_text=False))
@@ -133,15 +179,14 @@ class Verdicts(DocumentTest, APITest):
     def test_a_pdf_without_its_original_is_a_failure_that_retry_mends(self) -> None:
         source = self.write("a.pdf", scanned("anchor"))
         sink = self.folder / "sink"
-        # A file in the place of the folder keeps the PDF owed.
-        self.write(f"sink/{self.batch[1]}/pdf", b"")
+        blocker = self.block_pdfs(self.batch[1])
         self.ocr("submit", source, "--sink", sink, "--outputs", "text,pdf-layer", *self.batch)
         until("the text is delivered", lambda: list(sink.glob("*/*.jsonl*")))
         source.rename(self.folder / "away")
-        (sink / self.batch[1] / "pdf").unlink()
         self.assert_verdict(source, Verdict(["anchor"], lacks_pdf=True))
         self.assert_problem(self.node.call("GET", f"/v1/batches/{self.batch[1]}/export?format=pdf"), 409, "no PDF of")
 
+        blocker.unlink()
         (self.folder / "away").rename(source)
         self.ocr("retry", *self.batch)
         self.assert_verdict(source, Verdict(["anchor"]))
@@ -161,11 +206,16 @@ class Verdicts(DocumentTest, APITest):
         self.assertNotIn("relabel", self.ocr("submit", source, "-l", "eng", *self.batch).stderr)
         self.assertIn("relabel --batch", self.ocr("submit", source, "-l", "deu", *self.batch).stderr)
         self.assertNotIn("relabel", self.ocr("submit", source, *self.batch).stderr)
+        for flag in ("--dry-run", "--watch"):
+            self.assertIn("relabel", self.ocr("submit", self.folder, "-l", "deu", flag, *self.batch).stderr, flag)
+        self.ocr("batch", "rm", self.batch[1], "--yes")
         responses = [
             self.node.call("POST", f"/v1/jobs?batch=uploaded&language={language}", data=source.read_bytes())
             for language in ("eng", "deu")
         ]
-        self.assertEqual(["relabel" in response.headers.get("OCR-Warning", "") for response in responses], [False, True])
+        self.assertEqual(
+            ["relabel" in response.headers.get("OCR-Warning", "") for response in responses], [False, True]
+        )
 
     def test_remote_runs_of_one_path_never_write_the_text_of_the_other(self) -> None:
         for is_cloned in (False, True):
@@ -175,7 +225,10 @@ class Verdicts(DocumentTest, APITest):
                 runs = {word: self.start_run(node, f"{is_cloned}/{word}", word, is_cloned) for word in WORDS[:2]}
                 node.run("resume")
                 statuses = [run.wait(LIMIT_SECONDS) for run in runs.values()]
-                texts = [words_in("".join(map(Path.read_text, self.folder.glob(f"{is_cloned}/{word}/text/0*")))) for word in runs]
+                texts = [
+                    words_in("".join(map(Path.read_text, self.folder.glob(f"{is_cloned}/{word}/text/0*"))))
+                    for word in runs
+                ]
                 self.assertEqual(statuses, [1, 0] if is_cloned else [0, 0])
                 self.assertEqual(texts, [[] if is_cloned else ["anchor"], ["barrel"]])
 

@@ -38,13 +38,15 @@ package struct FileSieve: Sendable {
 
     package init() {}
 
-    /// The row as it counts. One that is superseded becomes what the cluster makes of pages beyond a file's end.
+    /// The row as it counts. A superseded one is pending if the file is known to have its pages now, and otherwise
+    /// becomes what the cluster makes of pages beyond a file's end.
     package mutating func pass(_ record: ExportRecord) -> ExportRecord {
         if record.source != source { (source, file) = (record.source, FileResult()) }
         let part: FilePart = record.part
         guard !file.add(part), !part.isBeyondEnd else { return record }
         var superseded: ExportRecord = record
         superseded.end(as: .cancelled, Failure(.sourceChanged, "the file has changed since these pages were submitted"))
+        if file.missingParts.contains(part.pages) { (superseded.outcome, superseded.failure) = (.pending, nil) }
         return superseded
     }
 }

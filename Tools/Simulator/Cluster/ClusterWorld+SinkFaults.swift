@@ -92,10 +92,13 @@ extension ClusterWorld {
             }
             guard !lost.isEmpty || !absent.isEmpty else { continue }
             isClosed = false
+            let kept: [JobKey: StoredResult] = improvements(of: lost)
+            // Another engine may read it differently, and a second pass that was relabelled has another result by now.
+            for record in lost where kept[record.key] == nil { jobs.edit(record.key) { $0.isFirstMissing = true } }
             let entries: [Submission]? =
                 absent.isEmpty
                 ? node.reconciler.repetitions(
-                    of: lost, kept: improvements(of: lost), in: batch.id, token: "\(store.opening)", isAll: true)
+                    of: lost, kept: kept, in: batch.id, token: "\(store.opening)", isAll: true)
                 : adopt(absent, through: node)
             guard let entries else {
                 violate(.sink, "the sink of \(batch.id) lacks \(lost.map(ClusterText.text)) after a repetition")

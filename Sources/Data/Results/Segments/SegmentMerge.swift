@@ -141,10 +141,11 @@ package final class SegmentMerge {
         do {
             var held = SinkHoldings(keys: KeyTally())
             let part = "SELECT 1 FROM lines WHERE source = ? AND first_page = ? AND last_page = ?"
-            let row = try database.prepare("SELECT source, first_page, checksum, pages FROM lines")
+            let row = try database.prepare("SELECT source, first_page, checksum, pages, rank FROM lines")
             while try row.step() {
                 let (source, firstPage, pageCount) = (row.bytes(0), row.integer(1), Int(row.integer(3)))
                 held.keys += KeyTally(count: 1, checksum: UInt64(bitPattern: row.integer(2)))
+                held.epochs += SinkInventory.epoch(ofRank: row.bytes(4))
                 guard firstPage == 0 else { continue }
                 let ranges = PageSplit.furtherParts(pageCount: min(pageCount, Limits.filePageCount))
                 for case .pages(let first, let last) in ranges {

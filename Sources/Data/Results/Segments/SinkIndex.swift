@@ -146,6 +146,17 @@ package final class SinkIndex: Sendable {
         }
     }
 
+    /// See `SinkInventory.epochs`.
+    package func epochSum() throws -> Int {
+        try use { database in
+            let row = try database.prepare(
+                "SELECT rank FROM jobs WHERE slot = 0 AND file != '' AND rank >= x'00000001'")
+            var sum: Int = 0
+            while try row.step() { sum += SinkInventory.epoch(ofRank: row.bytes(0)) }
+            return sum
+        }
+    }
+
     /// The newest state of each job of a source, in the order of pages; the job that was submitted comes first.
     package func jobs(of source: SourceReference) throws -> [SunkJob] {
         try use { database in

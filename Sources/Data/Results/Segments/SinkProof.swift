@@ -72,6 +72,8 @@ package struct SinkInventory: SinkFile, Hashable {
     package var files: Int?
     /// How many segments there were; nil before version 0.3. While a listing finds as many, none needs to be read again.
     package var segments: Int?
+    /// The sum of the epochs of their newest lines, which falls if one is lost and an older one remains. Nil before 0.3.
+    package var epochs: Int?
     /// `KeyTally.checksum`, hexadecimal; nil where a node of an earlier release answered for some jobs.
     package let checksum: String?
     package let submissions: [SinkSubmission]
@@ -83,6 +85,9 @@ package struct SinkInventory: SinkFile, Hashable {
         self.checksum = checksum.map { String($0, radix: 16) }
         self.submissions = submissions
     }
+
+    /// The ranks of lines and of summary entries begin with it.
+    static func epoch(ofRank rank: [UInt8]) -> Int { rank.prefix(4).reduce(0) { $0 << 8 | Int($1) } }
 }
 
 /// Why a fleet with `exit_when_idle` has shrunk before the batch was complete.
@@ -107,6 +112,8 @@ package struct SinkHoldings: Hashable, Sendable {
     package var keys: KeyTally
     /// Further parts that are absent although the first part of their file is done.
     package var lackingPartCount: Int
+    /// See `SinkInventory.epochs`.
+    package var epochs: Int = 0
 
     package init(keys: KeyTally, lackingPartCount: Int = 0) {
         self.keys = keys
@@ -153,7 +160,8 @@ package struct SinkProof: Hashable, Sendable {
         let isOtherSet = inventory.checksum.map { $0 != String(held.keys.checksum, radix: 16) } ?? false
         let shortfall = max(inventory.jobs, 0) - held.keys.count
         // Two different sets of equal size cannot contain each other.
-        evidence.missing = max(shortfall, held.lackingPartCount, shortfall == 0 && isOtherSet ? 1 : 0)
+        let lacksAny: Bool = shortfall == 0 && isOtherSet || held.epochs < inventory.epochs ?? 0
+        evidence.missing = max(shortfall, held.lackingPartCount, lacksAny ? 1 : 0)
         evidence.isCurrent = shortfall >= 0
         return Completeness(evidence)
     }

@@ -95,14 +95,20 @@ extension API {
     {
         let key: JobKey = JobKeys.key(batch: Self.noBatch, source: file.path, pages: pages)
         let job = JobSpecification(batch: Self.noBatch, source: file.path, pages: pages, language: language)
+        var record = ExportRecord(
+            job: key.description, source: SourceReference(path: file.name), batch: "", outcome: .done,
+            language: language, attempts: 1)
+        if case .pages(let first, let last) = pages { (record.page, record.lastPage) = (first, last) }
         switch try await workers.work(on: job, as: key, profile: profile) {
         case .recognised(let stored), .recognisedInPart(let stored, _):
-            var record = ExportRecord(
-                job: key.description, source: SourceReference(path: file.name), batch: "", outcome: .done,
-                language: language, attempts: 1, result: try ResultCodec.decode(stored.body))
-            if case .pages(let first, let last) = pages { (record.page, record.lastPage) = (first, last) }
+            record.result = try ResultCodec.decode(stored.body)
             return record
-        case .failed(let failure): throw Self.error(failure, of: file)
+        case .failed(let failure):
+            let error: OperationError = Self.error(failure, of: file)
+            // The other parts may be worth having.
+            guard pages != .all, error.code == "unprocessable" else { throw error }
+            record.end(as: .failed, Failure(failure.code, failure.detail.replacing(file.path.text, with: file.name)))
+            return record
         case .returned: throw OperationError("the node is stopping", hint: "use another node", kind: .unavailable)
         }
     }

@@ -140,8 +140,8 @@ extension API {
         let (batch, source, fingerprint) = try await upload(namedBy: call)
         let file: FileJobs? = try await service.questions.file(source, in: batch)
         let isDone: Bool =
-            file?.result.outcome == .done && file?.jobs.first?.fingerprint == fingerprint
-            && file?.jobs.contains(where: \.line.hasUnreadPages) == false
+            file?.result.outcome == .done && file?.result.verdict.shortfall == nil
+            && file?.jobs.first?.fingerprint == fingerprint
         return Response(Array((isDone ? "done" : "wanted").utf8), type: "text/plain")
     }
 

@@ -31,8 +31,8 @@ final class DocumentStage: @unchecked Sendable {
     private let queue = BlockingQueue("documents")
     /// Whether a document with pending pages gets its PDF too.
     var acceptsUnfinished: Bool = true
-    /// See `ExportRequest.requiresPDFs`.
-    var requiresPDFs: Bool = false
+    /// The kind of error that a PDF that cannot be made throws; nil passes its rows on as failed.
+    var missingPDF: OperationError.Kind?
     /// Whether the writer has a document's PDF already, by its name, its first job and its recipe.
     var hasPDF: (SourceReference, String, UInt64) -> Bool = { _, _, _ in false }
 
@@ -135,9 +135,10 @@ final class DocumentStage: @unchecked Sendable {
                 .sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.source)
         }
         let (pdf, failures) = makesPDFs ? try await assemble(name, rows, sources) : (nil, [:])
-        if requiresPDFs, let (source, failure) = failures.min(by: { $0.key < $1.key }) {
+        if let missingPDF, let (source, failure) = failures.min(by: { $0.key < $1.key }) {
             throw OperationError(
-                "there is no PDF of \(HumanText.printable(source.text)): \(failure.text)", kind: .incomplete)
+                "there is no PDF of \(HumanText.printable(source.text)): \(failure.text)", kind: missingPDF,
+                code: "pages-missing")
         }
         let pageCount: Int = sources.reduce(0) { $0 + $1.pageCount }
         var offset: Int = 0

@@ -65,7 +65,7 @@ private final class ExportReception: RecordConsumer, @unchecked Sendable {
         self.output = output
         self.afterRow = afterRow
         stage = DocumentStage(request.documents, makesPDFs: plan.format == .pdf, context: context)
-        stage.requiresPDFs = request.requiresPDFs
+        stage.missingPDF = request.requiresPDFs ? .incomplete : nil
     }
 
     func receive() async throws -> ExportTally {
@@ -85,6 +85,11 @@ private final class ExportReception: RecordConsumer, @unchecked Sendable {
             guard let run else { throw OperationError("the export did not begin") }
             try stage.requireListed(acceptsPartial: acceptsPartial)
             if let counts { try check(run.tally, against: counts) }
+            guard run.tally.verdict != .unfinished || acceptsPartial else {
+                throw OperationError(
+                    "the sink has only an earlier version of some pages: nothing was written",
+                    hint: "submit again, or use --partial", kind: .incomplete)
+            }
             if request.plan.requiresTables, run.tally.tableCount == 0 { throw NoTables.error }
             try run.finish()
             try await afterRow?()

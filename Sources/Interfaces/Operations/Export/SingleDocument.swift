@@ -139,6 +139,7 @@ extension OperationContext {
         nonisolated(unsafe) let document = try SingleDocument(
             format, acceptsPartial: acceptsPartial, isForExcel: isForExcel, to: output)
         let stage = DocumentStage(DocumentOptions(), makesPDFs: format == .pdf, context: self)
+        stage.missingPDF = .refused
         try await withNode { admin in
             try await stage.begin(admin)
             try await readFile(source, in: batch, from: admin) { header in

@@ -45,7 +45,8 @@ struct SinkResults {
             let (place, label) = try await Self.find(batch, in: try Sink.storage(sink, stores))
             try check(label)
             // Before the listing: every segment that the inventory covers exists by then.
-            let recorded = expected == nil && label.options != nil ? try await place.proof() : nil
+            let found: SinkProof? = label.options == nil ? nil : try await place.proof()
+            let recorded: SinkProof? = expected == nil ? found : nil
             let keys = recorded?.inventory.map { BatchID(name: label.batch, generation: $0.generation) }
             let merge = try SegmentMerge(isNatural: isNatural, batch: keys)
             try await place.names { names in
@@ -54,9 +55,10 @@ struct SinkResults {
                 }
             }
             // The cluster's count stands for an inventory.
-            let counted = expected.map {
+            var counted = expected.map {
                 SinkInventory(token: "", generation: 0, jobs: $0, checksum: nil, submissions: [])
             }
+            if let closed = found?.inventory, closed.token == found?.token { counted?.epochs = closed.epochs }
             let proof = recorded ?? counted.map { SinkProof(opening: nil, inventory: $0) }
             self.label = label
             self.merge = merge
@@ -109,7 +111,9 @@ struct SinkResults {
             try await place.read(name) { try merge.add($0) }
             try merge.endSegment()
         } catch let error as ExportError {
-            throw SinkError("\(place.text)/\(name): \(error.message)", hint: error.hint)
+            throw SinkError(
+                "\(place.text)/\(name): \(error.message)",
+                hint: error.hint.isEmpty ? "restore the segment, or delete it and submit again" : error.hint)
         }
     }
 

@@ -80,8 +80,9 @@ extension OperationContext {
                     sieve = FileSieve()
                 }
                 files[files.count - 1].jobs.append((detail, record))
-                if record.job == target.id || !sieve.pass(record).part.isBeyondEnd {
-                    files[files.count - 1].records.append(record)
+                let current: ExportRecord = record.job == target.id ? record : sieve.pass(record)
+                if record.job == target.id || !current.part.isBeyondEnd {
+                    files[files.count - 1].records.append(current)
                 }
             }
             for index in files.indices where withTexts {

@@ -122,7 +122,7 @@ struct RunBatch: Sendable {
     }
 
     /// Whether a language, as a manifest writes it, is that of a job.
-    private static func means(_ written: String, _ language: String) -> Bool {
+    static func means(_ written: String, _ language: String) -> Bool {
         written == language
             || LanguageWords.specification(written, installed: language.split(separator: "+").map(String.init))
                 == language

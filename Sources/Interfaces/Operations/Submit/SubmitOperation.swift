@@ -41,13 +41,13 @@ package struct SubmitRequest: Sendable {
         return header
     }
 
-    fileprivate func languageWarning(after tally: SubmissionTally) -> String? {
+    /// - Parameter files: those that keep their language.
+    fileprivate func languageWarning(for files: String, in batch: String) -> String? {
         let isByFile: Bool = list.manifest != nil || !list.rules.languages.isEmpty
-        guard tally.otherLanguage > 0, isByFile || recognition.language != nil else { return nil }
-        let files: String = "\(HumanText.count(tally.otherLanguage)) file\(tally.otherLanguage == 1 ? "" : "s")"
+        guard isByFile || recognition.language != nil else { return nil }
         let language: String = isByFile ? "LANGUAGE" : ShellWord.quoted(recognition.language ?? "")
-        return "the language was not applied to \(files) that the batch already has in another language; to change it: "
-            + "node relabel --batch \(ShellWord.quoted(tally.batch)) --language \(language) --match PATTERN --redo"
+        return "the language was not applied to \(files); to change it: "
+            + "node relabel --batch \(ShellWord.quoted(batch)) --language \(language) --match PATTERN --redo"
     }
 }
 
@@ -69,10 +69,25 @@ extension OperationContext {
             }
         }
         let session = try session(try request.header(), feed, filter: filter)
-        var tally: SubmissionTally = try await withNode { try await session.run($0) }
-        tally.languageWarning = request.languageWarning(after: tally)
-        if let warning = tally.languageWarning { report(.warning(warning)) }
-        return tally
+        return try await withNode { admin in
+            var tally: SubmissionTally = try await session.run(admin)
+            if request.isDryRun, tally.known > 0 { try await warnOfLanguage(request, in: tally.batch, admin) }
+            guard tally.otherLanguage > 0 else { return tally }
+            let files: String = "\(HumanText.count(tally.otherLanguage)) file\(tally.otherLanguage == 1 ? "" : "s")"
+            tally.languageWarning = request.languageWarning(
+                for: "\(files) that the batch already has in another language", in: tally.batch)
+            if let warning = tally.languageWarning { report(.warning(warning)) }
+            return tally
+        }
+    }
+
+    /// For a watch or a dry run with known files. Their languages are not counted, so that of the batch stands for them.
+    func warnOfLanguage(_ request: SubmitRequest, in batch: String, _ admin: AdminClient) async throws {
+        guard let asked = request.recognition.language,
+            let usual = try await admin.batches(.init()).batch(named: batch)?.language, !RunBatch.means(asked, usual),
+            let warning = request.languageWarning(for: "the files that the batch already has", in: batch)
+        else { return }
+        report(.warning(warning))
     }
 
     /// A submission to this context's node; to a remote one it uploads local files.

@@ -33,6 +33,9 @@ extension OperationContext {
                 let watches = try await Self.firstLook(of: try await admin.startWatches(start).watches, admin)
                 header.batch = watches.first?.batch ?? header.batch
                 report(.watching(watches))
+                if watches.contains(where: { $0.progress.knownCount > 0 }) {
+                    try await warnOfLanguage(request, in: header.batch, admin)
+                }
             }
             guard request.list.readsInput else { return nil }
             var input: SourceList = request.list

@@ -30,14 +30,14 @@ package struct BatchState: Sendable {
 
     /// The counts of `wait` in words.
     package var summary: String {
-        progress.summary + (result?.damaged.note(batch: name).map { "; \($0)" } ?? "")
+        progress.summary + (result?.damaged.counts.map { "; \($0)" } ?? "")
     }
 
     /// The body of `GET /v1/batches/NAME` and of a webhook.
     package var json: JSONValue {
         .object([
             ("name", .text(name)), ("state", .text(verdict.rawValue)), ("final", .bool(verdict != .running)),
-            ("summary", .text(progress.summary)),
+            ("summary", .text(summary)),
             (
                 "jobs",
                 .object([

@@ -53,14 +53,17 @@ package struct DamagedJobs: Sendable {
         }
     }
 
-    /// "1 job with unread pages, 2 jobs with damaged pages: node jobs --damaged"; nil where there are none.
-    package func note(batch: String?) -> String? {
+    /// `counts` with the command that lists them.
+    package func note(batch: String?) -> String? { counts.map { "\($0): \(Self.command(batch: batch))" } }
+
+    /// "1 job with unread pages, 2 jobs with damaged pages"; nil where there are none.
+    var counts: String? {
         let kinds: [(count: UInt64, name: String)] = [
             (incomplete, "with unread pages"), (withoutPDF, "without a PDF"), (readInPart, "with damaged pages"),
         ]
         let parts = kinds.filter { $0.count > 0 }.map {
             "\(HumanText.count($0.count)) job\($0.count == 1 ? "" : "s") \($0.name)"
         }
-        return parts.isEmpty ? nil : "\(parts.joined(separator: ", ")): \(Self.command(batch: batch))"
+        return parts.isEmpty ? nil : parts.joined(separator: ", ")
     }
 }

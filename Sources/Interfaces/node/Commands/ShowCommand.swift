@@ -74,10 +74,14 @@ package struct ShowCommand: AsyncParsableCommand {
         for file in files {
             // Not among the text, which may go on to another program.
             if files.count > 1 { Output.message("batch \(HumanText.printable(file.batch)):") }
+            let pageCount: Int? = file.records.lazy.compactMap(\.result?.filePageCount).first
             for record in file.records {
                 // Between texts stands what stands between pages.
                 if let result = record.result, result.isWhole {
                     Output.result((isFirst ? "" : "\u{0C}") + (otherText ? result.otherText : result.text))
+                } else if case .pages(let first, let last) = record.part.pages, !isFirst {
+                    // Later pages keep their numbers.
+                    Output.result(String(repeating: "\u{0C}", count: max(0, min(last, pageCount ?? last) - first + 1)))
                 }
                 isFirst = false
             }
@@ -128,11 +132,13 @@ package struct ShowCommand: AsyncParsableCommand {
                 file.jobs.first { $0.record.job == record.job }.map { JobText.outcome($0.detail.line) }
                 ?? record.outcome.name
             let reason: String = record.failure.map { " (\($0.text))" } ?? ""
-            problems.append(record.result == nil ? outcome + reason : "it is of an earlier version of the file")
+            let pages: String = record.page.map { " on pages \($0) to \(record.lastPage ?? $0)" } ?? ""
+            problems.append(
+                pages + ": " + (record.result == nil ? outcome + reason : "it is of an earlier version of the file"))
         }
         let name: String = "\(file.jobs[0].record.source.text) in batch \(file.batch)"
         for problem in problems {
-            Output.failure(OperationError(HumanText.printable("\(name) has no text: \(problem)")))
+            Output.failure(OperationError(HumanText.printable("\(name) has no text\(problem)")))
         }
         if problems.isEmpty, file.verdict == .unfinished {
             Output.failure(OperationError(HumanText.printable("\(name) has further pages, which are not finished")))

@@ -14,6 +14,14 @@ package struct Uploads: Sendable {
         let outcome: Outcome
         /// Of a job that is done and covers a part of its file.
         let filePageCount: Int?
+        /// Whether it is done, and its text or its PDF is not in a sink.
+        let isUndelivered: Bool
+
+        init(_ specification: JobSpecification, _ part: FilePart, result body: [UInt8]?) {
+            let result: JobResult? = body.flatMap { try? ResultCodec.decode($0, withOutputs: false) }
+            (self.specification, outcome, filePageCount) = (specification, part.outcome, result?.filePageCount)
+            isUndelivered = part.lacksPDF || result?.isWhole == true
+        }
     }
 
     /// No replica of a job's shard has answered.
@@ -67,7 +75,7 @@ package struct Uploads: Sendable {
         do {
             guard let job = try job(key), job.specification.fingerprint == fingerprint else { return .stale }
             guard job.outcome == .done, spool.isCrowded, try !isOriginal(job) else { return .pending }
-            return try hasPart(of: job) { $0 != .done } ? .pending : .ended
+            return try hasPart(of: job) { $0.outcome != .done } ? .pending : .ended
         } catch is Unanswered {
             return .unknown
         }
@@ -81,7 +89,7 @@ package struct Uploads: Sendable {
         return batch.sink != nil || job.specification.source.bytes.starts(with: Self.folder.utf8)
     }
 
-    /// The job of a copy, if some page of its file is pending. Throws `Unanswered`.
+    /// The job of a copy, if some page of its file is pending or its PDF is owed. Throws `Unanswered`.
     func pending(_ copy: SpooledCopy) throws -> SpoolCandidate? { try candidate(copy) { $0 == .pending } }
 
     /// Brings every unfinished upload of this spool to its current replicas. Returns false if it should be repeated.
@@ -102,47 +110,43 @@ package struct Uploads: Sendable {
     }
 
     private func candidate(_ copy: SpooledCopy, where matches: (Outcome) -> Bool) throws -> SpoolCandidate? {
-        guard let job = try job(copy.key), job.specification.fingerprint == copy.fingerprint,
-            try hasPart(of: job, where: matches)
-        else { return nil }
+        guard let job = try job(copy.key), job.specification.fingerprint == copy.fingerprint else { return nil }
+        let batch: Batch? = try reader.batches().first { $0.id == job.specification.batch }
+        let isPrinted: Bool = batch?.sink != nil && batch?.profile.outputs.contains(.pdfLayer) == true
+        guard try hasPart(of: job, where: { matches($0.outcome) || isPrinted && $0.isUndelivered }) else { return nil }
         return SpoolCandidate(key: copy.key, specification: job.specification)
     }
 
-    /// Whether the first job of a file, or one of its further parts, has such an outcome.
-    private func hasPart(of first: Job, where matches: (Outcome) -> Bool) throws -> Bool {
-        if matches(first.outcome) { return true }
+    /// Whether the first job of a file, or one of its further parts, matches.
+    private func hasPart(of first: Job, where matches: (Job) -> Bool) throws -> Bool {
+        if matches(first) { return true }
         let (batch, source) = (first.specification.batch, first.specification.source)
         return try PageSplit.furtherParts(pageCount: first.filePageCount ?? 0).contains { pages in
             // A lost part comes back with the repair of its batch.
-            matches(try job(JobKeys.key(batch: batch, source: source, pages: pages))?.outcome ?? .pending)
+            try job(JobKeys.key(batch: batch, source: source, pages: pages)).map(matches) ?? true
         }
     }
 
     /// Nil if there is no such job. Throws `Unanswered`.
     private func job(_ key: JobKey) throws -> Job? {
-        func pageCount(_ body: [UInt8]?) -> Int? {
-            body.flatMap { try? ResultCodec.decode($0, withOutputs: false) }?.filePageCount
-        }
         let shard: ShardIndex = layout.shard(of: key)
         guard let snapshot = loop.snapshot else { throw Unanswered() }
         let isCurrent: Bool = snapshot.syncedShards.contains(shard)
         if isCurrent, let entry = try reader.record(key) {
-            return Job(
-                specification: entry.record.specification, outcome: entry.record.outcome,
-                filePageCount: pageCount(entry.result?.body))
+            return Job(entry.record.specification, entry.record.part, result: entry.result?.body)
         }
         var isAnswered: Bool = isCurrent
         for replica in snapshot.placement.replicas(of: shard) where replica != resolver.node {
             guard let details = peers.lookUp([key], on: replica, withResult: true, cancellation: SourceCancellation())
             else { continue }
             isAnswered = true
-            guard let detail = details.first, let outcome = Outcome(name: detail.line.outcome) else { continue }
+            guard let detail = details.first else { continue }
             let named: [JobSpecification] = try reader.batches().filter {
                 !$0.isRemoved && $0.id.name == detail.line.batch
             }
             .map { JobSpecification(detail, batch: $0.id) }
             return named.first { JobKeys.key(batch: $0.batch, source: $0.source, pages: $0.pages) == key }.map {
-                Job(specification: $0, outcome: outcome, filePageCount: pageCount(Array(detail.result)))
+                Job($0, detail.line.part, result: Array(detail.result))
             }
         }
         guard isAnswered else { throw Unanswered() }

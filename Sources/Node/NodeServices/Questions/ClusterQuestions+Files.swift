@@ -68,7 +68,7 @@ extension ClusterQuestions {
         let passes = request.hasBatch ? [] : try await own.batches(named: nil).filter { $0.improves != nil }
         let hidden = Set(passes.map(\.id.name))
         let receive: @Sendable (Ocr_V1_JobLine) async throws -> Void = { line in
-            if filter.admits(line), !hidden.contains(line.batch), !line.part.isBeyondEnd { take(line) }
+            if filter.admits(line), !hidden.contains(line.batch) { take(line) }
         }
         try await withThrowingTaskGroup(of: Void.self) { group in
             for (node, shards) in chosenNodes(survey) {

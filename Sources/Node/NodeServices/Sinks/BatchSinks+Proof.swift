@@ -214,17 +214,23 @@ extension BatchSinks {
             checksum: held.count == total ? held.checksum : nil,
             submissions: Self.listed(ClusterModel.Inventory(submissions: submissions)))
         (inventory.files, inventory.segments) = (state.proof.inventory?.files, state.proof.inventory?.segments)
+        inventory.epochs = state.proof.inventory?.epochs
         guard inventory != state.proof.inventory else { return nil }
         inventory.segments = try await state.place.segmentCount()
         let index = try await indexes.contents(of: state.place, isFresh: true).index
-        let counts = try await indexes.queue.run { try index.counts() }
-        if !counts.agrees(withJobCount: total),
-            let obstacle = try await reconcile(batch, with: state.place, index, token: inventory.token)
-        {
-            return obstacle
+        let (counts, epochs) = try await indexes.queue.run { (try index.counts(), try index.epochSum()) }
+        let agrees: Bool = counts.agrees(withJobCount: total)
+        let hasPasses: Bool = try await !own.secondPasses(of: [batch.id]).isEmpty
+        // Counts cannot tell an older line of a job from its newest.
+        if !agrees || epochs > 0 || hasPasses {
+            do {
+                if let obstacle = try await reconcile(batch, with: state.place, index, token: inventory.token) {
+                    return obstacle
+                }
+            } catch let error as OperationError where agrees && error.code == "older-node" {}
         }
         guard !entry.isWatched, own.watchCounts[batch.id, default: 0] == 0 else { return nil }
-        inventory.files = counts.files
+        (inventory.files, inventory.epochs) = (counts.files, epochs)
         try await state.place.write(SinkInventory.name, inventory.json)
         return nil
     }
@@ -234,7 +240,7 @@ extension BatchSinks {
         let survey = try await questions.survey()
         for batch in try await own.batches(named: nil) {
             guard let sink = batch.sink, let total = survey.counts[batch.id]?.total else { continue }
-            let counts: SinkCounts
+            let isShort: Bool
             do {
                 let place = try Sink.storage(sink, stores).child(batch.id.name)
                 let proof: SinkProof = try await place.proof()
@@ -244,13 +250,14 @@ extension BatchSinks {
                     continue
                 }
                 let index = try await indexes.contents(of: place, isFresh: true).index
-                counts = try await indexes.queue.run { try index.counts() }
+                let (counts, epochs) = try await indexes.queue.run { (try index.counts(), try index.epochSum()) }
+                isShort = counts.undelivered > 0 || counts.jobs < total || epochs < proof.inventory?.epochs ?? 0
             } catch {
                 // Users move finished sinks away, and the disks have no copy of their text anyway.
                 indexes.logger.warning("the sink of batch \(batch.id) cannot be checked: \(error)")
                 continue
             }
-            guard counts.undelivered > 0 || counts.jobs < total else { continue }
+            guard isShort else { continue }
             return
                 "the sink of batch \(batch.id.name) has lost results; repeat its submission to have them recognised again"
         }

@@ -23,6 +23,9 @@ extension BatchSinks {
         let lines: [Ocr_V1_JobLine] = jobs.map(\.line)
         do {
             let place = try Sink.storage(sink, stores).child(batch.id.name)
+            guard try await place.label() != nil else {
+                throw SinkError("\(place.text) has no \(SinkLabel.name)", hint: "check that the sink is mounted")
+            }
             for isFresh in [false, true] where results.contains(where: { !$0.isWhole }) {
                 let index: SinkIndex = try await indexes.contents(of: place, isFresh: isFresh).index
                 var segments: [String: [Int]] = [:]
@@ -47,7 +50,8 @@ extension BatchSinks {
         if let lost = results.firstIndex(where: { !$0.isWhole }) {
             throw OperationError(
                 "\(sink) has lost the text of \(SourceText.text(lines[lost].source))",
-                hint: "restore the segments that were removed, or submit again", kind: .incomplete, code: "incomplete")
+                hint: "restore its segment, or submit again; delete a damaged segment first", kind: .incomplete,
+                code: "incomplete")
         }
         return results
     }

@@ -115,6 +115,12 @@ struct SinkPrefix: SinkStorage {
             }
         } catch {
             try? await object.abandon()
+            // If the folder takes another object, only this one is forbidden.
+            if (error as? StoreError)?.kind == .denied, let folder = components.first,
+                (try? await write(String(decoding: folder, as: UTF8.self) + "/.writable", [])) != nil
+            {
+                throw Failure(.sourceUnreadable, "the sink refuses it: \(error)")
+            }
             throw SinkError("\(error)")
         }
     }
