@@ -15,7 +15,7 @@ from fleet.checks import Row, check, until
 from fleet.model import UNFINISHED, Model
 from fleet.nodes import json_lines
 from fleet.plan import WORKING, Plan, Step
-from fleet.records import LANGUAGE, OTHER_LANGUAGE, State
+from fleet.records import LANGUAGE, OTHER_LANGUAGE, State, is_known_run
 from fleet.scans import words_in
 from fleet.store import DENIED, EXPIRED, UNAVAILABLE, Refusal, Request
 from fleet.views import BATCH, Views
@@ -338,7 +338,8 @@ class Driver:
             self.world.name(row["source"])
             for row in self.world.results()
             for word in words_in(row["text"])
-            if (known := runs.get((word, row["language"]))) and (row["node"], row["milliseconds"]) not in known
+            if (known := runs.get((word, row["language"])))
+            and not is_known_run((row["node"], row["milliseconds"]), known)
         }
         if not self.model.has_pdfs:
             # A repeated run need not leave a row, but it needs a download.

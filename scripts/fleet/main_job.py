@@ -17,7 +17,7 @@ from documents import tool
 from fleet import scans
 from fleet.checks import PATIENCE_SECONDS, Row, check, say, until
 from fleet.nodes import Export, Fleet, json_lines
-from fleet.records import FIRST_WORD, LANGUAGE, Content
+from fleet.records import FIRST_WORD, LANGUAGE, Content, is_known_run
 from fleet.searchable import pdf_problem
 from fleet.seaweed import SeaweedFS
 
@@ -267,7 +267,11 @@ def play(fleet: Fleet, store: SeaweedFS, options: argparse.Namespace) -> None:
     check(not any(statuses), f"the nodes exit with the statuses {statuses}")
 
     after = recognitions(store)
-    again = [json.dumps(part) for part, runs in sorted(before.items()) if after.get(part) != runs]
+
+    def is_unchanged(part: tuple[str, int], runs: set[tuple[str, int]]) -> bool:
+        return part in after and all(is_known_run(run, runs) for run in after[part])
+
+    again = [json.dumps(part) for part, runs in sorted(before.items()) if not is_unchanged(part, runs)]
     report("jobs that were in the sink were recognised again", again)
     export = fleet.exported("--from", SINK)
     check_export("the export of the sink", export, sources)

@@ -317,7 +317,9 @@ class Model:
         def run(part: Part, pages: range) -> Part:
             if part.state not in (State.PENDING, State.LOST):
                 return part
-            if not can_read or not any(words[page] for page in pages):
+            # The first part of a split archive is done in any case (docs/guides/pdfs.md#multi-page-files).
+            leads_others = name.endswith(".zip") and pages.start == 0 and len(pages) < len(words)
+            if not can_read or not (leads_others or any(words[page] for page in pages)):
                 return part.become(State.FAILED)
             return replace(part, state=State.DONE, has_unread_page=not all(words[page] for page in pages))
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import re
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from enum import StrEnum
@@ -138,3 +139,12 @@ class Sighting:
 def describe(records: Iterable[Record]) -> str:
     """Alternative records, for a message."""
     return " or ".join(sorted({f"{record.state} {list(record.pages)}" for record in records})[:4])
+
+
+def is_known_run(run: tuple[str, int], known: Iterable[tuple[str, int]]) -> bool:
+    """Whether a row's node and duration are those of an earlier row.
+
+    A fleet that inherits an owed PDF writes the row again, and knows the node that made it only by its id.
+    """
+    is_id = re.fullmatch("[0-9a-f]{8}", run[0]) is not None
+    return any(run == other or (is_id and run[1] == other[1]) for other in known)

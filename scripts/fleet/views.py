@@ -227,16 +227,9 @@ class Views:
             self.expect("/api/files contradicts /v1/jobs", listed, names, about=state)
 
     def show(self) -> None:
-        """Checks `show`. It has no text that is in a sink (docs/guides/sinks.md#what-the-cluster-keeps)."""
+        """Checks `show`, which also reads text from the sink."""
         for name, record in self.files.items():
             source = self.world.root + name
-            if self.model.has_sink:
-                outcomes = {
-                    row["outcome"] for row in json_lines(self.fleet.ask("show", source, *BATCH, "--json").stdout)
-                }
-                is_shown = bool(outcomes & set(self.states(name)))
-                self.expect("show lacks the file's outcome", is_shown, True, about=f"for {name}")
-                continue
             for flags in (("--text",), ("--format", "text")):
                 what, answer = f"show {flags[0]}", self.fleet.ask("show", source, *BATCH, *flags)
                 allowed = self.text_verdicts(0, 1, name)
