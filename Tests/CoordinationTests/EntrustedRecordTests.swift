@@ -19,4 +19,19 @@ import Testing
         try cluster.advance(.seconds(15))
         #expect(try cluster.record(number, at: staying)?.outcome == .done)
     }
+
+    @Test func `the last node stops handing over what it kept for a member that is forgotten`() throws {
+        let cluster = try MiniCluster(2, replicas: 1)
+        let (lost, last) = (cluster.members[0], cluster.members[1])
+        try cluster.open(at: last)
+        let number = cluster.number(withPrimary: lost)
+        try cluster.crash(lost)
+        try cluster.submit([number], at: last)
+        try cluster.advance(.seconds(30))
+        #expect(!last.core.snapshot.strayShards.isEmpty)
+        cluster.left = [lost.id]
+        try cluster.tellMembers()
+        try cluster.advance(.seconds(1))
+        #expect(last.core.snapshot.strayShards.isEmpty)
+    }
 }

@@ -284,6 +284,9 @@ class Model:
 
         for name in self.ordered_names(step):
             self.batch.files[name] = spread(self.batch.files[name], change)
+            if self.has_sink:
+                # The journal has the order, unless the store has refused it.
+                self.batch.sunk[name] = mixtures(self.batch.sunk.get(name, set()) | self.batch.files[name])
             if step.kind in ("retry", "relabel-redo"):
                 self.batch.reordered.add(name)
         self.batch.is_sink_open = True

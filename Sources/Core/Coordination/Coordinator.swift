@@ -331,6 +331,9 @@ package struct Coordinator: Sendable {
             try compareWithPeers(in: &step)
             try handOverStrays(in: &step)
             try compareCatalogue(in: &step)
+        } else {
+            // The last node owns what it was keeping for the others.
+            for shard in handOver.shards.keys where ownShards.replica.contains(shard) { handOver.end(shard) }
         }
         endAbandoned(in: &step)
         try continueProofs(in: &step)
