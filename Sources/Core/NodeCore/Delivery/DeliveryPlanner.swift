@@ -64,6 +64,8 @@ package struct DeliveryPlanner: Sendable {
     private let timing: Timing
     private var lanes: Duties<Lane>
     private var standbys: Duties<Standby>
+    /// The same since this node has run out of work. Until then a primary is right to hold results back.
+    private var quietStandbys: Duties<Standby>
     private var seen: [Standby: Backlog] = [:]
     /// Until when this node delivers in place of a primary.
     private var takenOver: [Standby: Instant] = [:]
@@ -74,7 +76,7 @@ package struct DeliveryPlanner: Sendable {
 
     package init(node: NodeID, timing: Timing = Timing()) {
         (self.node, self.timing) = (node, timing)
-        (lanes, standbys) = (Duties(timing.policy), Duties(timing.policy))
+        (lanes, standbys, quietStandbys) = (Duties(timing.policy), Duties(timing.policy), Duties(timing.policy))
     }
 
     /// How far the PDFs of a batch are.
@@ -105,6 +107,7 @@ package struct DeliveryPlanner: Sendable {
         }
         seen = standing
         standbys.keep { standing[$0] != nil }
+        quietStandbys.keep { standing[$0] != nil }
         takenOver = takenOver.filter { standing[$0.key] != nil && now < $0.value }
         forget(except: Set(wanted.map { Self.lane(of: $0.order) }), of: Set(waiting.map(\.batch.id)))
         // Those that have waited longest get the free writers.
@@ -168,12 +171,16 @@ package struct DeliveryPlanner: Sendable {
         for (standby, backlog) in others where !isLeaving {
             standing[standby] = backlog
             if takenOver[standby] == nil {
-                if let before = seen[standby], backlog.count < before.count || backlog.oldest > before.oldest {
-                    standbys.succeed(standby)
-                }
-                guard standbys.isTurn(standby, rank: standby.rank, grace: isQuiet ? rest : timing.patience, at: now)
+                let hasMoved: Bool =
+                    seen[standby].map { backlog.count < $0.count || backlog.oldest > $0.oldest } ?? false
+                if hasMoved { standbys.succeed(standby) }
+                if hasMoved || !isQuiet { quietStandbys.succeed(standby) }
+                guard
+                    standbys.isTurn(standby, rank: standby.rank, grace: timing.patience, at: now)
+                        || isQuiet && quietStandbys.isTurn(standby, rank: standby.rank, grace: rest, at: now)
                 else { continue }
                 standbys.succeed(standby)
+                quietStandbys.succeed(standby)
                 takenOver[standby] = now + timing.patience
             }
             grace = min(grace, isQuiet ? rest : timing.rest.upperBound)
