@@ -29,6 +29,22 @@ Pix *grey_of_16_bits(Pix *image, int greatest) {
     return grey;
 }
 
+// The one channel of a colour image whose pixels are all grey and opaque, as rendered pages often are; else null.
+Pix *grey_of_colour(Pix *image) {
+    if (pixGetDepth(image) != 32) return nullptr;
+    const int width = pixGetWidth(image), height = pixGetHeight(image);
+    const l_uint32 alpha = pixGetSpp(image) == 4 ? 0xFF : 0;
+    for (int row = 0; row < height; row++) {
+        const l_uint32 *line = pixGetData(image) + static_cast<size_t>(row) * pixGetWpl(image);
+        l_uint32 differences = 0;
+        for (int column = 0; column < width; column++) {
+            differences |= ((line[column] ^ (line[column] >> 8)) & 0x00FFFF00) | (~line[column] & alpha);
+        }
+        if (differences != 0) return nullptr;
+    }
+    return pixGetRGBComponent(image, COLOR_GREEN);
+}
+
 // With the samples that can be written, on white, at most `side` pixels long; null if out of memory.
 Pix *shown(Pix *original, const ocr_picture &picture, int side) {
     Pix *plain = pixGetDepth(original) == 16 ? grey_of_16_bits(original, picture.greatest_sample)
@@ -76,8 +92,13 @@ uint8_t *ocr_picture_encoded(const ocr_image *image, ocr_picture picture, int si
 
 uint8_t *ocr_picture_for_document(const ocr_image *image, ocr_picture picture, int side, int quality, size_t *byte_count) {
     *byte_count = 0;
-    Pix *pix = shown(reinterpret_cast<Pix *>(const_cast<ocr_image *>(image)), picture, side);
+    Pix *original = reinterpret_cast<Pix *>(const_cast<ocr_image *>(image));
+    Pix *grey = grey_of_colour(original);
+    Pix *pix = shown(grey != nullptr ? grey : original, picture, side);
+    pixDestroy(&grey);
     if (pix == nullptr) return nullptr;
+    // At zlib's default level, packing a page costs as much as recognising it.
+    pixSetZlibCompression(pix, 2);
     l_uint8 *bytes = nullptr;
     const l_ok failed = pixGetDepth(pix) == 1 ? pixWriteMemTiff(&bytes, byte_count, pix, IFF_TIFF_G4)
                         : quality == 0        ? pixWriteMemPng(&bytes, byte_count, pix, 0)

@@ -30,7 +30,7 @@ package struct AssemblyWorker: WorkerRecogniser {
     private var begun: (document: SearchablePDF, pieces: Pieces)?
     private var layers: [UInt8] = []
 
-    package init() {}
+    package init() { Recogniser.keepFreedMemory() }
 
     package mutating func recognise(image: UnsafeRawBufferPointer, request: WorkerRequest) throws(Failure)
         -> StoredResult
