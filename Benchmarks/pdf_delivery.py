@@ -52,6 +52,7 @@ class Cost:
     page_milliseconds: list[int]
     repeated_gets: int
     stolen: int
+    repeated_pdfs: int = 0
 
     @property
     def page_cpu_seconds(self) -> float:
@@ -62,10 +63,15 @@ class Cost:
 Round = dict[Variant, Cost]
 
 
+def repeated(requests: list[Request], method: str, prefix: str) -> int:
+    """How many requests for an object under a prefix were not the first for it."""
+    counts = Counter(request.key for request in requests if request.method == method and request.key.startswith(prefix))
+    return counts.total() - len(counts)
+
+
 def repeated_gets(requests: list[Request]) -> int:
     """How many GETs of a source were not its first."""
-    gets = Counter(request.key for request in requests if request.method == "GET" and request.key.startswith(SOURCES))
-    return gets.total() - len(gets)
+    return repeated(requests, "GET", SOURCES)
 
 
 @contextmanager
@@ -145,7 +151,8 @@ def measure(settings: Settings, tessdata: str, images: list[Image], nodes: int, 
         spent = {variant: cpu_seconds(fleet) - before[variant] for variant, (fleet, _) in clusters.items()}
         return {variant: Cost(spent[variant],
                               page_milliseconds(fleet.command("export", "--batch", "b").out, len(images)),
-                              repeated_gets(store.served), stolen_jobs(status_of(fleet)))
+                              repeated_gets(store.served), stolen_jobs(status_of(fleet)),
+                              repeated(store.served, "PUT", PDFS))
                 for variant, (fleet, store) in clusters.items()}
 
 
@@ -170,8 +177,9 @@ def download_row(what: str, rounds: list[Round], needs_stealing: bool = False) -
     if needs_stealing and not stolen:
         return Row(what, str(ours), str(text), None, "≤", 0, "no job was stolen")
     sources = sum(len(one[DELIVERED].page_milliseconds) for one in rounds)
-    return Row(what, f"{ours} for {sources}", f"{text} for {sources}", ours / sources, "≤", 0,
-               f"{stolen} jobs were stolen" if needs_stealing else "")
+    # A job that is stolen after its file was prefetched is downloaded again, with or without PDFs.
+    return Row(what, f"{ours} for {sources}", f"{text} for {sources}", ours / sources, "≤",
+               None if needs_stealing else 0, f"{stolen} jobs were stolen" if needs_stealing else "")
 
 
 def add_pdf_rows(settings: Settings, report: Report) -> None:
@@ -201,6 +209,8 @@ def add_pdf_rows(settings: Settings, report: Report) -> None:
     rounds = [measure(settings, tessdata, images, CLUSTER_NODES, TEXT, DELIVERED)]
     report.rows += cpu_rows(what, rounds, DELIVERED, share, ADDED_CPU_TARGET)
     report.rows.append(download_row(what, rounds, needs_stealing=True))
+    again = rounds[0][DELIVERED].repeated_pdfs
+    report.rows.append(Row(f"{what}: PDFs made twice", str(again), str(len(images)), again / len(images), "≤", 0))
 
 
 def add_journal_row(settings: Settings, report: Report) -> None:

@@ -38,7 +38,7 @@ class Delivery(unittest.TestCase):
         self.assertEqual(pdf_delivery.download_row("", one_round(repeated_gets=1)).verdict, "**missed**")
 
     def test_a_cluster_counts_only_if_jobs_were_stolen(self) -> None:
-        for stolen, verdict in ((0, "not measured"), (1, "met")):
+        for stolen, verdict in ((0, "not measured"), (1, "–")):
             row = pdf_delivery.download_row("", one_round(stolen=stolen), needs_stealing=True)
             self.assertEqual(row.verdict, verdict)
 
