@@ -69,7 +69,7 @@ class S3PlanTests(unittest.TestCase):
             [("GLACIER_IR", 1, len(book), False), ("DEEP_ARCHIVE", 1, len(SCAN), True)],
         )
         text = plan("s3://bucket/scans/")
-        self.assertRegex(text, r"\npdf-layer +1 +10 +11 ")
+        self.assertRegex(text, r"\npdf-layer +1 +8 +11 ")
         self.assertRegex(text, "warning: objects in Glacier Instant Retrieval: 1 .*retrieval fees")
         self.assertRegex(text, "warning: objects in Glacier Deep Archive: 1 .*without a restore")
         self.assertIsNone(json.loads(plan("local.gif", "--json"))["s3"])

@@ -1,7 +1,8 @@
 import ClusterModel
+import TestHarness
 import Testing
 
-@Suite struct FileResultTests {
+@Suite(.computes) struct FileResultTests {
     /// A job as a cluster would hold it, with what the oracle knows of it.
     private struct Job {
         var part: FilePart

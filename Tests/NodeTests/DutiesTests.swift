@@ -1,8 +1,9 @@
 import ClusterModel
 import NodeCore
+import TestHarness
 import Testing
 
-@Suite struct DutiesTests {
+@Suite(.computes) struct DutiesTests {
     private static let policy = DutyPolicy(
         takeover: .seconds(10), takeoverStep: .seconds(5), backoff: .seconds(1) ... .seconds(4))
 

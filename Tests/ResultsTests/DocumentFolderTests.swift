@@ -89,14 +89,14 @@ import Testing
     }
 
     private var second: ExportRecord { record("/scans/book.pdf", "two", pages: (5, 8), of: 9) }
-    private var third: ExportRecord { record("/scans/book.pdf", "three", pages: (9, 9), of: 9) }
+    private var third: ExportRecord { record("/scans/book.pdf", "three", pages: (9, 12), of: 9) }
 
     @Test func `a file of many parts appears when its last part has ended`() throws {
         let place = Place()
         let first = record("/scans/book.pdf", "one", of: 9)
         try run(place, [first])
         #expect(place.names.isEmpty)
-        try run(place, [first, second, record("/scans/book.pdf", nil, outcome: .pending, pages: (9, 9))])
+        try run(place, [first, second, record("/scans/book.pdf", nil, outcome: .pending, pages: (9, 12))])
         #expect(place.names.isEmpty)
         try run(place, [first, second, third])
         #expect(place.text("book.pdf.txt") == "one\u{0C}two\u{0C}three")

@@ -76,7 +76,8 @@ package final class SingleDocument {
         let opening: PageRange = PageSplit.firstPart(pageCount: file.pageCount ?? 0)
         let ranges: [String] = missing.sorted { $0.firstPage < $1.firstPage }.map { pages in
             guard case .pages(let first, let last) = pages == .all ? opening : pages else { return "all" }
-            return first == last ? "\(first)" : "\(first)-\(last)"
+            let end: Int = min(last, file.pageCount ?? last)
+            return first >= end ? "\(first)" : "\(first)-\(end)"
         }
         return (ranges.isEmpty ? [] : ["missing pages: " + ranges.joined(separator: ", ")]) + damage.warnings
     }
