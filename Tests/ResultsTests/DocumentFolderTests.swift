@@ -88,6 +88,9 @@ import Testing
         #expect(place.names == ["a.png.txt", "b.png.txt"])
     }
 
+    /// Each part has only its first page.
+    private static let book = ["one", "two", "three"].joined(separator: String(repeating: "\u{0C}", count: 4))
+
     private var second: ExportRecord { record("/scans/book.pdf", "two", pages: (5, 8), of: 9) }
     private var third: ExportRecord { record("/scans/book.pdf", "three", pages: (9, 12), of: 9) }
 
@@ -99,7 +102,7 @@ import Testing
         try run(place, [first, second, record("/scans/book.pdf", nil, outcome: .pending, pages: (9, 12))])
         #expect(place.names.isEmpty)
         try run(place, [first, second, third])
-        #expect(place.text("book.pdf.txt") == "one\u{0C}two\u{0C}three")
+        #expect(place.text("book.pdf.txt") == Self.book)
     }
 
     @Test func `a pass that broke off leaves nothing to the next`() throws {
@@ -111,7 +114,7 @@ import Testing
         try folder.write(first)
         for part in [second, third] { try folder.write(part) }
         try folder.endPass()
-        #expect(place.text("book.pdf.txt") == "one\u{0C}two\u{0C}three")
+        #expect(place.text("book.pdf.txt") == Self.book)
     }
 
     @Test func `what a person has corrected stays, and is set aside when the scan changes`() throws {
