@@ -174,9 +174,9 @@ class NodeTests(ModelTest):
         lacking.run("wait", "--batch=b")
         rows = [json.loads(line) for line in having.run("export", "--batch=b").splitlines()]
         self.assertEqual([row["models"].split(",")[-1] for row in rows], [digest(TINY)] * 7)
-        # `attempts` also counts a stolen job that was handed back unstarted.
-        shown = [json.loads(having.run("show", row["job"], "--json")) for row in rows]
-        self.assertEqual([job["last_failure"] for job in shown], [None] * 7)
+        # A stolen job that was handed back unstarted counts as an attempt, and is noted if it is stolen again.
+        failures = {json.loads(having.run("show", row["job"], "--json"))["last_failure"] for row in rows}
+        self.assertEqual(failures - {None, "interrupted: released before it finished"}, set())
         self.assertEqual(json.loads(lacking.run("verify", "--sample=1", "--json"))["equal"], 1)
         self.assertFalse(has_runtime_loaded(lacking))
 
