@@ -59,7 +59,8 @@ package struct OperationContext: Sendable {
         self.report = report
     }
 
-    /// Reads the configuration.
+    /// Reads the configuration. Not inlined: Swift 6.3 crashes while it optimises its two kinds of error in an async caller.
+    @inline(never)
     package func configuration() throws -> NodeConfiguration {
         if let pinnedConfiguration { return try .parse(bytes: pinnedConfiguration, path: "cluster.conf") }
         return try .found(flag: configurationFile, environment: environment)
