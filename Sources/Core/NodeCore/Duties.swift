@@ -98,9 +98,6 @@ package struct Duties<Key: Hashable & Sendable>: Sendable {
     /// For how long a duty has been due.
     package func age(of key: Key, at now: Instant) -> Duration { entries[key].map { now - $0.since } ?? .zero }
 
-    /// Failures in a row.
-    package func failureCount(of key: Key) -> Int { entries[key]?.failureCount ?? 0 }
-
     package func runningCount(where isCounted: (Key) -> Bool) -> Int {
         entries.count { $0.value.isRunning && isCounted($0.key) }
     }
