@@ -30,4 +30,15 @@ package enum SourceOrder: String, Hashable, CaseIterable, Sendable {
         // "7" and "007" differ in what follows only. A source holds no zero byte.
         return key + [0] + source
     }
+
+    /// Bytes by which the pages of one document are sorted, as a file manager shows them: in natural order, whatever their
+    /// case, and "scan.png" before "scan (2).png".
+    package static func pageKey(of path: [UInt8]) -> [UInt8] {
+        let parts: [ArraySlice<UInt8>] = path.split(separator: UInt8(ascii: "/"))
+        return parts.enumerated().flatMap { index, part -> [UInt8] in
+            var plain: [UInt8] = part.map { (UInt8(ascii: "A")...UInt8(ascii: "Z")).contains($0) ? $0 | 0x20 : $0 }
+            if index == parts.count - 1, let dot = plain.lastIndex(of: UInt8(ascii: ".")) { plain[dot] = 1 }
+            return natural.key(of: plain) + [0] + part + [0]
+        }
+    }
 }

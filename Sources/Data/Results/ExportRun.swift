@@ -82,6 +82,7 @@ package final class ExportRun {
         let isNew = record.source != source
         if isNew, source != nil, (record.joined?.offset ?? 0) == 0, writer.isCheckpointDue { try checkpoint() }
         try writer.write(record)
+        guard record.joined?.isRepeat != true else { return }
         try failures.add(record)
         state.tally.add(record, isNewSource: isNew)
         if plan.format == .tables { state.tally.addTables(record.result?.tableCount ?? 0) }

@@ -96,9 +96,11 @@ package struct JoinedPlace: Hashable, Sendable {
     /// Pages before the source's first, and pages of the document.
     package let offset: Int
     package let pageCount: Int
+    /// The source stands earlier in the document too. Its jobs are counted there.
+    package let isRepeat: Bool
 
-    package init(document: SourceReference, offset: Int, pageCount: Int) {
-        (self.document, self.offset, self.pageCount) = (document, offset, pageCount)
+    package init(document: SourceReference, offset: Int, pageCount: Int, isRepeat: Bool = false) {
+        (self.document, self.offset, self.pageCount, self.isRepeat) = (document, offset, pageCount, isRepeat)
     }
 }
 

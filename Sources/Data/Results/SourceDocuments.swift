@@ -64,7 +64,7 @@ final class SourceDocuments {
         if let result = record.result {
             for part in parts { try part.document.append(record, result) }
         }
-        rows.append(record.withoutBodies)
+        if record.joined?.isRepeat != true { rows.append(record.withoutBodies) }
     }
 
     /// Hands over the documents of the source whose rows came last.

@@ -41,7 +41,7 @@ final class TarWriter: ExportWriter {
     func write(_ record: ExportRecord) throws(ExportError) {
         if let last = rows.last, last.document != record.document { try endSource() }
         if let result = record.result { try document.append(record, result) }
-        rows.append(record.withoutBodies)
+        if record.joined?.isRepeat != true { rows.append(record.withoutBodies) }
     }
 
     private func endSource() throws(ExportError) {

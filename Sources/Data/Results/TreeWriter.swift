@@ -118,7 +118,7 @@ final class TreeWriter: ExportWriter {
         let folder = Array(TreeName.components(of: record.document).dropLast())
         if !record.isRejected { common = common.map { TreeName.commonPrefix($0, folder) } ?? folder }
         if let result = record.result { try document.append(record, result) }
-        rows.append(record.withoutBodies)
+        if record.joined?.isRepeat != true { rows.append(record.withoutBodies) }
     }
 
     /// Puts the document of the source whose rows came last into the tree.

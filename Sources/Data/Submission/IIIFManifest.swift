@@ -34,9 +34,15 @@ enum IIIFManifest {
 
     /// The URLs of the images on each canvas.
     static func pages(_ document: [UInt8], name: String) throws(SubmissionError) -> [[[UInt8]]] {
-        guard let manifest = try? JSONDecoder().decode(Node.self, from: Data(document)) else {
+        guard let pages = try pagesOfAnyJSON(document, name: name) else {
             throw SubmissionError("the IIIF manifest \(name) is not valid JSON", hint: "download it again")
         }
+        return pages
+    }
+
+    /// The same of a file that may be something else: nil unless it is one JSON value, and empty without canvases.
+    static func pagesOfAnyJSON(_ document: [UInt8], name: String) throws(SubmissionError) -> [[[UInt8]]]? {
+        guard let manifest = try? JSONDecoder().decode(Node.self, from: Data(document)) else { return nil }
         if manifest.text("type")?.hasSuffix("Collection") == true {
             throw SubmissionError("\(name) is a IIIF collection", hint: "submit each of its manifests")
         }

@@ -15,10 +15,7 @@ extension SourceFeed {
         let isRemote = Self.isRemote(manifest)
         let location =
             isRemote ? SourceReference(bytes: manifest).withoutSecrets.bytes : RawPath.absolute(manifest, base: base)
-        // What is relative in a manifest begins where the manifest is.
-        let isWeb: Bool = isRemote && !SourceReference(bytes: manifest).isInBucket
-        let path: ArraySlice<UInt8> = manifest.prefix { !isWeb || $0 != UInt8(ascii: "?") }
-        let folder = isRemote ? Array(path[..<(path.lastIndex(of: RawPath.slash) ?? 0)]) : RawPath.folder(of: location)
+        let place = ManifestPlace(manifest, base: base)
         try withManifest(manifest) { (source, name) throws(SubmissionError) in
             if let inventory = try Manifest.inventory(&source, name: name) {
                 return try read(inventory, body)
@@ -29,10 +26,10 @@ extension SourceFeed {
                     let row = SourceReference(bytes: location + " line \(line)".utf8)
                     return body(.failed(source: row, Failure(.sourceUnreadable, reason)))
                 case .entry(let listed):
-                    return give(row: listed, of: name, in: folder, isRemote: isRemote, body)
+                    return give(row: listed, of: name, in: place.folder, isRemote: isRemote, body)
                 }
             }
-            if let pages = try BookManifest.pages(&source, name: name) {
+            if let pages = try BookManifest.pages(&source, name: name, at: place, fileGroup: filter.fileGroup) {
                 _ = pages.allSatisfy(take)
             } else {
                 try Manifest.read(source, name: name, body: take)

@@ -83,11 +83,19 @@ package struct SourceFeed: Sendable {
     /// - Returns: what a person should know about it and is no error.
     @discardableResult
     package func checkManifest() throws(SubmissionError) -> [String] {
-        guard let manifest else { return [] }
+        guard let manifest else {
+            guard filter.fileGroup == nil else {
+                throw SubmissionError("--file-group applies to a METS file", hint: "pass one with --manifest")
+            }
+            return []
+        }
         var notes: [String] = []
         try withManifest(manifest) { (source, name) throws(SubmissionError) in
             if try Manifest.inventory(&source, name: name) != nil { return }
-            if try BookManifest.pages(&source, name: name) != nil { return }
+            let pages: [ManifestEntry]? = try BookManifest.pages(
+                &source, name: name, at: ManifestPlace(manifest, base: base), fileGroup: filter.fileGroup
+            ) { notes.append($0) }
+            if pages != nil { return }
             try Manifest.read(source, name: name, note: { notes.append($0) }) { _ in false }
         }
         return notes

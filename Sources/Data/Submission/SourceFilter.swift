@@ -1,4 +1,4 @@
-// `--include` and `--exclude`: which of the files that sources and lists name are wanted.
+// `--include`, `--exclude` and `--file-group`: which of the files that sources and lists name are wanted.
 
 internal import ClusterModel
 
@@ -29,10 +29,13 @@ package struct SourceFilter: Sendable {
     /// The patterns as they were given.
     package let include: [[UInt8]]
     package let exclude: [[UInt8]]
+    /// The `USE` or `ID` of the file group whose images a METS file stands for; nil chooses the best.
+    package let fileGroup: String?
     private let including: [Rule]
     private let excluding: [Rule]
 
-    package init(include: [[UInt8]] = [], exclude: [[UInt8]] = []) {
+    package init(include: [[UInt8]] = [], exclude: [[UInt8]] = [], fileGroup: String? = nil) {
+        self.fileGroup = fileGroup
         self.include = include
         self.exclude = exclude
         (including, excluding) = (include.map(Rule.init), exclude.map(Rule.init))

@@ -33,6 +33,8 @@ package struct DocumentOptions: Sendable {
     }
 
     package var join: Join?
+    /// The file group of a METS file to join; nil chooses as a submission does.
+    package var fileGroup: String?
     package var stripsExtension: Bool = false
     package var relocations: [Relocation] = []
 

@@ -1,6 +1,7 @@
 // Between the rows of a batch and their writer: joins sources into documents, and has searchable PDFs put together.
 //
-// Invariant: every row is passed on exactly once. One whose PDF cannot be made is passed on as failed, so that it is counted
+// Invariant: every row is passed on exactly once, and again as a repeat for each further place that a manifest gives its
+// source. One whose PDF cannot be made is passed on as failed, so that it is counted
 // and listed like any other failure.
 
 import ClusterModel
@@ -17,13 +18,14 @@ final class DocumentStage: @unchecked Sendable {
     typealias Forward = (ExportRecord) async throws -> Void
 
     private let join: DocumentOptions.Join?
+    private let fileGroup: String?
     private let makesPDFs: Bool
     private let context: OperationContext
     private var originals: Originals
     /// The documents whose rows may still come, outermost folder first.
     private var open: [(name: SourceReference, rows: HeldRecords)] = []
     /// The document of a manifest, and the places of its sources.
-    private var listed: (name: SourceReference, places: [SourceReference: Int])?
+    private var listed: (name: SourceReference, places: [SourceReference: [Int]])?
     /// Sources of the manifest that had a row in this pass.
     private var joinedCount: Int = 0
     private var scratch: ScratchFolder?
@@ -38,6 +40,7 @@ final class DocumentStage: @unchecked Sendable {
 
     init(_ options: DocumentOptions, makesPDFs: Bool, context: OperationContext) {
         (join, self.makesPDFs, self.context) = (options.join, makesPDFs, context)
+        fileGroup = options.fileGroup
         originals = Originals(context: context, relocations: options.relocations)
     }
 
@@ -48,21 +51,23 @@ final class DocumentStage: @unchecked Sendable {
         (open, joinedCount) = ([], 0)
         originals.cluster = admin.map(Originals.through)
         guard case .manifest(let path) = join, listed == nil else { return }
-        let feed: SourceFeed = try context.feed(SourceList([], manifest: path, rules: try LanguageRules([[UInt8]]())))
-        let places: [SourceReference: Int] = try await queue.run {
-            var places: [SourceReference: Int] = [:]
+        var list = SourceList([], manifest: path, rules: try LanguageRules([[UInt8]]()))
+        list.filter = SourceFilter(fileGroup: fileGroup)
+        let feed: SourceFeed = try context.feed(list)
+        let sources: [SourceReference] = try await queue.run {
+            var sources: [SourceReference] = []
             try feed.read { item in
                 switch item {
-                case .entry(let entry):
-                    places[entry.source.withoutSecrets] = places[entry.source.withoutSecrets] ?? places.count
-                case .failed(let source, _): places[source] = places[source] ?? places.count
+                case .entry(let entry): sources.append(entry.source.withoutSecrets)
+                case .failed(let source, _): sources.append(source)
                 case .skipped, .note: break
                 }
-                return places.count <= Limits.filePageCount
+                return sources.count <= Limits.filePageCount
             }
-            return places
+            return sources
         }
-        guard places.count <= Limits.filePageCount else {
+        let places: [SourceReference: [Int]] = Dictionary(grouping: sources.indices) { sources[$0] }
+        guard sources.count <= Limits.filePageCount else {
             throw Self.tooLong(SourceReference(bytes: path).withoutSecrets)
         }
         listed = (SourceReference(bytes: try SourceFeed.absolute(path)).withoutSecrets, places)
@@ -129,9 +134,12 @@ final class DocumentStage: @unchecked Sendable {
         let isJoined: Bool = sources.first?.source != name
         if let listed, name == listed.name {
             joinedCount += Set(sources.map(\.source)).count
-            sources.sort { listed.places[$0.source] ?? 0 < listed.places[$1.source] ?? 0 }
+            sources = sources.flatMap { source in
+                (listed.places[source.source] ?? []).map { (place: $0, source: source) }
+            }
+            .sorted { $0.place < $1.place }.map(\.source)
         } else if isJoined {
-            sources = sources.map { (key: SourceOrder.natural.key(of: $0.source.bytes), source: $0) }
+            sources = sources.map { (key: SourceOrder.pageKey(of: $0.source.bytes), source: $0) }
                 .sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.source)
         }
         let (pdf, failures) = makesPDFs ? try await assemble(name, rows, sources) : (nil, [:])
@@ -142,11 +150,15 @@ final class DocumentStage: @unchecked Sendable {
         }
         let pageCount: Int = sources.reduce(0) { $0 + $1.pageCount }
         var offset: Int = 0
+        var passed: Set<Range<Int>> = []
         for source in sources {
+            let isRepeat: Bool = !passed.insert(source.rows).inserted
             for index in source.rows {
                 var row: ExportRecord = try rows.record(index)
                 row.pdf = pdf
-                if isJoined { row.joined = JoinedPlace(document: name, offset: offset, pageCount: pageCount) }
+                if isJoined {
+                    row.joined = JoinedPlace(document: name, offset: offset, pageCount: pageCount, isRepeat: isRepeat)
+                }
                 if let failure = failures[source.source], row.result != nil {
                     row.end(as: .failed, failure)
                 } else if makesPDFs {

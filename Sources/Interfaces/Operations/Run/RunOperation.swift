@@ -322,7 +322,10 @@ private final class RunOperation: Sendable {
     private func check(_ tally: SubmissionTally, _ input: RunInput) throws {
         try input.standardInput?.requireWhole()
         try tally.requireFinished(advice: "rerun the command with all of its inputs")
-        guard tally.accepted > 0, !selection.isEmpty else { throw OperationError("no scans were found") }
+        guard tally.accepted > 0, !selection.isEmpty else {
+            let example: String = tally.skipped.first.map { "; skipped \($0.source): \($0.reason)" } ?? ""
+            throw OperationError("no scans were found" + (tally.failed > 0 ? HumanText.printable(example) : ""))
+        }
         // Texts follow each other in a stream; of the others two in one stream are none.
         let count: UInt64 = input.prefixes.isEmpty ? UInt64(selection.count) : tally.accepted
         if request.folder == nil, let kind = request.kinds.first, kind != .text, kind != .tables, count > 1,

@@ -152,7 +152,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     }
 
     private func write(_ record: ExportRecord) throws {
-        summary.add(record, isUnchanged: history.isUnchanged(job: record.job))
+        if record.joined?.isRepeat != true { summary.add(record, isUnchanged: history.isUnchanged(job: record.job)) }
         if countsTables { tableCount += record.result?.tableCount ?? 0 }
         switch target {
         case .folder(let folder): try folder.write(record)

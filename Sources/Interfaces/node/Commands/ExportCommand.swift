@@ -71,6 +71,9 @@ package struct ExportCommand: AsyncParsableCommand {
 
     @OptionGroup package var documents: DocumentFlags
 
+    @Option(help: ArgumentHelp("The file group with which the METS file of --join was submitted.", valueName: "use"))
+    package var fileGroup: String?
+
     @Option(
         parsing: .singleValue,
         help: ArgumentHelp(
@@ -125,6 +128,9 @@ package struct ExportCommand: AsyncParsableCommand {
         if documents.join != nil, format.tree == nil, format != .dolma {
             throw ValidationError("--join requires a folder format or dolma.")
         }
+        if fileGroup != nil, documents.join == nil || documents.join == "folder" {
+            throw ValidationError("--file-group applies to the METS file of --join.")
+        }
         if documents.stripExtension, format.tree == nil {
             throw ValidationError("--strip-extension requires a folder format.")
         }
@@ -145,6 +151,7 @@ package struct ExportCommand: AsyncParsableCommand {
             var request = ExportRequest(batch: batch, plan: try plan(), acceptsPartial: partial)
             request.sink = from
             request.documents = documents.options
+            request.documents.fileGroup = fileGroup
             request.documents.relocations = try originals.map { try .init(RawArguments.process.bytes(of: $0)) }
             if let output, output.hasPrefix("s3://") {
                 request.object = SourceReference(bytes: RawArguments.process.bytes(of: output))

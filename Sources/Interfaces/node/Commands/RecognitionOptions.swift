@@ -44,6 +44,11 @@ package struct LanguageForOptions: ParsableArguments {
     )
     package var exclude: [String] = []
 
+    @Option(
+        help: ArgumentHelp(
+            "Take a METS file's images from this group, such as DEFAULT, not from the best.", valueName: "use"))
+    package var fileGroup: String?
+
     package init() {}
 
     package func validate() throws {
@@ -66,7 +71,8 @@ package struct LanguageForOptions: ParsableArguments {
             isNullSeparated: isNullSeparated,
             rules: try LanguageRules(languageFor.map { ($0, arguments.bytes(of: $0)) }))
         list.filter = SourceFilter(
-            include: include.map { arguments.bytes(of: $0) }, exclude: exclude.map { arguments.bytes(of: $0) })
+            include: include.map { arguments.bytes(of: $0) }, exclude: exclude.map { arguments.bytes(of: $0) },
+            fileGroup: fileGroup)
         return list
     }
 }

@@ -152,6 +152,7 @@ package struct RunCommand: AsyncParsableCommand {
         (request.privateDirectory, request.workers) = (client.dataDir, workers)
         (request.overwrites, request.comparesChecksums) = (overwrite, checksum)
         request.documents = documents.options
+        request.documents.fileGroup = recognition.byPath.fileGroup
         if let sourcePatience { request.patience = sourcePatience.duration }
         return request
     }

@@ -54,6 +54,10 @@ final class WebRequest: RequestOrigin {
         var redirectCount = 0
     }
 
+    private static let fullImage: String = "/full/full/0/default.jpg"
+    private static let largestImage: String = "/full/max/0/default.jpg"
+    private static let sizeRefusals: Set<UInt> = [400, 403, 404, 413, 501]
+
     let name: String
     private let state: Mutex<State>
     private let maximumRedirects: Int
@@ -93,6 +97,7 @@ final class WebRequest: RequestOrigin {
         func fail(_ kind: StoreError.Kind, _ text: String) -> AnswerVerdict {
             .fail(StoreError(kind, "\(name): \(text)"))
         }
+        if Self.sizeRefusals.contains(status), takesLargestSize() { return .elsewhere }
         switch status {
         case 301, 302, 303, 307, 308:
             guard let location = headers.first(name: "Location") else {
@@ -109,6 +114,20 @@ final class WebRequest: RequestOrigin {
         case 408, 429, 500, 502, 503, 504:
             return .retry("status \(status)", atLeast: RetryAfter.wait(headers))
         default: return fail(.denied, "status \(status)")
+        }
+    }
+
+    /// An IIIF Image API 2 server with a size limit refuses the full size, and has the largest that it allows under another name.
+    private func takesLargestSize() -> Bool {
+        state.withLock { state in
+            let url: String = state.url.text
+            guard url.hasSuffix(Self.fullImage),
+                let next = WebURL(url.dropLast(Self.fullImage.count) + Self.largestImage)
+            else { return false }
+            state.redirectCount += 1
+            guard state.redirectCount <= maximumRedirects else { return false }
+            state.url = next
+            return true
         }
     }
 

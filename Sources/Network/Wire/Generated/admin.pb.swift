@@ -1751,6 +1751,9 @@ package nonisolated struct Ocr_V1_SubmitRecipe: Sendable {
 
   package var exclude: [Data] = []
 
+  /// --file-group; empty without it.
+  package var fileGroup: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -6668,7 +6671,7 @@ nonisolated extension Ocr_V1_SubmitEnd: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension Ocr_V1_SubmitRecipe: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmitRecipe"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sources\0\u{1}manifest\0\u{3}language_rules\0\u{3}reads_input\0\u{3}null_separated\0\u{3}omits_sources\0\u{1}live\0\u{2}\u{3}language\0\u{1}priority\0\u{1}origin\0\u{1}folders\0\u{3}ended_nanoseconds\0\u{1}unspecified\0\u{1}include\0\u{1}exclude\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sources\0\u{1}manifest\0\u{3}language_rules\0\u{3}reads_input\0\u{3}null_separated\0\u{3}omits_sources\0\u{1}live\0\u{2}\u{3}language\0\u{1}priority\0\u{1}origin\0\u{1}folders\0\u{3}ended_nanoseconds\0\u{1}unspecified\0\u{1}include\0\u{1}exclude\0\u{3}file_group\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6691,6 +6694,7 @@ nonisolated extension Ocr_V1_SubmitRecipe: SwiftProtobuf.Message, SwiftProtobuf.
       case 15: try { try decoder.decodeSingularBoolField(value: &self.unspecified) }()
       case 16: try { try decoder.decodeRepeatedBytesField(value: &self.include) }()
       case 17: try { try decoder.decodeRepeatedBytesField(value: &self.exclude) }()
+      case 18: try { try decoder.decodeSingularStringField(value: &self.fileGroup) }()
       default: break
       }
     }
@@ -6746,6 +6750,9 @@ nonisolated extension Ocr_V1_SubmitRecipe: SwiftProtobuf.Message, SwiftProtobuf.
     if !self.exclude.isEmpty {
       try visitor.visitRepeatedBytesField(value: self.exclude, fieldNumber: 17)
     }
+    if !self.fileGroup.isEmpty {
+      try visitor.visitSingularStringField(value: self.fileGroup, fieldNumber: 18)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -6765,6 +6772,7 @@ nonisolated extension Ocr_V1_SubmitRecipe: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.unspecified != rhs.unspecified {return false}
     if lhs.include != rhs.include {return false}
     if lhs.exclude != rhs.exclude {return false}
+    if lhs.fileGroup != rhs.fileGroup {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

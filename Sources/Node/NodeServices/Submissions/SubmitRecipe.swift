@@ -53,7 +53,11 @@ extension Ocr_V1_SubmitRecipe {
     private var samplePaths: [[UInt8]] { named.filter(\.isPath).prefix(Self.folderLimit).map(\.bytes) }
 
     /// Which of the files that the sources name are wanted.
-    var filter: SourceFilter { SourceFilter(include: include.map { Array($0) }, exclude: exclude.map { Array($0) }) }
+    var filter: SourceFilter {
+        SourceFilter(
+            include: include.map { Array($0) }, exclude: exclude.map { Array($0) },
+            fileGroup: fileGroup.isEmpty ? nil : fileGroup)
+    }
 
     var hasPaths: Bool { named.contains(where: \.isPath) }
 

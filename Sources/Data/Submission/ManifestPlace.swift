@@ -1,0 +1,64 @@
+// Where a manifest is, and what the locations in a METS file mean from there.
+
+internal import ClusterModel
+
+struct ManifestPlace {
+    let isRemote: Bool
+    /// What is relative in the manifest begins here.
+    let folder: [UInt8]
+    private let isWeb: Bool
+
+    /// - Parameter base: the folder from which a relative `manifest` starts.
+    init(_ manifest: [UInt8], base: [UInt8]) {
+        let isRemote: Bool = SourceFeed.isRemote(manifest)
+        let isWeb: Bool = isRemote && !SourceReference(bytes: manifest).isInBucket
+        let path: ArraySlice<UInt8> = manifest.prefix { !isWeb || $0 != UInt8(ascii: "?") }
+        folder =
+            isRemote
+            ? Array(path[..<(path.lastIndex(of: RawPath.slash) ?? 0)])
+            : RawPath.folder(of: RawPath.absolute(manifest, base: base))
+        (self.isRemote, self.isWeb) = (isRemote, isWeb)
+    }
+
+    /// Whether a location can be read, as far as is known without asking a server. The absolute paths in a remote manifest are
+    /// those of its publisher's machine.
+    func isReachable(_ location: [UInt8]) -> Bool {
+        if SourceFeed.isRemote(location) { return true }
+        if SourceFeed.complaint(aboutURL: SourceReference(bytes: location)) != nil { return false }
+        return isRemote ? !Self.isAbsolute(location) : exists(source(location))
+    }
+
+    /// The source that a location names. It is a URL, although many programs write a plain path.
+    func source(_ location: [UInt8]) -> [UInt8] {
+        guard !SourceFeed.isRemote(location), !Self.isAbsolute(location) else { return location }
+        // In a path a plus is no space.
+        let decoded: [UInt8] = PercentEncoding.decode(
+            location.flatMap { $0 == UInt8(ascii: "+") ? Array("%2B".utf8) : [$0] })
+        guard isRemote else { return decoded != location && !exists(location) && exists(decoded) ? decoded : location }
+        var parts: [ArraySlice<UInt8>] = folder.split(separator: RawPath.slash, omittingEmptySubsequences: false)
+        // The scheme, an empty part, and the bucket or host.
+        let rootCount: Int = 3
+        for part in (isWeb ? location : decoded).split(separator: RawPath.slash, omittingEmptySubsequences: false) {
+            if part == [RawPath.dot, RawPath.dot] {
+                if parts.count > rootCount { parts.removeLast() }
+            } else if part != [RawPath.dot] {
+                parts.append(part)
+            }
+        }
+        return Array(parts.joined(separator: [RawPath.slash]))
+    }
+
+    private static func isAbsolute(_ location: [UInt8]) -> Bool {
+        location.first == RawPath.slash || location.starts(with: "file:///".utf8)
+    }
+
+    private func exists(_ location: [UInt8]) -> Bool {
+        let isURL: Bool = location.starts(with: "file:///".utf8)
+        let named: [UInt8] = isURL ? SourceReference(text: String(decoding: location, as: UTF8.self)).bytes : location
+        return !named.contains(0)
+            && ([named] + WrittenName.otherForms(of: named)).contains {
+                let path: [UInt8] = RawPath.absolute($0, base: folder)
+                return path.count <= DirectoryWalk.pathByteLimit && FileFacts.look(at: path, followLinks: true) != nil
+            }
+    }
+}
