@@ -64,7 +64,7 @@ import Testing
     }
 
     @Test func `variables and word lists have one form, and those that touch files are refused`() throws {
-        let asked = ["variables": "b=1\na=2=3\nb=4", "user_words": "\u{FEFF}one\r\n\r\ntwo\r\n"]
+        let asked = ["variables": "b=1\na=2=3\nb=4", "user_words": "\u{FEFF}one \r\n \r\n two\r\n"]
         let profile = try Profile.standard.applying(asked)
         #expect(profile.variables == "a=2=3\nb=4" && profile.userWords == "one\ntwo")
         #expect(Profile(pairs: profile.pairs) == profile)

@@ -61,6 +61,10 @@ struct SilentLossTests {
     func webp() throws {
         let lossy = try fixture("zxx_lossy.webp")
         #expect(refusal(lossy.dropLast(1_000) + [UInt8](repeating: 0, count: 1_000)) == .undecodable)
+        for count in stride(from: 200, to: 1_000, by: 50) {
+            let zeroed = lossy.dropLast(count) + [UInt8](repeating: 0, count: count)
+            #expect(try refusal(zeroed) == .undecodable || damage(zeroed) != nil, "\(count)")
+        }
         #expect(try damage(lossy + [UInt8](repeating: 0, count: 1_000)) == nil)
         let paper = try fixture("zxx_empty_foot.webp")
         #expect(paper.suffix(80).allSatisfy { $0 == 0 })

@@ -45,11 +45,15 @@ package enum WordList {
     package static let byteLimit: Int = 256 << 10
     static let expected: String = "UTF-8 text of at most \(byteLimit >> 10) KiB without control characters"
 
-    /// Its lines, without a byte order mark, carriage returns and empty ones.
+    /// Its lines, without a byte order mark, carriage returns, spaces around them and empty ones.
     @Sendable static func normalised(_ text: String) -> String? {
         guard text.utf8.count <= byteLimit else { return nil }
         let bytes: [UInt8] = Array(text.utf8.dropFirst(text.utf8.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0))
-        let lines: [ArraySlice<UInt8>] = bytes.split { $0 == 0x0A || $0 == 0x0D }
+        let lines: [ArraySlice<UInt8>] = bytes.split { $0 == 0x0A || $0 == 0x0D }.compactMap { line in
+            // Tesseract ignores a word with a space.
+            let start: ArraySlice<UInt8> = line.drop { $0 == 0x20 }
+            return start.lastIndex { $0 != 0x20 }.map { start[...$0] }
+        }
         guard lines.allSatisfy({ $0.allSatisfy { $0 >= 0x20 } }) else { return nil }
         return String(decoding: Array(lines.joined(separator: [0x0A])), as: UTF8.self)
     }

@@ -13,7 +13,7 @@ enum { needs_input = 2, needs_buffer = 5, has_header = 0x40, has_image = 0x1000 
 // The beginning of JxlBasicInfo, and room for the rest.
 struct Header {
     int32_t has_container;
-    uint32_t width, height, unused[7];
+    uint32_t width, height, unused[8];
     int32_t has_animation;
     uint32_t rest[128];
 };

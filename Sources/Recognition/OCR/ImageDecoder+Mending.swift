@@ -213,7 +213,7 @@ extension ImageDecoder {
         var damage = PageDamage(height: header.height)
         guard let image = mend(file.part(0, file.count - slack).bytes, header, &damage) else { return bytes }
         ocr_image_free(image)
-        return damage.isEmpty ? file.part(0, file.count - zeros + slack).bytes : bytes
+        return damage.isEmpty ? file.part(0, file.count - zeros).bytes : bytes
     }
 
     /// A JPEG without zero bytes at its end, unless they stand behind the end marker. A copy that was begun and not finished has
