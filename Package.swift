@@ -177,7 +177,7 @@ let package = Package(
         .target(name: "CArchive", path: "Sources/Recognition/CArchive", linkerSettings: [.linkedLibrary("archive")]),
         .target(name: "CWorkerSandbox", path: "Sources/Recognition/CWorkerSandbox"),
         library(
-            "Sources/Recognition/OCR", uses: "CArchive CPoppler CTesseract ClusterModel Crypto"),
+            "Sources/Recognition/OCR", uses: "CArchive CCompression CPoppler CTesseract ClusterModel Crypto"),
         library(
             "Sources/Recognition/WorkerPool", uses: "CWorkerSandbox ClusterModel SystemPackage SystemSupport"),
         library("Sources/Recognition/WorkerMain", uses: "ClusterModel OCR Readers Wire WorkerPool"),

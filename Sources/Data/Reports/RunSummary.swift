@@ -113,7 +113,8 @@ package struct RunSummary: Sendable {
         let lines = groups.flatMap { name, group in
             let cure =
                 group.areRejected
-                ? "correct the input and rerun the command" : Failure.Code(name: name)?.cure
+                ? "correct the input and rerun the command"
+                : Failure.Code(name: name)?.cure(for: group.sources.joined())
             let more = group.count - UInt64(group.sources.count)
             return ["\(HumanText.count(group.count)) \(name)" + (cure.map { " → \($0)" } ?? "")]
                 + group.sources.map { "  \($0)" } + (more > 0 ? ["  … and \(HumanText.count(more)) more"] : [])

@@ -46,7 +46,7 @@ package struct DamageTally: Sendable {
             guard let damage = page.notes.damage else { continue }
             if page.notes.isUnread {
                 unread.add("\(name): \(damage.trimmingPrefix(PageNotes.unreadMark))")
-                cures.formUnion(Failure.Code.ofUnreadPages(in: damage).map(\.cure))
+                cures.formUnion(Failure.Code.ofUnreadPages(in: damage).map { $0.cure(for: damage) })
             } else {
                 readInPart.add("\(name): \(damage)")
             }
@@ -118,6 +118,12 @@ extension Failure.Code {
         case .undecodable, .unsupportedFormat, .emptyFile, .notARegularFile, .objectMissing, .objectChanged: true
         default: false
         }
+    }
+
+    /// `cure` for one reason. Some limits are constants, and their reasons name no key.
+    package func cure(for reason: String) -> String {
+        (self == .tooManyBytes || self == .tooManyPages) && !reason.contains("[limits]")
+            ? "split or unpack the file" : cure
     }
 
     /// What helps, as docs/reference/failures.md#failure-codes has it, for somebody who has the file and repeats the

@@ -19,6 +19,15 @@ struct gzip_stream *gzip_open(void) {
     return result;
 }
 
+struct gzip_stream *gzip_copy(struct gzip_stream *stream) {
+    struct gzip_stream *result = calloc(1, sizeof *result);
+    if (result && inflateCopy(&result->stream, &stream->stream) != Z_OK) {
+        free(result);
+        return NULL;
+    }
+    return result;
+}
+
 void gzip_close(struct gzip_stream *stream) {
     if (!stream) return;
     inflateEnd(&stream->stream);

@@ -5,6 +5,7 @@
 #include <archive_entry.h>
 #include <locale.h>
 #include <pthread.h>
+#include <stdlib.h>
 
 // In the C locale libarchive drops every name that is not ASCII.
 static locale_t unicode;
@@ -16,13 +17,14 @@ void book_archive_prepare(void) {
     pthread_once(&once, load_locale);
 }
 
-book_archive *book_archive_open(book_format format, const void *bytes, size_t byte_count) {
+static struct archive *reader_of(book_format format) {
     book_archive_prepare();
     struct archive *archive = archive_read_new();
     if (archive == NULL) return NULL;
     switch (format) {
     // Only the central directory tells whether a ZIP file is whole, and lets members be skipped.
     case BOOK_ZIP: archive_read_support_format_zip_seekable(archive); break;
+    case BOOK_ZIP_MEMBER: archive_read_support_format_zip_streamable(archive); break;
     case BOOK_TAR: archive_read_support_format_tar(archive); break;
     case BOOK_GZIP:
         archive_read_support_filter_gzip(archive);
@@ -31,9 +33,48 @@ book_archive *book_archive_open(book_format format, const void *bytes, size_t by
     }
     // Archives that were joined with cat have members behind the first end mark.
     if (format == BOOK_TAR) archive_read_set_options(archive, "tar:read_concatenated_archives");
-    (void)archive_read_open_memory(archive, bytes, byte_count);
+    return archive;
+}
+
+book_archive *book_archive_open(book_format format, const void *bytes, size_t byte_count) {
+    struct archive *archive = reader_of(format);
+    if (archive != NULL) (void)archive_read_open_memory(archive, bytes, byte_count);
     return (book_archive *)archive;
 }
+
+struct pieces {
+    book_source source;
+    void *context;
+};
+
+static la_ssize_t next_piece(struct archive *archive, void *pieces, const void **bytes) {
+    const struct pieces *own = pieces;
+    const ptrdiff_t count = own->source(own->context, bytes);
+    if (count < 0) archive_set_error(archive, -1, "its compressed data cannot be unpacked");
+    return count;
+}
+
+static int close_pieces(struct archive *archive, void *pieces) {
+    (void)archive;
+    free(pieces);
+    return ARCHIVE_OK;
+}
+
+book_archive *book_archive_open_tar(book_source source, void *context) {
+    struct pieces *pieces = malloc(sizeof *pieces);
+    struct archive *archive = pieces != NULL ? reader_of(BOOK_TAR) : NULL;
+    if (archive == NULL) {
+        free(pieces);
+        return NULL;
+    }
+    *pieces = (struct pieces){source, context};
+    (void)archive_read_open(archive, pieces, NULL, next_piece, close_pieces);
+    return (book_archive *)archive;
+}
+
+int64_t book_archive_header_position(book_archive *archive) { return archive_read_header_position((struct archive *)archive); }
+
+int64_t book_archive_position(book_archive *archive) { return archive_filter_bytes((struct archive *)archive, 0); }
 
 void book_archive_close(book_archive *archive) { archive_read_free((struct archive *)archive); }
 

@@ -6,10 +6,18 @@
 import ClusterModel
 
 struct ArchiveIndex {
+    /// Where a member is in the archive around it.
+    struct Place: Equatable {
+        let kind: ArchiveReader.Kind
+        let index: Int
+        let offset: Int?
+        let byteCount: Int?
+    }
+
     /// A member that has pages.
     struct Entry {
-        /// Its index in the archive, and before that the one of the inner archive that holds it.
-        let path: [Int]
+        /// Its place in the archive, and before that those of the inner archives that hold it.
+        let path: [Place]
         let name: String
         var pageCount: Int = 1
         /// Why it cannot be read. It then takes the place of one page.
@@ -18,16 +26,24 @@ struct ArchiveIndex {
 
     /// Members of an archive and of those inside it.
     static let memberLimit: Int = 20_000
-    /// Archives around a page: a ZIP of ZIPs, or a compressed tar.
+    /// Archives around a page: a ZIP of ZIPs. Compression does not count, once for each.
     static let depthLimit: Int = 2
     /// A member is held in memory.
     static let memberByteLimit: Int = 512 << 20
     /// All members together may have so many times `[limits] max_bytes`.
     static let expansionLimit: Int = 4
+    /// What may stand before the first member of a sound ZIP file.
+    private static let spanningMarkByteCount: Int = 4
     /// Members that make a ZIP file a document of an office suite, or an e-book. Its images are not its pages.
     private static let documentMarks: Set<String> = ["[Content_Types].xml", "mimetype"]
 
     private(set) var entries: [Entry] = []
+    /// The number of the page after each entry's last, counted from 0.
+    private var pageEnds: [Int] = []
+    /// Of the outermost archive, if it is a compressed tar file.
+    let checkpoints = GzipCheckpoints()
+    /// The first reason why members may be missing.
+    private(set) var damage: String?
     private var passedOver: [String] = []
     private var memberCount: Int = 0
     private var expandedByteCount: Int = 0
@@ -39,6 +55,7 @@ struct ArchiveIndex {
     init(_ bytes: UnsafeRawBufferPointer, as format: ImageFormat, limits: RecognitionLimits) throws(Failure) {
         self.limits = limits
         entries = try scan(bytes, as: format, path: [], prefix: "")
+        for entry in entries { pageEnds.append(pageCount + entry.pageCount) }
         guard !entries.isEmpty else {
             throw Failure(
                 .unsupportedFormat, "the \(format.rawValue) archive holds no image" + (remark.map { "; \($0)" } ?? ""))
@@ -48,7 +65,17 @@ struct ArchiveIndex {
         }
     }
 
-    var pageCount: Int { entries.reduce(0) { $0 + $1.pageCount } }
+    var pageCount: Int { pageEnds.last ?? 0 }
+
+    /// The member that has a page, counted from 1, and the page's number in it.
+    func entry(ofPage number: Int) -> (entry: Entry, number: Int) {
+        var (low, high) = (0, entries.count - 1)
+        while low < high {
+            let middle: Int = (low + high) / 2
+            if pageEnds[middle] < number { low = middle + 1 } else { high = middle }
+        }
+        return (entries[low], number - pageEnds[low] + entries[low].pageCount)
+    }
 
     /// Names the members that were passed over; nil if none was.
     var remark: String? {
@@ -57,40 +84,53 @@ struct ArchiveIndex {
         return "members that are not images (\(passedOver.count)): \(names)"
     }
 
-    private mutating func scan(_ bytes: UnsafeRawBufferPointer, as format: ImageFormat, path: [Int], prefix: String)
+    private mutating func scan(_ bytes: UnsafeRawBufferPointer, as format: ImageFormat, path: [Place], prefix: String)
         throws(Failure) -> [Entry]
     {
-        guard path.count < Self.depthLimit else {
+        let kind: ArchiveReader.Kind = try ArchiveReader.kind(of: bytes, as: format)
+        guard path.count(where: { ($0.kind == .gzip) == (kind == .gzip) }) < Self.depthLimit else {
             throw Failure(
                 .tooManyBytes, "archives are nested more than \(Self.depthLimit) deep: \(prefix); unpack the outer one")
         }
-        try checkDeclarations(bytes, as: format)
-        let reader = try ArchiveReader(bytes, as: format)
+        // Only unpacking finds the headers of a compressed file, so they are checked on the way.
+        if kind == .zip || kind == .tar {
+            let reader = try ArchiveReader(bytes, as: kind)
+            while let member = try reader.next() { try checkDeclaration(of: member, in: kind) }
+        }
+        let reader = try ArchiveReader(bytes, as: kind, checkpoints: path.isEmpty ? checkpoints : nil)
+        let title: String = prefix.isEmpty ? "" : " " + prefix
         var found: [(key: [UInt8], entries: [Entry])] = []
         while let member = try reader.next() {
-            guard !member.isFolder, SideFile.kind(inKey: Array(member.name.utf8)) == nil else { continue }
+            if kind == .compressedTar { try checkDeclaration(of: member, in: kind) }
+            if kind == .zip, member.index == 0, let offset = member.offset, offset > Self.spanningMarkByteCount {
+                damage =
+                    damage
+                    ?? "the ZIP file\(title) begins with \(offset) bytes that its directory omits, such as another archive"
+            }
+            guard !member.isFolder, SideFile.kind(inKey: member.nameBytes) == nil else { continue }
             let name = String([prefix, member.name].filter { !$0.isEmpty }.joined(separator: "/").suffix(200))
-            let entry = Entry(path: path + [member.index], name: name)
-            found.append((SourceOrder.natural.key(of: Array(member.name.utf8)), try pages(of: member, entry, reader)))
+            let place = Place(kind: kind, index: member.index, offset: member.offset, byteCount: member.byteCount)
+            let entry = Entry(path: path + [place], name: name)
+            found.append((SourceOrder.pageKey(of: member.nameBytes), try pages(of: member, entry, reader)))
+        }
+        if reader.lacksEndMarker {
+            damage = damage ?? "the tar file\(title) has no end marker, and may be cut off after its last member"
         }
         return found.sorted { $0.key.lexicographicallyPrecedes($1.key) }.flatMap(\.entries)
     }
 
-    /// Refuses an archive by what it says of its members, before any is unpacked.
-    private mutating func checkDeclarations(_ bytes: UnsafeRawBufferPointer, as format: ImageFormat) throws(Failure) {
-        guard format != .gzip else { return }
-        let reader = try ArchiveReader(bytes, as: format)
-        while let member = try reader.next() {
-            guard format != .zip || !Self.documentMarks.contains(member.name) else {
-                throw Failure(
-                    .unsupportedFormat, "an office document or e-book, not a ZIP archive of pages; save it as PDF")
-            }
-            memberCount += 1
-            guard memberCount <= Self.memberLimit else {
-                throw Failure(.tooManyPages, "the archive has more than \(Self.memberLimit) members; split it")
-            }
-            try count(expanded: member.byteCount ?? 0)
+    /// Refuses an archive by what it says of a member.
+    private mutating func checkDeclaration(of member: ArchiveReader.Member, in kind: ArchiveReader.Kind) throws(Failure)
+    {
+        guard kind != .zip || !Self.documentMarks.contains(member.name) else {
+            throw Failure(
+                .unsupportedFormat, "an office document or e-book, not a ZIP archive of pages; save it as PDF")
         }
+        memberCount += 1
+        guard memberCount <= Self.memberLimit else {
+            throw Failure(.tooManyPages, "the archive has more than \(Self.memberLimit) members; split it")
+        }
+        try count(expanded: member.byteCount ?? 0)
     }
 
     private mutating func count(expanded byteCount: Int) throws(Failure) {
@@ -154,63 +194,13 @@ struct ArchiveIndex {
         _ member: ArchiveReader.Member, from reader: ArchiveReader, into content: MemberBytes, limits: RecognitionLimits
     ) throws(Failure) {
         let limit: Int = min(memberByteLimit, limits.maximumBytes)
-        let tooLarge = Failure(.tooManyBytes, "it expands to more than \(limit) bytes; unpack the archive")
+        let advice: String = limit < memberByteLimit ? " ([limits] max_bytes)" : "; unpack the archive"
+        let tooLarge = Failure(.tooManyBytes, "it expands to more than \(limit) bytes\(advice)")
         guard member.byteCount ?? 0 <= limit else { throw tooLarge }
         try reader.read(into: content, limit: (member.byteCount ?? limit) + 1)
         guard content.count <= limit else { throw tooLarge }
         guard content.count == member.byteCount ?? content.count else {
             throw Failure(.undecodable, "its size is not the one that the archive declares")
         }
-    }
-}
-
-/// The pages of an archive. Holds the member that was asked for last.
-final class ArchivePages {
-    let index: ArchiveIndex
-    private let bytes: UnsafeRawBufferPointer
-    private let format: ImageFormat
-    private let resolution: Int?
-    private let limits: RecognitionLimits
-    /// The inner archive, if there is one, and the member.
-    private var opened: [(index: Int, content: MemberBytes)] = []
-    private var decoder: ImageDecoder?
-
-    init(
-        _ index: ArchiveIndex, of bytes: UnsafeRawBufferPointer, as format: ImageFormat, resolution: Int?,
-        limits: RecognitionLimits
-    ) {
-        (self.index, self.bytes, self.format, self.resolution, self.limits) = (index, bytes, format, resolution, limits)
-    }
-
-    /// The member that has a page, counted from 1, and the page's number in it.
-    func entry(ofPage number: Int) -> (entry: ArchiveIndex.Entry, number: Int) {
-        var rest: Int = number
-        for entry in index.entries.dropLast() {
-            if rest <= entry.pageCount { return (entry, rest) }
-            rest -= entry.pageCount
-        }
-        return (index.entries[index.entries.count - 1], rest)
-    }
-
-    /// The decoder of a member, valid until that of another one is asked for.
-    func decoder(of entry: ArchiveIndex.Entry) throws(Failure) -> ImageDecoder {
-        if let failure = entry.failure { throw failure }
-        if let decoder, opened.map(\.index) == entry.path { return decoder }
-        decoder = nil
-        opened.removeLast(opened.count - zip(opened, entry.path).prefix { $0.index == $1 }.count)
-        for place in entry.path.dropFirst(opened.count) {
-            let outer: UnsafeRawBufferPointer = opened.last?.content.bytes ?? bytes
-            let reader = try ArchiveReader(outer, as: opened.isEmpty ? format : try ImageFormat.identify(outer))
-            var member: ArchiveReader.Member?
-            repeat { member = try reader.next() } while member.map({ $0.index < place }) == true
-            guard let member else { throw Failure(.undecodable, "the archive has changed") }
-            let content = MemberBytes()
-            try ArchiveIndex.read(member, from: reader, into: content, limits: limits)
-            opened.append((place, content))
-        }
-        let made = try ImageDecoder(
-            opened.last?.content.bytes ?? bytes, pages: .all, resolution: resolution, limits: limits)
-        decoder = made
-        return made
     }
 }

@@ -32,11 +32,13 @@ struct ImageDecoder {
     ///   - isAsStored: whether an image is taken as it is, whatever it says of its orientation and resolution: for who draws it on a
     ///     page that is nothing.
     ///   - index: that of the file, if it is an archive that was opened before.
+    ///   - opened: what was unpacked of it then.
     ///   - narrow: told the file's number of pages where `range` is all of them; answers which ones are wanted.
     /// - Throws: `emptyFile`, `tooManyBytes`, `unsupportedFormat`, `undecodable`, `tooManyPixels`, `tooManyPages`.
     init(
         _ bytes: UnsafeRawBufferPointer, pages range: PageRange,
         resolution: Int? = nil, limits: RecognitionLimits, isAsStored: Bool = false, index: ArchiveIndex? = nil,
+        opened: [OpenedMember] = [],
         narrow: (_ pageCount: Int) -> PageRange = { _ in .all }
     ) throws(Failure) {
         guard bytes.count <= limits.maximumBytes else {
@@ -65,7 +67,7 @@ struct ImageDecoder {
         case .zip, .tar, .gzip:
             let members: ArchiveIndex
             if let index { members = index } else { members = try ArchiveIndex(bytes, as: format, limits: limits) }
-            plan = .archive(ArchivePages(members, of: bytes, as: format, resolution: resolution, limits: limits))
+            plan = .archive(ArchivePages(members, of: bytes, resolution: resolution, limits: limits, opened: opened))
             count = members.pageCount
         default:
             var header = try ImageHeader.read(bytes, as: format, limits: limits)
@@ -107,13 +109,13 @@ struct ImageDecoder {
 
     /// The name of the member that has a page; nil where the file is no archive, or the member has none.
     func member(ofPage number: Int) -> String? {
-        archive.map { $0.entry(ofPage: number).entry.name }.flatMap { $0.isEmpty ? nil : $0 }
+        archive.map { $0.index.entry(ofPage: number).entry.name }.flatMap { $0.isEmpty ? nil : $0 }
     }
 
     /// The image or PDF that has a page, and the page's number in it. Valid until another page is asked for.
     func source(ofPage number: Int) throws(Failure) -> (decoder: ImageDecoder, number: Int) {
         guard let archive else { return (self, number) }
-        let (entry, own) = archive.entry(ofPage: number)
+        let (entry, own) = archive.index.entry(ofPage: number)
         return (try archive.decoder(of: entry), own)
     }
 

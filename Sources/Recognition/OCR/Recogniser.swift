@@ -117,8 +117,9 @@ package final class Recogniser {
         var outputs = OutputCollector(profile.outputs)
         let known: KnownFiles.File = knownFiles.file(image, version: version)
         let decoder = try ImageDecoder(
-            image, pages: pages, resolution: profile.dpi, limits: limits, index: known.index, narrow: narrow)
-        knownFiles.note(decoder.archive?.index, of: known)
+            image, pages: pages, resolution: profile.dpi, limits: limits, index: known.index, opened: known.opened,
+            narrow: narrow)
+        defer { knownFiles.note(decoder.archive, of: known) }
         var results: [PageResult] = []
         var models: [String] = []
         let lines: String? = try profile.needsLineModel ? lineModel().model : nil
@@ -159,6 +160,9 @@ package final class Recogniser {
             }
             page.result.notes.member = member
             if number == 1, let remark = decoder.archive?.index.remark { page.result.notes.add(remark: remark) }
+            if number == decoder.pageCount, let damage = decoder.archive?.index.damage {
+                page.result.notes.damage = page.result.notes.damage.map { "\($0); \(damage)" } ?? damage
+            }
             results.append(page.result)
             try outputs.take(page.outputs)
         }

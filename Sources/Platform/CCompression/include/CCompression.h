@@ -19,6 +19,8 @@ enum {
 
 // NULL when there is no memory.
 struct gzip_stream *gzip_open(void);
+// A stream that goes on from where another one is. NULL when there is no memory.
+struct gzip_stream *gzip_copy(struct gzip_stream *stream);
 void gzip_close(struct gzip_stream *stream);
 
 // Takes bytes of gzip members and gives what they hold. Sets how many bytes it took and gave.

@@ -9,7 +9,8 @@
 /// An opened archive; its bytes belong to the caller and must outlive it.
 typedef struct book_archive book_archive;
 
-typedef enum book_format { BOOK_ZIP, BOOK_TAR, BOOK_GZIP } book_format;
+/// BOOK_ZIP_MEMBER begins at the header of one member, and needs no directory.
+typedef enum book_format { BOOK_ZIP, BOOK_ZIP_MEMBER, BOOK_TAR, BOOK_GZIP } book_format;
 
 typedef struct book_member {
     /// Valid until the next member; empty where the archive has none.
@@ -27,10 +28,19 @@ void book_archive_prepare(void);
 
 /// Null only if out of memory: damage shows at the first member.
 book_archive *book_archive_open(book_format format, const void *bytes, size_t byte_count);
+/// Gives the next bytes of an archive, which stay until it is called again: their number, 0 at the end, or -1 at damage.
+typedef ptrdiff_t (*book_source)(void *context, const void **bytes);
+/// The same for a tar file whose bytes come in pieces.
+book_archive *book_archive_open_tar(book_source source, void *context);
 void book_archive_close(book_archive *archive);
 
 /// Goes to the next member: 1, or 0 at the end, or -1 at damage.
 int book_archive_next(book_archive *archive, book_member *member);
+
+/// Of a tar file: where the header of the current member begins, or at the end what follows the last member.
+int64_t book_archive_header_position(book_archive *archive);
+/// How many of its bytes have been read.
+int64_t book_archive_position(book_archive *archive);
 
 /// Reads on in the current member. Returns the number of bytes, 0 at its end, or -1 at damage.
 ptrdiff_t book_archive_read(book_archive *archive, void *buffer, size_t capacity);

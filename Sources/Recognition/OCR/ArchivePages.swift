@@ -1,0 +1,63 @@
+// The members of an archive, each unpacked when one of its pages is asked for.
+
+import ClusterModel
+
+/// A member that has been unpacked.
+typealias OpenedMember = (place: ArchiveIndex.Place, content: MemberBytes)
+
+/// The pages of an archive. Holds the member that was asked for last.
+final class ArchivePages {
+    let index: ArchiveIndex
+    private let bytes: UnsafeRawBufferPointer
+    private let resolution: Int?
+    private let limits: RecognitionLimits
+    /// The inner archives, if there are any, and the member.
+    private(set) var opened: [OpenedMember]
+    private var decoder: ImageDecoder?
+
+    /// - Parameter opened: what an earlier job has unpacked of the same file.
+    init(
+        _ index: ArchiveIndex, of bytes: UnsafeRawBufferPointer, resolution: Int?, limits: RecognitionLimits,
+        opened: [OpenedMember]
+    ) {
+        (self.index, self.bytes, self.resolution, self.limits, self.opened) = (index, bytes, resolution, limits, opened)
+    }
+
+    /// The decoder of a member, valid until that of another one is asked for.
+    func decoder(of entry: ArchiveIndex.Entry) throws(Failure) -> ImageDecoder {
+        if let failure = entry.failure { throw failure }
+        if let decoder, opened.map(\.place) == entry.path { return decoder }
+        decoder = nil
+        opened.removeLast(opened.count - zip(opened, entry.path).prefix { $0.place == $1 }.count)
+        for place in entry.path.dropFirst(opened.count) {
+            let outer: UnsafeRawBufferPointer = opened.last?.content.bytes ?? bytes
+            // A ZIP member's own header may lack what the directory says of it.
+            let direct: MemberBytes? = place.offset == nil ? nil : try? content(at: place, in: outer, isDirect: true)
+            if let direct {
+                opened.append((place, direct))
+            } else {
+                opened.append((place, try content(at: place, in: outer, isDirect: false)))
+            }
+        }
+        let made = try ImageDecoder(
+            opened.last?.content.bytes ?? bytes, pages: .all, resolution: resolution, limits: limits)
+        decoder = made
+        return made
+    }
+
+    /// - Parameter isDirect: whether to begin at the member's header, instead of passing all before it.
+    private func content(at place: ArchiveIndex.Place, in outer: UnsafeRawBufferPointer, isDirect: Bool) throws(Failure)
+        -> MemberBytes
+    {
+        let reader = try ArchiveReader(
+            outer, as: place.kind, from: isDirect ? place.offset : nil,
+            checkpoints: opened.isEmpty ? index.checkpoints : nil)
+        var member: ArchiveReader.Member?
+        repeat { member = try reader.next() } while !isDirect && member.map({ $0.index < place.index }) == true
+        let (content, changed) = (MemberBytes(), Failure(.undecodable, "the archive has changed"))
+        guard let member else { throw changed }
+        try ArchiveIndex.read(member, from: reader, into: content, limits: limits)
+        guard content.count == place.byteCount ?? content.count else { throw changed }
+        return content
+    }
+}
