@@ -175,9 +175,11 @@ let package = Package(
                 .linkedLibrary("poppler-cpp"), .linkedLibrary("qpdf"), .linkedLibrary("lcms2"), .linkedLibrary("z"),
             ]),
         .target(name: "CArchive", path: "Sources/Recognition/CArchive", linkerSettings: [.linkedLibrary("archive")]),
+        .systemLibrary(name: "CFriBidi", path: "Sources/Recognition/CFriBidi"),
         .target(name: "CWorkerSandbox", path: "Sources/Recognition/CWorkerSandbox"),
         library(
-            "Sources/Recognition/OCR", uses: "CArchive CCompression CPoppler CTesseract ClusterModel Crypto"),
+            "Sources/Recognition/OCR",
+            uses: "CArchive CCompression CFriBidi CPoppler CTesseract ClusterModel Crypto SystemSupport"),
         library(
             "Sources/Recognition/WorkerPool", uses: "CWorkerSandbox ClusterModel SystemPackage SystemSupport"),
         library("Sources/Recognition/WorkerMain", uses: "ClusterModel OCR Readers Wire WorkerPool"),

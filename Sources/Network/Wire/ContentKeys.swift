@@ -15,8 +15,8 @@ package enum ContentKeys {
     package static func key(
         sourceSHA256: [UInt8], pages: PageRange, language: String, profileDigest: String, engine: String, models: String
     ) -> ContentKey {
-        // Release 0.1 gives other results for PDFs with text, archives and ALTO: they are not reused.
-        var digest = CanonicalDigest(domain: "content/2")
+        // Releases 0.1 and 0.2 give other results for PDFs with text and for archives: they are not reused.
+        var digest = CanonicalDigest(domain: "content/3")
         digest.update(sourceSHA256)
         digest.update(pages)
         digest.update(language)

@@ -3,6 +3,7 @@
 
 #include "contents.h"
 
+#include <qpdf/QPDFAnnotationObjectHelper.hh>
 #include <qpdf/QPDFMatrix.hh>
 #include <qpdf/QPDFPageDocumentHelper.hh>
 #include <qpdf/QPDFPageObjectHelper.hh>
@@ -24,10 +25,13 @@ namespace {
 
 // Bytes of drawing operators: more are not looked through. Text and scans have far fewer, plans may have more.
 constexpr size_t operator_byte_limit = 4 << 20;
-constexpr int form_limit = 64;
-constexpr int depth_limit = 6;
-// What is not looked into may hold any number of letters.
-constexpr int inline_image_strokes = 1000, unknown_form_strokes = 1000;
+constexpr int form_limit = 2000;
+constexpr int depth_limit = 12;
+constexpr int annotation_limit = 1000;
+// Text that rises by more is slanted: poppler cuts its lines into pieces.
+constexpr double level_slope = 0.003;
+// Units by which an image may fall short of the sheet that it covers.
+constexpr double cover_slack = 1;
 
 Box box_of(const QPDFMatrix &place, double x0, double y0, double x1, double y1) {
     Box box{1e30, 1e30, -1e30, -1e30};
@@ -59,13 +63,21 @@ bool is_opaque(QPDFObjectHandle image) {
            && !(stencil.isBool() && stencil.getBoolValue()) && pdf::is_unset(dictionary, "/SMaskInData");
 }
 
+bool covers(const Box &box, const Box &sheet) {
+    return box.left <= sheet.left + cover_slack && box.bottom <= sheet.bottom + cover_slack && box.right >= sheet.right - cover_slack
+           && box.top >= sheet.top - cover_slack;
+}
+
 struct State {
     QPDFMatrix place;
     Box clip;
     // Anything but a rectangle, transparency or a blend: what is drawn is not what is seen.
     bool is_special = false;
-    bool has_hidden_text = false;
-    bool is_transparent = false;
+    int text_mode = 0;
+    bool is_fill_transparent = false;
+    // In a form that can be switched off, or in an annotation, whose place is not followed.
+    bool is_optional = false;
+    bool is_annotation = false;
 };
 
 // Follows the operators of a page or of a form on it.
@@ -89,7 +101,6 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
     void handleObject(QPDFObjectHandle object) override {
         if (object.isInlineImage()) {
             findings.has_other = true;
-            findings.stroke_count += inline_image_strokes;
             return;
         }
         if (!object.isOperator()) {
@@ -101,7 +112,31 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
     }
     void handleEOF() override {}
 
+    // Follows a form or the appearance of an annotation.
+    void enter(QPDFObjectHandle object) {
+        if (depth >= depth_limit || findings.form_count++ >= form_limit) {
+            findings.has_other = true;
+            return;
+        }
+        auto dictionary = object.getDict();
+        State inner = state;
+        inner.is_optional = is_optional() || !dictionary.getKey("/OC").isNull();
+        auto matrix = dictionary.getKey("/Matrix"), bounds = dictionary.getKey("/BBox");
+        if (matrix.isMatrix()) inner.place.concat(QPDFMatrix(matrix.getArrayAsMatrix()));
+        if (bounds.isRectangle()) {
+            auto box = bounds.getArrayAsRectangle();
+            inner.clip = inner.clip.common(box_of(inner.place, box.llx, box.lly, box.urx, box.ury));
+        }
+        auto own = dictionary.getKey("/Resources");
+        Follower follower(scratch, findings, object, own.isDictionary() ? own : resources, inner, depth + 1);
+        const bool is_followed = follower.follow_all(
+            [&](Pipeline &pipe) { object.pipeStreamData(&pipe, nullptr, 0, qpdf_dl_specialized, true, false); });
+        findings.has_other = findings.has_other || !is_followed;
+    }
+
   private:
+    bool is_optional() const { return state.is_optional || std::count(marks.begin(), marks.end(), true) > 0; }
+
     double number(size_t index) { return index < operands.size() ? operands[index].getNumericValue() : 0; }
 
     QPDFObjectHandle resource(const char *kind) {
@@ -126,7 +161,6 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
             path = box;
         } else if (name == "m" || name == "l" || name == "c" || name == "v" || name == "y") {
             path_count += 2;
-            findings.stroke_count += 1;
         } else if (name == "W" || name == "W*") {
             if (path_count == 1) {
                 state.clip = state.clip.common(path);
@@ -139,19 +173,33 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
             path_count = 0;
             findings.has_other = true;
         } else if (name == "Tr") {
-            state.has_hidden_text = number(0) == 3;
+            state.text_mode = static_cast<int>(std::clamp(number(0), 0.0, 7.0));
+        } else if (name == "BT") {
+            text_matrix = QPDFMatrix();
+        } else if (name == "Tm") {
+            text_matrix = QPDFMatrix(number(0), number(1), number(2), number(3), 0, 0);
         } else if (pdf::shows_text(name)) {
-            const bool is_hidden = state.has_hidden_text || state.is_transparent;
-            findings.texts.push_back({form, text_count++, is_hidden});
-            if (!is_hidden) findings.has_other = true;
+            findings.texts.push_back({form, text_count++, text_kind()});
+            if (findings.texts.back().kind != PDF_TEXT_HIDDEN) findings.has_other = true;
         } else if (name == "gs") {
             check(resource("/ExtGState"));
-        } else if (name == "BDC" || name == "DP") {
-            // Parts of a page that can be switched off.
-            if (!operands.empty() && operands[0].isNameAndEquals("/OC")) findings.is_special = true;
+        } else if (name == "BDC" || name == "BMC") {
+            if (marks.size() < 256) marks.push_back(!operands.empty() && operands[0].isNameAndEquals("/OC"));
+        } else if (name == "EMC") {
+            if (!marks.empty()) marks.pop_back();
         } else if (name == "Do") {
             draw(resource("/XObject"));
         }
+    }
+
+    unsigned text_kind() const {
+        const bool is_unpainted = state.text_mode == 3 || (state.text_mode == 0 && state.is_fill_transparent);
+        if (is_unpainted && !state.is_annotation) return PDF_TEXT_HIDDEN;
+        QPDFMatrix place = state.place;
+        place.concat(text_matrix);
+        const double across = std::abs(place.a), up = std::abs(place.b);
+        const unsigned lie = std::min(across, up) > level_slope * std::max(across, up) ? PDF_TEXT_SLANTED : PDF_TEXT_LEVEL;
+        return lie & (is_optional() ? PDF_TEXT_OPTIONAL : PDF_TEXT_IN_FRONT);
     }
 
     static bool is_painting(const std::string &name) {
@@ -162,7 +210,7 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
     void check(QPDFObjectHandle graphics) {
         if (!graphics.isDictionary()) return;
         auto mask = graphics.getKey("/SMask"), blend = graphics.getKey("/BM"), alpha = graphics.getKey("/ca");
-        if (alpha.isNumber()) state.is_transparent = alpha.getNumericValue() == 0;
+        if (alpha.isNumber()) state.is_fill_transparent = alpha.getNumericValue() == 0;
         if ((!mask.isNull() && !mask.isNameAndEquals("/None")) || (alpha.isNumber() && alpha.getNumericValue() != 1)
             || (!blend.isNull() && !blend.isNameAndEquals("/Normal") && !blend.isNameAndEquals("/Compatible"))) {
             state.is_special = true;
@@ -170,49 +218,36 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
     }
 
     void draw(QPDFObjectHandle object) {
+        if (object.isStream()) findings.drawn.insert(object.getObjGen());
+        auto kind = object.isStream() ? object.getDict().getKey("/Subtype") : QPDFObjectHandle::newNull();
+        if (kind.isNameAndEquals("/Form")) return enter(object);
+        if (state.is_annotation) return;
         if (!object.isStream()) {
             findings.missing_count += 1;
             findings.missing_area += box_of(state.place, 0, 0, 1, 1).common(findings.sheet).area();
-            return;
+        } else if (kind.isNameAndEquals("/Image")) {
+            draw_image(object);
         }
-        auto dictionary = object.getDict();
-        if (dictionary.getKey("/Subtype").isNameAndEquals("/Image")) {
-            const Box box = box_of(state.place, 0, 0, 1, 1);
-            const bool is_hidden = !dictionary.getKey("/OC").isNull();
-            if (!state.is_special && !is_hidden && state.clip.contains(findings.sheet) && box.contains(findings.sheet)
-                && turns_of(state.place) >= 0 && is_opaque(object)) {
-                // What is beneath it is not seen.
-                findings.images.clear();
-                for (pdf::Text &text : findings.texts) text.is_hidden = true;
-                findings.has_other = false;
-                findings.missing_count = 0;
-                findings.missing_area = 0;
-            }
-            if (findings.images.size() < 1000) findings.images.push_back({object, state.place, box});
-            if (state.is_special || !state.clip.contains(box) || is_hidden) {
-                findings.is_special = true;
-            }
-            return;
+    }
+
+    void draw_image(QPDFObjectHandle object) {
+        const Box box = box_of(state.place, 0, 0, 1, 1);
+        const bool is_certain = !is_optional() && object.getDict().getKey("/OC").isNull();
+        const bool is_cover = is_certain && !state.is_special && covers(box.common(state.clip), findings.sheet)
+                              && turns_of(state.place) >= 0 && is_opaque(object);
+        if (is_cover) {
+            findings.images.clear();
+            findings.has_other = false;
+            findings.missing_count = 0;
+            findings.missing_area = 0;
         }
-        if (!dictionary.getKey("/Subtype").isNameAndEquals("/Form")) return;
-        if (depth >= depth_limit || findings.form_count++ >= form_limit || !dictionary.getKey("/OC").isNull()) {
-            findings.has_other = true;
-            findings.stroke_count += unknown_form_strokes;
-            return;
+        for (auto text = findings.texts.rbegin(); is_certain && text != findings.texts.rend(); ++text) {
+            if (!is_cover && (text->kind & PDF_TEXT_BEHIND) != 0) break;
+            if (is_cover) text->kind = PDF_TEXT_HIDDEN;
+            if ((text->kind & PDF_TEXT_IN_FRONT) != 0) text->kind *= PDF_TEXT_BEHIND / PDF_TEXT_IN_FRONT;
         }
-        State inner = state;
-        auto matrix = dictionary.getKey("/Matrix"), bounds = dictionary.getKey("/BBox");
-        if (matrix.isMatrix()) inner.place.concat(QPDFMatrix(matrix.getArrayAsMatrix()));
-        if (bounds.isRectangle()) {
-            auto box = bounds.getArrayAsRectangle();
-            inner.clip = inner.clip.common(box_of(inner.place, box.llx, box.lly, box.urx, box.ury));
-        }
-        auto own = dictionary.getKey("/Resources");
-        Follower follower(scratch, findings, object, own.isDictionary() ? own : resources, inner, depth + 1);
-        const bool is_followed = follower.follow_all(
-            [&](Pipeline &pipe) { object.pipeStreamData(&pipe, nullptr, 0, qpdf_dl_specialized, true, false); });
-        findings.has_other = findings.has_other || !is_followed;
-        if (!is_followed) findings.stroke_count += unknown_form_strokes;
+        if (findings.images.size() < 1000) findings.images.push_back({object, state.place, box});
+        if (state.is_special || !state.clip.contains(box) || !is_certain) findings.is_special = true;
     }
 
     QPDF &scratch;
@@ -223,21 +258,33 @@ class Follower : public QPDFObjectHandle::ParserCallbacks {
     const int depth;
     std::vector<State> stack;
     std::vector<QPDFObjectHandle> operands;
+    // The open marked contents, and whether each can be switched off.
+    std::vector<bool> marks;
+    QPDFMatrix text_matrix;
     Box path;
     int path_count = 0;
     int text_count = 0;
 };
 
-bool has_visible_annotation(QPDFObjectHandle page) {
+void follow_annotations(QPDF &scratch, Findings &findings, QPDFObjectHandle page) {
     auto annotations = page.getKey("/Annots");
-    if (!annotations.isArray()) return false;
-    for (int index = 0; index < std::min(annotations.getArrayNItems(), 1000); index++) {
+    if (!annotations.isArray()) return;
+    State state;
+    state.is_optional = state.is_annotation = true;
+    Follower follower(scratch, findings, QPDFObjectHandle::newNull(), QPDFObjectHandle::newNull(), state, 0);
+    for (int index = 0; index < std::min(annotations.getArrayNItems(), annotation_limit); index++) {
         auto annotation = annotations.getArrayItem(index);
         if (!annotation.isDictionary()) continue;
         auto kind = annotation.getKey("/Subtype");
-        if (!kind.isNameAndEquals("/Link") && !kind.isNameAndEquals("/Popup")) return true;
+        if (kind.isNameAndEquals("/Link") || kind.isNameAndEquals("/Popup")) continue;
+        findings.has_other = true;
+        auto appearance = QPDFAnnotationObjectHelper(annotation).getAppearanceStream("/N");
+        if (appearance.isStream()) follower.enter(appearance);
+        // A viewer may draw these from their values, for which no operator stands.
+        if (kind.isNameAndEquals("/Widget") || kind.isNameAndEquals("/FreeText")) {
+            findings.texts.push_back({annotation, -1, PDF_TEXT_OPTIONAL & PDF_TEXT_LEVEL});
+        }
     }
-    return false;
 }
 
 // Pixels in a point, along a row and along a column.
@@ -331,7 +378,7 @@ bool pdf::follow(pdf_contents &contents, int index) {
     scratch.emptyPDF();
     Follower follower(scratch, findings, QPDFObjectHandle::newNull(), helper.getAttribute("/Resources", false), state, 0);
     if (!follower.follow_all([&](Pipeline &pipe) { helper.pipeContents(&pipe); })) return false;
-    findings.has_other = findings.has_other || has_visible_annotation(page);
+    follow_annotations(scratch, findings, page);
     contents.page_index = index;
     return true;
 }
@@ -357,6 +404,16 @@ void pdf_contents_close(pdf_contents *contents) {
     }
 }
 
+int pdf_contents_page_count(pdf_contents *contents) { return static_cast<int>(contents->pages.size()); }
+
+bool pdf_contents_is_page(pdf_contents *contents, int index) {
+    try {
+        return contents->pages.at(static_cast<size_t>(index)).isDictionary();
+    } catch (...) {
+        return false;
+    }
+}
+
 bool pdf_contents_look(pdf_contents *contents, int index, pdf_look *look) {
     *look = pdf_look{};
     look->user_unit = 1;
@@ -375,8 +432,7 @@ bool pdf_contents_look(pdf_contents *contents, int index, pdf_look *look) {
         look->missing_count = findings.missing_count;
         look->missing_share = std::min(findings.missing_area / findings.sheet.area(), 1.0);
         look->has_other = findings.has_other;
-        look->stroke_count = findings.stroke_count;
-        for (const pdf::Text &text : findings.texts) (text.is_hidden ? look->has_hidden_text : look->has_visible_text) = true;
+        for (const pdf::Text &text : findings.texts) look->text_kinds |= text.kind;
         look->is_one_image = findings.images.size() == 1 && findings.missing_count == 0 && !findings.has_other
                              && !findings.is_special && covered >= 0.5 && is_opaque(findings.images[0].object)
                              && turns_of(findings.images[0].place) >= 0;

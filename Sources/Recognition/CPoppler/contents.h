@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -42,10 +43,11 @@ struct Image {
 
 // An operator that shows text: the how-manieth, from 0, of the page's own contents or of a form.
 struct Text {
-    // Null for the page.
+    // Null for the page, and an annotation where its value is the text.
     QPDFObjectHandle form;
     int index = 0;
-    bool is_hidden = false;
+    // One bit of PDF_TEXT_*.
+    unsigned kind = 0;
 };
 
 // What the operators of a page draw.
@@ -53,7 +55,8 @@ struct Findings {
     Box sheet;
     std::vector<Image> images;
     std::vector<Text> texts;
-    int stroke_count = 0;
+    // The images and forms that are drawn.
+    std::set<QPDFObjGen> drawn;
     int missing_count = 0;
     // Area where they would be.
     double missing_area = 0;

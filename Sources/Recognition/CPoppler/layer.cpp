@@ -1,7 +1,6 @@
 // Puts a text layer on a page of a document in memory, and notes each object that this changes.
 
 #include <cmath>
-#include <set>
 
 #include "writing.h"
 
@@ -11,65 +10,64 @@ using Object = QPDFObjectHandle;
 
 namespace {
 
-// Passes operators on, without some of those that show text.
-class TextRemover : public Object::TokenFilter {
-  public:
-    explicit TextRemover(const std::set<int> &removed) : removed(removed) {}
-
-    void handleToken(const QPDFTokenizer::Token &token) override {
-        pending += token.getRawValue();
-        if (token.getType() != QPDFTokenizer::tt_word) return;
-        const std::string &name = token.getValue();
-        if (pdf::shows_text(name) && removed.count(text_count++) != 0) pending = name[0] == 'T' ? " " : " T* ";
-        handleEOF();
-    }
-
-    void handleEOF() override {
-        write(pending);
-        pending.clear();
-    }
-
-  private:
-    const std::set<int> &removed;
-    // The operands so far.
-    std::string pending;
-    int text_count = 0;
-};
-
 void set_bytes(pdf_contents &contents, Object stream, const std::string &bytes) {
     stream.replaceStreamData(pdf::deflated(bytes), Object::newName("/FlateDecode"), Object::newNull());
     contents.changes[stream.getObjGen()] = stream;
 }
 
-void remove_hidden_text(pdf_contents &contents, int index) {
-    if (!pdf::follow(contents, index)) return;
-    std::map<QPDFObjGen, std::pair<Object, std::set<int>>> streams;
-    for (pdf::Text &text : contents.findings.texts) {
-        if (!text.is_hidden) continue;
-        auto &[form, removed] = streams[text.form.getObjGen()];
-        form = text.form;
-        removed.insert(text.index);
-    }
-    Object page = contents.pages[static_cast<size_t>(index)];
-    for (auto &[id, stream] : streams) {
-        auto &[form, removed] = stream;
-        std::string operators;
-        pdf::Collector collector(operators, SIZE_MAX);
-        TextRemover remover(removed);
-        if (form.isStream()) {
-            form.filterAsContents(&remover, &collector);
-            set_bytes(contents, form, operators);
-        } else {
-            page.filterPageContents(&remover, &collector);
-            page.replaceKey("/Contents", pdf::add_stream(contents, operators));
-        }
-        contents.changes[page.getObjGen()] = page;
-    }
-    contents.page_index = -1;
-}
-
 // A dictionary that only this page has: resources are often shared.
 Object own(Object dictionary) { return dictionary.isDictionary() ? dictionary.shallowCopy() : Object::newDictionary(); }
+
+// Gives a page its own copies of the forms that change, because other pages may draw them too.
+class FormCopier {
+  public:
+    FormCopier(pdf_contents &contents, const pdf::Operators &changed) : contents(contents), changed(changed) {}
+
+    // Resources with the copies in them; uninitialised where nothing changes.
+    Object with_copies(Object resources) {
+        if (!resources.isDictionary() || !resources.getKey("/XObject").isDictionary()) return {};
+        Object forms = own(resources.getKey("/XObject"));
+        bool has_copy = false;
+        for (const std::string &name : forms.getKeys()) {
+            Object copy = copy_of(forms.getKey(name));
+            if (copy.isInitialized()) forms.replaceKey(name, copy);
+            has_copy = has_copy || copy.isInitialized();
+        }
+        if (!has_copy) return {};
+        resources = own(resources);
+        resources.replaceKey("/XObject", forms);
+        return resources;
+    }
+
+  private:
+    Object copy_of(Object form) {
+        const QPDFObjGen id = form.getObjGen();
+        if (!form.isFormXObject() || contents.findings.drawn.count(id) == 0) return {};
+        // The empty entry ends a circle of forms.
+        if (!copies.emplace(id, Object()).second) return copies[id];
+        Object resources = with_copies(form.getDict().getKey("/Resources"));
+        if (!resources.isInitialized() && changed.count(id) == 0) return {};
+        Object copy = form.copyStream();
+        if (resources.isInitialized()) copy.getDict().replaceKey("/Resources", resources);
+        if (changed.count(id) != 0) set_bytes(contents, copy, changed.at(id));
+        return copies[id] = contents.changes[copy.getObjGen()] = copy;
+    }
+
+    pdf_contents &contents;
+    const pdf::Operators &changed;
+    std::map<QPDFObjGen, Object> copies;
+};
+
+void remove_text(pdf_contents &contents, int index, unsigned kinds) {
+    const pdf::Operators changed = pdf::without_text(contents, index, kinds);
+    if (changed.empty()) return;
+    Object page = contents.pages[static_cast<size_t>(index)];
+    Object resources = FormCopier(contents, changed).with_copies(QPDFPageObjectHelper(page).getAttribute("/Resources", false));
+    if (resources.isInitialized()) page.replaceKey("/Resources", resources);
+    if (changed.count(QPDFObjGen()) != 0) page.replaceKey("/Contents", pdf::add_stream(contents, changed.at(QPDFObjGen())));
+    contents.changes[page.getObjGen()] = page;
+    contents.page_index = -1;
+}
 
 void add_text(pdf_contents &contents, Object page, const std::string &operators) {
     if (!contents.font.isInitialized()) contents.font = pdf::make_font(contents);
@@ -115,7 +113,7 @@ Object pdf::add_stream(pdf_contents &contents, const std::string &bytes) {
 
 void pdf::add_layer(pdf_contents &contents, int index, const pdf_layer &layer) {
     Object page = contents.pages.at(static_cast<size_t>(index));
-    if (layer.replaces_hidden_text) remove_hidden_text(contents, index);
+    if (layer.removed_text != 0) remove_text(contents, index, layer.removed_text);
     if (*layer.operators == 0 && layer.quarter_turns % 4 == 0 && layer.skew_degrees == 0) return;
     contents.changes[page.getObjGen()] = page;
     contents.page_index = -1;

@@ -1,4 +1,5 @@
-// What a document says of itself: that it is a portfolio, signed, or PDF/A. No exception leaves this file.
+// What a document says of itself: what it holds besides its pages, and whether it is signed or PDF/A.
+// No exception leaves this file.
 
 #include "contents.h"
 
@@ -13,25 +14,54 @@ constexpr size_t metadata_byte_limit = 4 << 20;
 
 } // namespace
 
-bool pdf_contents_is_portfolio(pdf_contents *contents, char *names, size_t capacity) {
+int pdf_contents_attachments(pdf_contents *contents, char *names, size_t capacity) {
+    std::string list;
+    int count = 0;
+    const auto add = [&](const std::string &name) {
+        if (list.size() < capacity) list += (count == 0 ? "" : ", ") + (name.empty() ? "a file without a name" : name);
+        count += 1;
+    };
     try {
-        if (!contents->document.getRoot().getKey("/Collection").isDictionary()) return false;
-        std::string list;
         for (const auto &[key, file] : QPDFEmbeddedFileDocumentHelper(contents->document).getEmbeddedFiles()) {
-            const std::string name = file->getFilename();
-            if (list.size() < capacity) list += (list.empty() ? "" : ", ") + (name.empty() ? key : name);
+            add(file->getFilename().empty() ? key : file->getFilename());
         }
-        std::snprintf(names, capacity, "%s", list.c_str());
-        return !list.empty();
+        for (QPDFObjectHandle page : contents->pages) {
+            if (!page.isDictionary() || !page.getKey("/Annots").isArray()) continue;
+            for (QPDFObjectHandle note : page.getKey("/Annots").getArrayAsVector()) {
+                if (!note.isDictionary() || !note.getKey("/Subtype").isNameAndEquals("/FileAttachment")) continue;
+                add(note.getKey("/FS").isDictionary() ? QPDFFileSpecObjectHelper(note.getKey("/FS")).getFilename() : "");
+            }
+        }
+    } catch (...) {
+        add("others, whose list is damaged");
+    }
+    std::snprintf(names, capacity, "%s", list.c_str());
+    return count;
+}
+
+bool pdf_contents_is_portfolio(pdf_contents *contents) {
+    try {
+        return contents->document.getRoot().getKey("/Collection").isDictionary();
     } catch (...) {
         return false;
+    }
+}
+
+pdf_xfa pdf_contents_xfa(pdf_contents *contents) {
+    try {
+        auto root = contents->document.getRoot(), form = root.getKey("/AcroForm"), needs = root.getKey("/NeedsRendering");
+        if (!form.isDictionary() || form.getKey("/XFA").isNull()) return PDF_XFA_NONE;
+        return needs.isBool() && needs.getBoolValue() ? PDF_XFA_DYNAMIC : PDF_XFA_STATIC;
+    } catch (...) {
+        return PDF_XFA_NONE;
     }
 }
 
 bool pdf_contents_is_signed(pdf_contents *contents) {
     try {
         auto root = contents->document.getRoot(), form = root.getKey("/AcroForm");
-        if (root.getKey("/Perms").isDictionary()) return true;
+        // The other permissions are usage rights for Adobe Reader, which vouch for no content.
+        if (root.getKey("/Perms").isDictionary() && root.getKey("/Perms").hasKey("/DocMDP")) return true;
         if (!form.isDictionary() || !form.getKey("/Fields").isArray()) return false;
         std::vector<QPDFObjectHandle> fields = form.getKey("/Fields").getArrayAsVector();
         for (size_t index = 0; index < fields.size() && fields.size() < field_limit; index++) {

@@ -13,6 +13,7 @@
 #include <climits>
 #include <cstdio>
 #include <cstring>
+#include <map>
 #include <memory>
 #include <new>
 #include <string>
@@ -23,7 +24,7 @@
 struct pdf_document {
     std::unique_ptr<poppler::document> document;
     // Of the page whose text was asked for last.
-    std::vector<std::string> word_texts;
+    std::vector<std::vector<pdf_character>> characters;
     std::vector<pdf_word> words;
 };
 
@@ -64,6 +65,22 @@ poppler::image rendered(pdf_document *document, int index, const pdf_region &reg
     const poppler::image image =
         renderer.render_page(page.get(), region.dpi, region.dpi, region.left, region.top, region.width, region.height);
     return image.format() == format ? image : poppler::image();
+}
+
+// `fonts` numbers the names of the page's fonts.
+std::vector<pdf_character> characters_of(const poppler::text_box &word, std::map<std::string, int> &fonts) {
+    const poppler::ustring units = word.text();
+    std::vector<pdf_character> characters;
+    for (size_t unit = 0; unit < units.size(); unit++) {
+        uint32_t code = units[unit];
+        if (code >> 10 == 0xD800 >> 10 && unit + 1 < units.size()) code = 0x10000 + ((code & 0x3FF) << 10) + (units[++unit] & 0x3FF);
+        const poppler::rectf at = word.char_bbox(characters.size());
+        // poppler does not check the index of a font.
+        if (at.is_empty() && at.left() == 0 && at.top() == 0) break;
+        const int font = fonts.emplace(word.get_font_name(static_cast<int>(characters.size())), fonts.size()).first->second;
+        characters.push_back({code, font, {at.left(), at.top(), at.right(), at.bottom()}});
+    }
+    return characters;
 }
 
 } // namespace
@@ -159,18 +176,12 @@ size_t pdf_page_words(pdf_document *document, int index, const pdf_word **words)
     try {
         const auto page = page_of(document, index);
         if (page == nullptr) return 0;
-        const std::vector<poppler::text_box> boxes = page->text_list();
-        document->word_texts.clear();
+        document->characters.clear();
         document->words.clear();
-        for (const poppler::text_box &box : boxes) {
-            const poppler::byte_array bytes = box.text().to_utf8();
-            document->word_texts.emplace_back(bytes.begin(), bytes.end());
-        }
-        for (size_t place = 0; place < boxes.size(); place++) {
-            const poppler::rectf at = boxes[place].bbox();
-            document->words.push_back(
-                {document->word_texts[place].c_str(), at.left(), at.top(), at.right(), at.bottom(), boxes[place].rotation(),
-                 boxes[place].has_space_after()});
+        std::map<std::string, int> fonts;
+        for (const poppler::text_box &box : page->text_list(poppler::page::text_list_include_font)) {
+            const auto &characters = document->characters.emplace_back(characters_of(box, fonts));
+            document->words.push_back({characters.data(), characters.size(), box.get_font_size(), box.rotation(), box.has_space_after()});
         }
         *words = document->words.data();
         return document->words.size();

@@ -81,13 +81,37 @@ struct pdf_writer {
         write_page(page);
     }
 
+    // The only page of a document that is rendered and thrown away.
+    void copy_excerpt(pdf_contents &contents, int index, unsigned removed_text) {
+        use(contents);
+        replaced = pdf::without_text(contents, index, removed_text);
+        omits_values = (removed_text & PDF_TEXT_OPTIONAL & PDF_TEXT_LEVEL) != 0;
+        Object page = contents.pages.at(static_cast<size_t>(index)), root = contents.document.getRoot();
+        Object resources = QPDFPageObjectHelper(page).getAttribute("/Resources", false);
+        if (resources.isDictionary() && resources.getKey("/XObject").isDictionary()) {
+            for (auto [name, object] : resources.getKey("/XObject").ditems()) {
+                if (contents.findings.drawn.count(object.getObjGen()) == 0) omitted.insert(object.getObjGen());
+            }
+        }
+        if (page.getKey("/Thumb").isStream()) omitted.insert(page.getKey("/Thumb").getObjGen());
+        write_page(page);
+        // Colours, and the fields that a viewer draws itself, depend on these.
+        if (root.hasKey("/OutputIntents")) catalogue_keys += " /OutputIntents " + text_of(root.getKey("/OutputIntents"));
+        if (root.hasKey("/AcroForm") && page.hasKey("/Annots")) catalogue_keys += " /AcroForm " + text_of(root.getKey("/AcroForm"));
+        write_waiting();
+    }
+
     void finish() {
-        std::string keys;
+        std::string keys = catalogue_keys;
+        if (!layers.all.empty()) {
+            keys += " /OCProperties << /OCGs [" + layers.all + " ] /D << /Name (Default) /Order [" + layers.all + " ] /OFF ["
+                    + layers.off + " ]" + (layers.automatic.empty() ? "" : " /AS [" + layers.automatic + " ]") + " >> >>";
+        }
         if (is_archival) {
             const int profile = ++last_number, metadata = ++last_number;
             output.write_stream(QPDFObjGen(profile, 0), " /N 3", srgb_profile());
             output.write_stream(QPDFObjGen(metadata, 0), " /Type /Metadata /Subtype /XML", archival_metadata);
-            keys = " /Metadata " + reference(metadata)
+            keys += " /Metadata " + reference(metadata)
                    + " /OutputIntents [<< /Type /OutputIntent /S /GTS_PDFA1 /OutputConditionIdentifier (sRGB) /DestOutputProfile "
                    + reference(profile) + " >>]";
         }
@@ -101,8 +125,26 @@ struct pdf_writer {
   private:
     // Objects of one document are copied once, however many of its pages have them.
     void use(pdf_contents &contents) {
-        if (source != contents.document.getUniqueId()) numbers.clear();
+        if (source == contents.document.getUniqueId()) return;
+        numbers.clear();
         source = contents.document.getUniqueId();
+        copy_layers(contents.document.getRoot().getKey("/OCProperties"));
+    }
+
+    // Optional content is switched off by the catalogue. Without it, a viewer would show all of it.
+    void copy_layers(Object properties) {
+        if (!properties.isDictionary() || !properties.getKey("/D").isDictionary()) return;
+        Object usual = properties.getKey("/D");
+        const auto elements = [](Object array) { return array.isArray() ? array.getArrayAsVector() : std::vector<Object>(); };
+        std::map<QPDFObjGen, bool> is_off;
+        for (Object layer : elements(usual.getKey("/ON"))) is_off[layer.getObjGen()] = false;
+        for (Object layer : elements(usual.getKey("/OFF"))) is_off[layer.getObjGen()] = true;
+        const bool are_others_off = usual.getKey("/BaseState").isNameAndEquals("/OFF");
+        for (Object layer : elements(properties.getKey("/OCGs"))) {
+            layers.all += " " + text_of(layer);
+            if (is_off.emplace(layer.getObjGen(), are_others_off).first->second) layers.off += " " + text_of(layer);
+        }
+        for (Object usage : elements(usual.getKey("/AS"))) layers.automatic += " " + text_of(usage);
     }
 
     int write_image(const pdf_image &image) {
@@ -127,12 +169,26 @@ struct pdf_writer {
             own.replaceKey(key, QPDFPageObjectHelper(page).getAttribute(key, false));
         }
         for (const char *key : {"/Parent", "/StructParents", "/B"}) own.removeKey(key);
-        output.write_object(QPDFObjGen(number, 0), "<<" + keys_of(own, false) + " /Parent " + reference(page_tree) + " >>");
+        std::string keys = " /Parent " + reference(page_tree);
+        if (replaced.count(QPDFObjGen()) != 0) {
+            own.removeKey("/Contents");
+            output.write_stream(QPDFObjGen(++last_number, 0), "", replaced[QPDFObjGen()]);
+            keys += " /Contents " + reference(last_number);
+        }
+        output.write_object(QPDFObjGen(number, 0), "<<" + keys_of(own, false) + keys + " >>");
         kids += (page_count++ % 16 == 0 ? "\n" : " ") + reference(number);
+        write_waiting();
+    }
+
+    void write_waiting() {
         for (; !waiting.empty(); waiting.pop_front()) {
             Object object = waiting.front();
             const QPDFObjGen id(numbers[object.getObjGen()], 0);
-            if (object.isStream()) {
+            if (replaced.count(object.getObjGen()) != 0) {
+                Object dictionary = object.getDict().shallowCopy();
+                for (const char *key : {"/Filter", "/DecodeParms"}) dictionary.removeKey(key);
+                output.write_stream(id, keys_of(dictionary, true), replaced[object.getObjGen()]);
+            } else if (object.isStream()) {
                 const auto bytes = object.getRawStreamData();
                 output.write_stream(id, keys_of(object.getDict(), true), view(bytes->getBuffer(), bytes->getSize()));
             } else {
@@ -144,7 +200,8 @@ struct pdf_writer {
     std::string keys_of(Object dictionary, bool is_of_stream) {
         std::string text;
         for (auto [key, value] : dictionary.ditems()) {
-            if (!is_of_stream || key != "/Length") text += " " + Object::newName(key).unparse() + " " + text_of(value);
+            const bool is_value = omits_values && (key == "/V" || key == "/DV" || key == "/Contents" || key == "/RC") && value.isString();
+            if (!is_value && (!is_of_stream || key != "/Length")) text += " " + Object::newName(key).unparse() + " " + text_of(value);
         }
         return text;
     }
@@ -162,7 +219,7 @@ struct pdf_writer {
         if (!object.isIndirect()) return value_of(object);
         auto known = numbers.find(object.getObjGen());
         if (known == numbers.end()) {
-            if (object.isNull() || object.isDictionaryOfType("/Page") || object.isDictionaryOfType("/Pages")
+            if (omitted.count(object.getObjGen()) != 0 || object.isNull() || object.isDictionaryOfType("/Page") || object.isDictionaryOfType("/Pages")
                 || object.isDictionaryOfType("/Catalog")) {
                 return "null";
             }
@@ -181,6 +238,16 @@ struct pdf_writer {
     unsigned long long source = ~0ULL;
     std::map<QPDFObjGen, int> numbers;
     std::deque<Object> waiting;
+    // The elements of the arrays that describe optional content.
+    struct {
+        std::string all, off, automatic;
+    } layers;
+    // Of an excerpt.
+    std::string catalogue_keys;
+    pdf::Operators replaced;
+    std::set<QPDFObjGen> omitted;
+    // The texts of form fields and comments.
+    bool omits_values = false;
 };
 
 pdf_writer *pdf_writer_create(pdf_sink sink, bool is_archival) {
@@ -197,6 +264,14 @@ bool pdf_writer_add_image(pdf_writer *writer, const pdf_image *image, pdf_layer 
 
 bool pdf_writer_copy_page(pdf_writer *writer, pdf_contents *contents, int index) {
     return pdf::attempt([&] { writer->copy_page(*contents, index); });
+}
+
+bool pdf_contents_write_excerpt(pdf_contents *contents, int index, unsigned removed_text, pdf_sink sink) {
+    return pdf::attempt([&] {
+        pdf_writer writer(sink, false);
+        writer.copy_excerpt(*contents, index, removed_text);
+        writer.finish();
+    });
 }
 
 bool pdf_writer_finish(pdf_writer *writer) {

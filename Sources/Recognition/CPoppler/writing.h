@@ -49,6 +49,12 @@ QPDFObjectHandle make_font(pdf_contents &contents);
 QPDFObjectHandle add_object(pdf_contents &contents, const std::string &text);
 QPDFObjectHandle add_stream(pdf_contents &contents, const std::string &bytes);
 
+// Unpacked operators by their form; those of the page itself under 0 0.
+using Operators = std::map<QPDFObjGen, std::string>;
+
+// What changes when a page, from 0, loses the text of some kinds (PDF_TEXT_*).
+Operators without_text(pdf_contents &contents, int index, unsigned kinds);
+
 void add_layer(pdf_contents &contents, int index, const pdf_layer &layer);
 
 // The reason of this thread's latest failure.

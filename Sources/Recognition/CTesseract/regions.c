@@ -10,20 +10,6 @@ ocr_image *ocr_image_colour(int width, int height, uint32_t **pixels) {
     return (ocr_image *)pix;
 }
 
-void ocr_image_erase(ocr_image *image, int left, int top, int right, int bottom) {
-    PIX *pix = (PIX *)image;
-    // A corner may touch ink: the lightest of the four is paper.
-    l_uint32 paper = 0;
-    for (int corner = 0; corner < 4; corner++) {
-        l_uint32 value = 0;
-        pixGetPixel(pix, corner % 2 ? right : left - 1, corner / 2 ? bottom : top - 1, &value);
-        if (value > paper) paper = value;
-    }
-    BOX *box = boxCreate(left, top, right - left, bottom - top);
-    if (box != NULL) pixSetInRectArbitrary(pix, box, paper);
-    boxDestroy(&box);
-}
-
 ocr_image *ocr_image_columns(const ocr_image *image, int left, int right) {
     BOX *box = boxCreate(left, 0, right - left, pixGetHeight((PIX *)image));
     PIX *part = box != NULL ? pixClipRectangle((PIX *)image, box, NULL) : NULL;

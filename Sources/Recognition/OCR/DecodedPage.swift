@@ -170,15 +170,6 @@ struct DecodedPage: ~Copyable {
         inFile.side = .shift(-Double(left.width), 0)
     }
 
-    /// Paints a box in the colour of the paper.
-    func erase(_ box: PageBox) {
-        guard let image else { return }
-        func pixel(_ value: Double, of side: Int) -> Int32 { Int32(min(max(value.rounded(), 1), Double(side - 1))) }
-        let (left, right) = (pixel(box.left - 1, of: width), pixel(box.right + 1, of: width))
-        let (top, bottom) = (pixel(box.top - 1, of: height), pixel(box.bottom + 1, of: height))
-        if left < right, top < bottom { ocr_image_erase(image, left, top, right, bottom) }
-    }
-
     private mutating func replace(_ change: (OpaquePointer) -> OpaquePointer?) throws(Failure) {
         guard let old = take() else { return }
         guard let new = change(old) else { throw Self.noMemory }

@@ -132,6 +132,39 @@ final class Engine {
         try Self.check(status, page, message: reading.message)
     }
 
+    /// Finds the lines of a page as `read` does, and reads none of them.
+    ///
+    /// - Throws: as `read`.
+    func analyse(_ page: borrowing DecodedPage, _ job: PageJob) throws(Failure) -> PageReading {
+        let reading = PageReading()
+        let image: OpaquePointer? = page.image
+        withRequest(for: page, number: job.number, profile: job.profile, remaining: .zero) {
+            ocr_engine_analyse(handle, image, $0, &reading.page)
+        }
+        try Self.check(reading.page.status, page, message: reading.message)
+        return reading
+    }
+
+    /// Gives the lines of a reading other words, and writes its outputs again.
+    ///
+    /// - Parameters:
+    ///   - judgesInk: whether to find out again if much ink lies outside the words.
+    ///   - isLayerOnly: changes nothing but the text layer.
+    /// - Throws: `outOfMemory`.
+    func replace(
+        _ lines: [PlacedLine], in reading: PageReading, of page: borrowing DecodedPage, _ job: PageJob, judgesInk: Bool,
+        isLayerOnly: Bool
+    ) throws(Failure) {
+        let image: OpaquePointer? = judgesInk ? page.image : nil
+        let status: ocr_status = withRequest(for: page, number: job.number, profile: job.profile, remaining: .zero) {
+            request in
+            lines.withCLines {
+                ocr_page_replace_lines(&reading.page, request, $0.baseAddress, $0.count, image, isLayerOnly)
+            }
+        }
+        try Self.check(status, page, message: "the words of the page cannot be written")
+    }
+
     /// The page segmentation mode of a job. A model of a vertical script brings its own, which "auto" leaves it, as the
     /// tesseract program does.
     func mode(of profile: Profile) -> Int {
@@ -176,23 +209,27 @@ final class Engine {
         var sum = LineReading()
         for line in lines {
             var reading = ocr_reading()
-            let remaining = ProcessorClock.now.duration(to: deadline)
-            let status = ocr_engine_read_line(handle, line.image, Self.milliseconds(remaining), &reading)
             defer { free(reading.text) }
-            switch status {
-            case OCR_STATUS_DONE: break
-            case OCR_STATUS_TIMEOUT:
-                throw Failure(
-                    .timeout,
-                    "finding out how to recognise the page took too much processor time ([limits] page_timeout)")
-            case OCR_STATUS_OUT_OF_MEMORY: throw Failure(.outOfMemory, "no memory to read a line of the page")
-            default: throw Failure(.engineError, "Tesseract gave up on a line of the page")
-            }
+            try readSample(deadline: deadline) { ocr_engine_read_line($0, line.image, $1, &reading) }
             sum.text += reading.text.map { String(cString: $0) + "\n" } ?? ""
             sum.letters += reading.letters
             sum.knownLetters += reading.known_letters
         }
         return sum
+    }
+
+    /// Calls `body` with the handle and the milliseconds that are left, to read a small part of a page.
+    ///
+    /// - Throws: `timeout`, `outOfMemory`, `engineError`. The engine is not to be used again after that.
+    func readSample(deadline: ProcessorClock.Instant, _ body: (OpaquePointer, Int32) -> ocr_status) throws(Failure) {
+        switch body(handle, Self.milliseconds(ProcessorClock.now.duration(to: deadline))) {
+        case OCR_STATUS_DONE: break
+        case OCR_STATUS_TIMEOUT:
+            throw Failure(
+                .timeout, "finding out how to recognise the page took too much processor time ([limits] page_timeout)")
+        case OCR_STATUS_OUT_OF_MEMORY: throw Failure(.outOfMemory, "no memory to read a line of the page")
+        default: throw Failure(.engineError, "Tesseract gave up on a line of the page")
+        }
     }
 
     /// The mode of a handle whose models do not ask for one (PSM_SINGLE_BLOCK).
@@ -208,7 +245,7 @@ final class Engine {
 
 /// What one reading of a page gave.
 final class PageReading {
-    fileprivate(set) var page = ocr_page()
+    var page = ocr_page()
 
     deinit { ocr_page_free(&page) }
 

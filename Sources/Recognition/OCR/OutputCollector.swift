@@ -27,6 +27,18 @@ struct PageOutputs {
 }
 
 extension PageOutputs {
+    /// A page without words.
+    init(emptyPage number: Int, width: Int, height: Int, resolution: Int) {
+        self.init(
+            hocr: "  <div class='ocr_page' id='page_\(number)' title='image \"unknown\"; bbox 0 0 \(width) \(height); "
+                + "ppageno \(number - 1); scan_res \(resolution) \(resolution)'>\n  </div>\n",
+            alto:
+                "\t\t<Page WIDTH=\"\(width)\" HEIGHT=\"\(height)\" PHYSICAL_IMG_NR=\"\(number)\" ID=\"page_\(number)\">\n"
+                + "\t\t\t<PrintSpace HPOS=\"0\" VPOS=\"0\" WIDTH=\"\(width)\" HEIGHT=\"\(height)\">\n"
+                + "\t\t\t</PrintSpace>\n\t\t</Page>\n",
+            tsv: "1\t\(number)\t0\t0\t0\t0\t0\t0\t\(width)\t\(height)\t-1\t\n", words: "[]\n")
+    }
+
     /// What Tesseract gave, without the layer. It is repaired where it is no UTF-8, as the text is.
     init(_ page: ocr_page) {
         func text(_ part: UnsafeMutablePointer<CChar>?) -> String { part.map { String(cString: $0) } ?? "" }

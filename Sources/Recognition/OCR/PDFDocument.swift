@@ -22,6 +22,11 @@ final class PDFDocument {
         var unitResolution: Double
         /// Of the page as it is shown.
         var inches: (width: Double, height: Double)
+
+        /// The whole page.
+        var region: pdf_region {
+            pdf_region(dpi: unitResolution, left: 0, top: 0, width: Int32(width), height: Int32(height))
+        }
     }
 
     let pageCount: Int
@@ -31,6 +36,8 @@ final class PDFDocument {
     /// What the pages are made of; nil where that does not matter or cannot be told.
     let contents: OpaquePointer?
     private let resolution: Int?
+    /// Entries of the page tree that are no pages, counted from 1.
+    private let strayEntries: [Int]
 
     /// - Parameters:
     ///   - bytes: expected to begin as `ImageFormat.sniff` wants it of a PDF.
@@ -62,8 +69,12 @@ final class PDFDocument {
         self.handle = handle
         self.bytes = bytes
         self.resolution = resolution
-        contents = isExamined ? pdf_contents_open(start, byteCount) : nil
-        pageCount = count
+        let contents: OpaquePointer? = isExamined ? pdf_contents_open(start, byteCount) : nil
+        // poppler believes the tree's own count, and would pass over further pages in silence.
+        let entryCount: Int = min(contents.map { Int(pdf_contents_page_count($0)) } ?? 0, limits.maximumPages)
+        strayEntries = (0..<entryCount).filter { !pdf_contents_is_page(contents, Int32($0)) }.map { $0 + 1 }
+        self.contents = contents
+        pageCount = max(count, entryCount)
     }
 
     deinit {
@@ -71,24 +82,17 @@ final class PDFDocument {
         pdf_close(handle)
     }
 
-    /// - Throws: `unsupportedFormat` for a portfolio, whose own pages are only a cover.
-    func requirePages() throws(Failure) {
-        var names = [CChar](repeating: 0, count: 300)
-        guard let contents, pdf_contents_is_portfolio(contents, &names, names.count) else { return }
-        throw Failure(
-            .unsupportedFormat,
-            "a PDF portfolio; extract its embedded files (pdfdetach -saveall) and submit them: \(ImageDecoder.text(names))"
-        )
+    /// Where poppler has a page, counted from 1. It skips stray entries of the page tree, and has no index for them.
+    func renderedIndex(ofPage number: Int) -> Int32 {
+        strayEntries.contains(number) ? -1 : Int32(number - 1 - strayEntries.count { $0 < number })
     }
 
     /// What is on a page, counted from 1.
     func look(atPage number: Int) -> pdf_look {
         var look = pdf_look()
         look.user_unit = 1
-        // A page that cannot be followed is rendered as if it had no scan, and may hold anything.
-        if contents == nil || !pdf_contents_look(contents, Int32(number - 1), &look) {
-            (look.has_visible_text, look.stroke_count) = (contents != nil, .max)
-        }
+        // A page that cannot be followed is rendered as if it had neither a scan nor text.
+        if let contents { _ = pdf_contents_look(contents, Int32(number - 1), &look) }
         return look
     }
 
@@ -102,7 +106,7 @@ final class PDFDocument {
     /// - Throws: `undecodable` if there is no such page, `tooManyPixels`.
     func rendering(ofPage number: Int, _ look: pdf_look, limits: RecognitionLimits) throws(Failure) -> Rendering {
         var units = (width: 0.0, height: 0.0)
-        guard pdf_page_size(handle, Int32(number - 1), &units.width, &units.height) else {
+        guard pdf_page_size(handle, renderedIndex(ofPage: number), &units.width, &units.height) else {
             throw Failure(.undecodable, "PDF: page \(number) of \(pageCount) cannot be found")
         }
         let inches = (
@@ -162,11 +166,8 @@ final class PDFDocument {
     }
 
     private func draw(page number: Int, _ rendering: Rendering) throws(Failure) -> DecodedPage {
-        let region = pdf_region(
-            dpi: rendering.unitResolution, left: 0, top: 0, width: Int32(rendering.width),
-            height: Int32(rendering.height))
         var page = try DecodedPage(
-            image: try grey(region, ofPage: number, resolution: rendering.resolution), orientation: .upright)
+            image: try grey(rendering.region, ofPage: number, resolution: rendering.resolution), orientation: .upright)
         if resolution == nil { Self.enlargeFilm(&page, inches: max(rendering.inches.width, rendering.inches.height)) }
         // Its pixels were rounded up.
         try page.place(
@@ -187,7 +188,7 @@ final class PDFDocument {
         }
         var rowByteCount = 0
         let rows = ocr_image_grey_rows(image, &rowByteCount)
-        guard pdf_render_grey(handle, Int32(number - 1), region, rows, rowByteCount) else {
+        guard pdf_render_grey(handle, renderedIndex(ofPage: number), region, rows, rowByteCount) else {
             ocr_image_free(image)
             throw Failure(.undecodable, "PDF: \(Self.complaint ?? "the page cannot be rendered")")
         }
@@ -200,15 +201,13 @@ final class PDFDocument {
     /// - Throws: `outOfMemory`, `undecodable`, `tooManyPixels`.
     func picture(ofPage number: Int, limits: RecognitionLimits) throws(Failure) -> (OpaquePointer, Rendering) {
         let rendering: Rendering = try rendering(ofPage: number, look(atPage: number), limits: limits)
-        let region = pdf_region(
-            dpi: rendering.unitResolution, left: 0, top: 0, width: Int32(rendering.width),
-            height: Int32(rendering.height))
+        let region: pdf_region = rendering.region
         try ImageDecoder.reserve(4 * Self.neededByteCount(width: rendering.width, height: rendering.height))
         var pixels: UnsafeMutablePointer<UInt32>?
         guard let image = ocr_image_colour(region.width, region.height, &pixels) else {
             throw Failure(.outOfMemory, "no memory for a picture of the page")
         }
-        guard pdf_render_colour(handle, Int32(number - 1), region, pixels) else {
+        guard pdf_render_colour(handle, renderedIndex(ofPage: number), region, pixels) else {
             ocr_image_free(image)
             throw Failure(.undecodable, "PDF: \(Self.complaint ?? "the page cannot be rendered")")
         }

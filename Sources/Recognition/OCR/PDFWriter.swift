@@ -94,13 +94,29 @@ extension PDFDocument {
     var isSigned: Bool { contents.map(pdf_contents_is_signed) ?? false }
     var isArchival: Bool { contents.map(pdf_contents_is_archival) ?? false }
 
-    /// Changes a page, counted from 1, for `write` and `PDFWriter.copy`. What poppler renders stays as it was.
-    func add(_ layer: PageLayer, toPage number: Int, straightens: Bool) throws(Failure) {
+    /// Changes a page, counted from 1, for `write` and `PDFWriter.copy`. It renders as before, unless the layer turns it.
+    ///
+    /// - Returns: whether it keeps hidden text that the layer was to replace, because it would look different without.
+    func add(_ layer: PageLayer, toPage number: Int, straightens: Bool, limits: RecognitionLimits) throws(Failure)
+        -> Bool
+    {
         let contents: OpaquePointer = try writableContents()
+        let (removed, isIncomplete) =
+            layer.replacesHiddenText ? removableText(ofPage: number, limits: limits) : ([], false)
         try require(
-            layer.with(straightens: straightens) {
+            layer.with(straightens: straightens, removing: removed) {
                 pdf_contents_add_layer(contents, Int32(number - 1), Int32(pageCount), $0)
             })
+        return isIncomplete
+    }
+
+    /// A page, counted from 1, as a document of its own without some of its text.
+    func excerpt(ofPage number: Int, without kinds: TextKinds) throws(Failure) -> [UInt8] {
+        var bytes: [UInt8] = []
+        let output = ByteSink { bytes += $0 }
+        defer { withExtendedLifetime(output) {} }
+        try require(pdf_contents_write_excerpt(try writableContents(), Int32(number - 1), kinds.rawValue, output.sink))
+        return bytes
     }
 
     /// Writes the file with its layers, as an incremental update where it allows one.

@@ -63,12 +63,14 @@ struct PageLayer: Hashable {
 
     /// Calls `body` with the layer as the writer takes it.
     ///
-    /// - Parameter straightens: whether the page is to be turned by its skew.
-    func with<Value>(straightens: Bool, _ body: (pdf_layer) -> Value) -> Value {
+    /// - Parameters:
+    ///   - straightens: whether the page is to be turned by its skew.
+    ///   - removing: the text that the page loses.
+    func with<Value>(straightens: Bool, removing: TextKinds = [], _ body: (pdf_layer) -> Value) -> Value {
         operators.withCString { operators in
             body(
                 pdf_layer(
-                    operators: operators, replaces_hidden_text: replacesHiddenText, quarter_turns: Int32(quarterTurns),
+                    operators: operators, removed_text: removing.rawValue, quarter_turns: Int32(quarterTurns),
                     skew_degrees: straightens ? skewDegrees : 0))
         }
     }

@@ -20,6 +20,9 @@ final class PageSurvey {
 
     var facts: ocr_survey_facts { ocr_survey_facts_of(handle) }
 
+    /// By geometry alone: only reading their cells tells that they are tables.
+    var proposesTables: Bool { ocr_survey_proposes_tables(handle) }
+
     /// The flattened page, which the survey owns.
     func image(withoutTables: Bool) -> OpaquePointer { ocr_survey_image(handle, withoutTables) }
 }

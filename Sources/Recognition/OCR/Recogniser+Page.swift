@@ -1,6 +1,5 @@
 // One page of a job: the text that it has already, what is recognised on it, and its part of each output.
 
-import CPoppler
 import CTesseract
 import ClusterModel
 
@@ -11,7 +10,7 @@ struct PageJob {
     /// As the job names it.
     let language: String
     let directory: String
-    let profile: Profile
+    var profile: Profile
     let limits: RecognitionLimits
     let deadline: ProcessorClock.Instant
 }
@@ -24,73 +23,110 @@ struct ReadPage {
     var original: OriginalPage?
 }
 
-extension Recogniser {
-    /// What is recognised beside typeset text must be this certain, unless the page is a scan: photographs and charts give
-    /// nonsense.
-    private static let credibleConfidence: Float = 70
-    /// Typeset words that are higher than this share of the page are a watermark, and hide nothing.
-    private static let watermarkShare: Double = 0.1
+/// The words of a page, before its layer is placed.
+private struct ReadText {
+    let reading: PageReading
+    var result: PageResult
+    var original: OriginalPage?
+}
 
+extension Recogniser {
     /// Reads a page of a file.
     ///
     /// - Parameter used: told each engine before it reads.
     /// - Throws: as `recognise`.
-    func read(_ file: ImageDecoder, _ job: PageJob, keepsPicture: Bool, used: (Engine) -> Void) throws(Failure)
+    func read(_ file: ImageDecoder, _ given: PageJob, keepsPicture: Bool, used: (Engine) -> Void) throws(Failure)
         -> ReadPage
     {
+        var job: PageJob = given
         let (decoder, number) = try file.source(ofPage: job.number)
+        var page: DecodedPage = try decoder.decode(page: number)
         var layer = PageLayer(isArchival: job.profile.isArchival)
+        let extracts: Bool = job.profile.existingText != .ignore
         var existing: ExistingText?
         if let document = decoder.document {
-            existing = try existingText(ofPage: number, in: document, job) { () throws(Failure) in
-                let engine: Engine = try self.engine(for: sampleLanguage(job), in: job.directory)
-                used(engine)
-                return engine
+            // Text that is ignored is still in the searchable PDF, whose layer must not repeat it.
+            if extracts || job.profile.outputs.contains(where: { $0 == .pdf || $0 == .pdfLayer }) {
+                existing = try existingText(ofPage: number, in: document, page, job, used: used)
             }
-            layer.replacesHiddenText = existing?.origin != .kept && document.look(atPage: number).has_hidden_text
-        }
-        if let existing, !existing.mayHaveMore { return extracted(existing, job, layer) }
-        var page: DecodedPage = try decoder.decode(page: number)
-        for word in existing?.text.words ?? [] where word.box.height < Self.watermarkShare * Double(page.height) {
-            page.erase(word.box)
-        }
-        if decoder.document == nil {
+            let isReplaced: Bool = existing.map { $0.hasHiddenWords && $0.needsRecognition } ?? false
+            layer.replacesHiddenText =
+                existing?.hasKeptWords != true && (isReplaced || document.textKinds(ofPage: number).contains(.hidden))
+        } else {
             layer.setSize(width: page.width, height: page.height, resolution: job.profile.dpi ?? page.resolution)
             layer.isRepaired = page.damage != nil
         }
-        let plain: PageLayer = layer
-        let shownDegrees: Double = page.inFile.left_degrees
+        var shownDegrees: Double = page.inFile.left_degrees
+        var ownTurns: Int = 0
+        if extracts, let existing {
+            existing.uncover(page)
+            try page.turn(quarterTurns: existing.uprightTurns)
+            // Unless the job asks for it, only the analysis sees the page turned.
+            if !job.profile.rotatesPages, existing.uprightTurns != 0 {
+                (ownTurns, job.profile.coordinates) = (existing.uprightTurns, .source)
+                shownDegrees = page.inFile.left_degrees
+            }
+        }
+        var read: ReadText
+        if extracts, let existing, let extracted = try extract(existing, page, job, used: used) {
+            read = extracted
+        } else {
+            read = try recognise(&page, job, existing: existing, keepsPicture: keepsPicture, used: used)
+        }
+        read.result.rotationDegrees = (read.result.rotationDegrees + 360 - 90 * ownTurns) % 360
+        let remarks: [String] = (extracts ? existing?.remarks ?? [] : []).map { "page \(job.number): \($0)" }
+        for remark in remarks + (number == 1 ? decoder.document?.unreadParts ?? [] : []) {
+            read.result.notes.add(remark: remark)
+        }
+        layer.setText(read.reading.page.layer, shown: page.shown)
+        layer.quarterTurns = Int(((page.inFile.left_degrees - shownDegrees) / 90).rounded()) % 4
+        if page.inFile.left_degrees == page.inFile.right_degrees {
+            layer.skewDegrees = Double(read.result.findings?.skewDegrees ?? 0)
+        }
+        var outputs = PageOutputs(read.reading.page)
+        outputs.layer = layer
+        return ReadPage(result: read.result, outputs: outputs, original: read.original)
+    }
+
+    /// Recognises the whole page, and lays its typeset words over that.
+    private func recognise(
+        _ page: inout DecodedPage, _ job: PageJob, existing: ExistingText?, keepsPicture: Bool, used: (Engine) -> Void
+    ) throws(Failure) -> ReadText {
         let prepared = try prepare(
             &page, language: job.language, in: job.directory, profile: job.profile, deadline: job.deadline)
         let engine: Engine = try self.engine(for: prepared.language, in: job.directory)
         used(engine)
-        let original: OriginalPage? = keepsPicture && existing == nil ? OriginalPage(page) : nil
-        let (reading, care, remark) = try read(&page, with: engine, job)
+        let original: OriginalPage? = keepsPicture ? OriginalPage(page) : nil
+        let hasWords: Bool = existing?.words.contains { $0.trust != .hidden } ?? false
+        let (reading, care, remark) = try read(&page, with: engine, job, keepsLayout: hasWords)
+        var origin: PageNotes.TextOrigin?
+        var hasLoss: Bool = false
+        if hasWords, let existing {
+            let extracts: Bool = job.profile.existingText != .ignore
+            let overlay: WordOverlay = existing.overlay(on: try reading.lines(), of: page, isUncovered: extracts)
+            // Recognition may have replaced the handle.
+            try self.engine(for: prepared.language, in: job.directory).replace(
+                overlay.lines, in: reading, of: page, job, judgesInk: reading.page.has_ink, isLayerOnly: !extracts)
+            let words: [PlacedWord] = overlay.lines.flatMap(\.words)
+            if extracts, words.contains(where: \.isTypeset) {
+                origin = words.allSatisfy(\.isTypeset) ? existing.origin : .mixed
+            }
+            hasLoss = extracts && overlay.hasLoss
+        }
         var result: PageResult = reading.result(of: page, job.profile.coordinates)
         (result.findings, result.notes.care) = (prepared.findings, care.isNone ? nil : care)
-        result.notes.remark = remark
-        layer.setText(reading.page.layer, shown: page.shown)
-        layer.quarterTurns = Int(((page.inFile.left_degrees - shownDegrees) / 90).rounded()) % 4
-        if page.inFile.left_degrees == page.inFile.right_degrees {
-            layer.skewDegrees = Double(prepared.findings?.skewDegrees ?? 0)
+        (result.notes.remark, result.notes.textOrigin) = (remark, origin)
+        if hasLoss {
+            result.notes.add(
+                remark: "page \(job.number): text may be missing where the PDF's own is slanted or doubtful")
         }
-        var outputs = PageOutputs(reading.page)
-        outputs.layer = layer
-        guard let existing else { return ReadPage(result: result, outputs: outputs, original: original) }
-        guard existing.isScan || result.confidence ?? 0 >= Self.credibleConfidence else {
-            var alone: ReadPage = extracted(existing, job, plain)
-            alone.result.notes.damage = page.damage
-            return alone
-        }
-        let toBoxes: PageMap = page.inFile.left.inverse.then(page.placement(job.profile.coordinates).left)
-        outputs.add(existing.text.mapped(toBoxes), page: job.number, width: result.width, height: result.height)
-        return ReadPage(result: Self.merged(result, existing), outputs: outputs)
+        return ReadText(reading: reading, result: result, original: origin == nil ? original : nil)
     }
 
-    private func read(_ page: inout DecodedPage, with engine: Engine, _ job: PageJob) throws(Failure) -> (
-        PageReading, PageCare, remark: String?
-    ) {
-        guard job.profile.quality == .plain, !job.profile.shrinks else {
+    private func read(_ page: inout DecodedPage, with engine: Engine, _ job: PageJob, keepsLayout: Bool) throws(Failure)
+        -> (PageReading, PageCare, remark: String?)
+    {
+        guard job.profile.quality == .plain, !job.profile.shrinks, !keepsLayout else {
             let looks = PageLooks(
                 number: job.number, language: engine.language, directory: job.directory, profile: job.profile,
                 limits: job.limits, deadline: job.deadline)
@@ -104,45 +140,30 @@ extension Recogniser {
         )
     }
 
-    /// The models that check typeset text, before the page's language is known.
-    private func sampleLanguage(_ job: PageJob) -> String {
-        guard LanguageSpecification.isAutomatic(job.language) else { return job.language }
-        return Self.choices(LanguageCandidates.names(job.language, in: job.directory), nil)[0].first ?? job.language
-    }
-
-    /// A page whose text is all there.
-    private func extracted(_ existing: ExistingText, _ job: PageJob, _ layer: PageLayer) -> ReadPage {
-        let (width, height) = (existing.rendering.width, existing.rendering.height)
-        let resolution = Int(existing.rendering.resolution.rounded())
-        var result = PageResult(
-            text: existing.text.text, confidence: 100, wordCount: existing.text.words.count, width: width,
-            height: height,
-            dpi: resolution, rotationDegrees: 0, isBlank: false)
-        result.notes.textOrigin = existing.origin
+    /// Lays the typeset words on the page's layout, and recognises nothing. Nil where they are not all that the page shows,
+    /// or may be a table, whose cells only recognition finds.
+    private func extract(
+        _ existing: ExistingText, _ page: borrowing DecodedPage, _ job: PageJob, used: (Engine) -> Void
+    )
+        throws(Failure) -> ReadText?
+    {
+        guard !existing.needsRecognition else { return nil }
+        if job.profile.quality != .plain, try PageSurvey(page).proposesTables { return nil }
+        let engine: Engine = try self.engine(for: sampleLanguage(job, for: existing.words), in: job.directory)
+        used(engine)
+        let reading: PageReading = try engine.analyse(page, job)
+        let overlay: WordOverlay = existing.overlay(on: try reading.lines(), of: page, isUncovered: true)
+        try engine.replace(
+            overlay.lines, in: reading, of: page, job, judgesInk: existing.hasKeptWords, isLayerOnly: false)
+        guard !reading.page.has_ink else { return nil }
+        var result: PageResult = reading.result(of: page, job.profile.coordinates)
+        result.notes.textOrigin = result.isBlank ? nil : existing.origin
         if LanguageSpecification.isAutomatic(job.language) {
             let names: [String] = LanguageCandidates.names(job.language, in: job.directory)
             let best = zip(names, FunctionWords.scores(of: result.text, among: names)).max { $0.1 < $1.1 }
             result.findings = PageFindings(language: best.flatMap { $0.1 > 0 ? $0.0 : nil })
         }
-        var outputs = PageOutputs(emptyPage: job.number, width: width, height: height, resolution: resolution)
-        outputs.add(existing.text, page: job.number, width: width, height: height)
-        outputs.layer = layer
-        return ReadPage(result: result, outputs: outputs)
-    }
-
-    /// Typeset text follows that of a scan, and precedes that of the pictures on a typeset page.
-    private static func merged(_ recognised: PageResult, _ existing: ExistingText) -> PageResult {
-        var result: PageResult = recognised
-        let texts: [String] =
-            existing.isScan ? [recognised.text, existing.text.text] : [existing.text.text, recognised.text]
-        let count: Int = existing.text.words.count
-        result.text = texts.filter { !$0.allSatisfy(\.isWhitespace) }.joined(separator: "\n")
-        result.wordCount += count
-        let sum: Float = (recognised.confidence ?? 0) * Float(recognised.wordCount) + 100 * Float(count)
-        result.confidence = min(sum / Float(result.wordCount), 100)
-        result.isBlank = false
-        result.notes.textOrigin = recognised.isBlank ? .extracted : .mixed
-        return result
+        return ReadText(reading: reading, result: result)
     }
 
     /// The place of a page that cannot be read, so that those behind it keep their numbers: an empty sheet of A4.

@@ -170,12 +170,10 @@ package final class Recogniser {
         let leadsOthers: Bool = pages == .all && decoder.pageNumbers.count < decoder.pageCount && decoder.archive != nil
         if let firstFailure, results.allSatisfy(\.notes.isUnread), !leadsOthers { throw firstFailure }
         let bodies: [OutputBody] = try outputs.finish { [layers = outputs.layers] byteLimit throws(Failure) in
-            let (bytes, isReduced) = try SearchablePDF.selfContained(
+            let (bytes, remarks) = try SearchablePDF.selfContained(
                 image, pages: decoder.pageNumbers, layers, index: decoder.archive?.index, limits: limits,
                 byteLimit: byteLimit)
-            if isReduced {
-                results[0].notes.add(remark: "pictures in the output pdf were reduced to fit; pdf-layer keeps them")
-            }
+            for remark in remarks { results[0].notes.add(remark: remark) }
             return bytes
         }
         // It decided, too.

@@ -12,6 +12,8 @@ package final class SearchablePDF {
     private static let reducedQuality: Int32 = 60
     /// No picture is reduced to fewer pixels on its longer side.
     private static let leastSide: Int = 500
+    /// Pages that get a warning of their own.
+    private static let namedPageLimit: Int = 5
 
     private let limits: RecognitionLimits
     private let take: (UnsafeRawBufferPointer) -> Void
@@ -21,6 +23,8 @@ package final class SearchablePDF {
     /// Whether an update has given out bytes, which cannot be taken back.
     private var hasWritten: Bool = false
     private var rendersPages: Bool = false
+    /// Those of `warnings` about pages that keep hidden text which their layer was to replace.
+    private var keptWarnings: [String] = []
     /// What the user should know about the document.
     package private(set) var warnings: [String] = []
 
@@ -68,11 +72,11 @@ package final class SearchablePDF {
 
     /// The output `pdf`: some pages of a file as a document of their own, straightened where they were deskewed.
     ///
-    /// - Returns: also whether pictures were reduced to keep within `byteLimit`.
+    /// - Returns: also what the user should know, such as that pictures were reduced to keep within `byteLimit`.
     static func selfContained(
         _ original: UnsafeRawBufferPointer, pages: ClosedRange<Int>, _ layers: [PageLayer], index: ArchiveIndex?,
         limits: RecognitionLimits, byteLimit: Int
-    ) throws(Failure) -> (bytes: [UInt8], isReduced: Bool) {
+    ) throws(Failure) -> (bytes: [UInt8], remarks: [String]) {
         enum Way { case update, copy, reduce }
         var failure = Failure(.tooManyBytes, "output pdf has more than \(byteLimit >> 20) MiB; use pdf-layer")
         for way in [Way.update, .copy, .reduce] {
@@ -97,7 +101,8 @@ package final class SearchablePDF {
                     }
                     try writer.finish()
                 }
-                if !isFull { return (bytes, way == .reduce) }
+                let reduced: [String] = ["pictures in the output pdf were reduced to fit; pdf-layer keeps them"]
+                if !isFull { return (bytes, (way == .reduce ? reduced : []) + document.keptWarnings) }
             } catch {
                 failure = error
             }
@@ -119,8 +124,17 @@ package final class SearchablePDF {
         warn("the result is not PDF/A: --pdfa applies to images, and a PDF is not converted")
     }
 
+    private func add(_ layer: PageLayer, toPage number: Int, of document: PDFDocument) throws(Failure) {
+        guard try document.add(layer, toPage: number, straightens: straightens, limits: limits) else { return }
+        guard keptWarnings.count <= Self.namedPageLimit else { return }
+        let pages: String =
+            keptWarnings.count < Self.namedPageLimit ? "page \(number) keeps its" : "further pages keep their"
+        keptWarnings.append("\(pages) hidden text, because removing it would change what is shown")
+        warn(keptWarnings[keptWarnings.count - 1])
+    }
+
     private func update(_ document: PDFDocument, _ layers: [PageLayer]) throws(Failure) {
-        for (number, layer) in zip(1..., layers) { try document.add(layer, toPage: number, straightens: straightens) }
+        for (number, layer) in zip(1..., layers) { try add(layer, toPage: number, of: document) }
         if let first = layers.first(where: \.isArchival) { warnUnlessArchival(document, first) }
         if document.isSigned,
             layers.contains(where: { !$0.operators.isEmpty || $0.replacesHiddenText || $0.quarterTurns != 0 })
@@ -147,7 +161,7 @@ package final class SearchablePDF {
                 if document.isSigned { warn("a PDF is signed: pages that are copied from it lose the signature") }
                 // A file that qpdf cannot read is rendered.
                 if !rendersPages, try fits(page: number, of: document, in: byteLimit),
-                    (try? document.add(layer, toPage: number, straightens: straightens)) != nil
+                    (try? add(layer, toPage: number, of: document)) != nil
                 {
                     warnUnlessArchival(document, layer)
                     return try writer.copy(page: number, of: document)

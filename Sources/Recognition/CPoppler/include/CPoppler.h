@@ -50,11 +50,26 @@ bool pdf_render_grey(pdf_document *document, int index, pdf_region region, uint8
 /// The same into rows without gaps of pixels 0xRRGGBB00.
 bool pdf_render_colour(pdf_document *document, int index, pdf_region region, uint32_t *pixels);
 
-/// A word that a page has as text, with its box on the page as it is shown, in units from the upper left corner.
-typedef struct pdf_word {
-    /// UTF-8, in the order in which its characters stand.
-    const char *text;
+/// On the page as it is shown, in units from the upper left corner.
+typedef struct pdf_box {
     double left, top, right, bottom;
+} pdf_box;
+
+/// A character of a page's text. Those of a ligature share its box in equal parts.
+typedef struct pdf_character {
+    uint32_t code;
+    /// Equal for the fonts of a page that have one name.
+    int font;
+    pdf_box box;
+} pdf_character;
+
+/// Characters without a gap or a change of size between them.
+typedef struct pdf_word {
+    /// In the order in which they stand, also in a right-to-left script.
+    const pdf_character *characters;
+    size_t character_count;
+    /// Of the font, in units.
+    double size;
     /// Clockwise, 0...3.
     int quarter_turns;
     bool has_space_after;
@@ -78,6 +93,22 @@ typedef struct pdf_contents pdf_contents;
 pdf_contents *pdf_contents_open(const uint8_t *bytes, size_t byte_count);
 void pdf_contents_close(pdf_contents *contents);
 
+/// Kinds of operators that show text, as bits. They choose what to try without; only a rendering tells what is seen.
+enum {
+    /// Painted text is level or slanted. It lies in front, before an image that may cover it, or in an annotation or a layer.
+    PDF_TEXT_LEVEL = 1 | 4 | 16,
+    PDF_TEXT_SLANTED = 2 | 8 | 32,
+    PDF_TEXT_IN_FRONT = 1 | 2,
+    PDF_TEXT_BEHIND = 4 | 8,
+    PDF_TEXT_OPTIONAL = 16 | 32,
+    /// Not painted, or under an opaque image of the whole sheet: mostly an earlier OCR layer.
+    PDF_TEXT_HIDDEN = 64,
+};
+
+/// Whether an entry of the page tree, from 0, is a page. poppler skips those that are not.
+bool pdf_contents_is_page(pdf_contents *contents, int index);
+int pdf_contents_page_count(pdf_contents *contents);
+
 typedef struct pdf_look {
     /// Of how many points a unit of the page is; poppler takes it for 1.
     double user_unit;
@@ -92,11 +123,8 @@ typedef struct pdf_look {
     double missing_share;
     /// Whether there is anything to see that is no image.
     bool has_other;
-    /// Whether it has text that is seen, and text that is not, such as an earlier OCR layer.
-    bool has_visible_text;
-    bool has_hidden_text;
-    /// Segments of its paths and inline images: letters that are drawn have many.
-    int stroke_count;
+    /// A sum of PDF_TEXT_*.
+    unsigned text_kinds;
     /// Whether the page is one image and nothing else to see, whose pixels can be taken as they are once it was turned
     /// clockwise by `quarter_turns`.
     bool is_one_image;
@@ -122,8 +150,14 @@ const uint8_t *pdf_contents_picture(
     pdf_contents *contents, int page_index, int image_index, size_t pixel_limit, size_t *byte_count, char *words,
     size_t capacity);
 
-/// Whether the document is a portfolio; then `names` gets those of its files, separated by commas.
-bool pdf_contents_is_portfolio(pdf_contents *contents, char *names, size_t capacity);
+/// The number of files that are embedded in the document or attached to its pages. `names` gets theirs, separated by commas.
+int pdf_contents_attachments(pdf_contents *contents, char *names, size_t capacity);
+/// Whether its pages are only the cover of those files.
+bool pdf_contents_is_portfolio(pdf_contents *contents);
+
+/// A static XFA form has its contents on its pages too. The pages of a dynamic one are a placeholder.
+typedef enum pdf_xfa { PDF_XFA_NONE, PDF_XFA_STATIC, PDF_XFA_DYNAMIC } pdf_xfa;
+pdf_xfa pdf_contents_xfa(pdf_contents *contents);
 
 /// Whether the document has a digital signature, and whether it declares to be PDF/A.
 bool pdf_contents_is_signed(pdf_contents *contents);
@@ -146,8 +180,8 @@ enum { PDF_LAYER_SIDE = 10000 };
 typedef struct pdf_layer {
     /// Operators for invisible text in the font /OCRLayer; "" for none.
     const char *operators;
-    /// Whether text that is not seen is removed.
-    bool replaces_hidden_text;
+    /// The text that is removed: a sum of PDF_TEXT_*.
+    unsigned removed_text;
     /// Clockwise: by /Rotate, and by turning what is on the page.
     int quarter_turns;
     double skew_degrees;
@@ -159,6 +193,9 @@ bool pdf_contents_add_layer(pdf_contents *contents, int index, int page_count, p
 /// Writes the document with its layers. Its own bytes, which are given again, come first and unchanged, unless it is damaged
 /// or encrypted.
 bool pdf_contents_write(pdf_contents *contents, const uint8_t *bytes, size_t byte_count, pdf_sink sink);
+
+/// Writes one page, from 0, as a document of its own that renders alike, without the text of some kinds. Changes nothing.
+bool pdf_contents_write_excerpt(pdf_contents *contents, int index, unsigned removed_text, pdf_sink sink);
 
 /// A new document. Each page goes to the sink when it is added.
 typedef struct pdf_writer pdf_writer;

@@ -138,8 +138,6 @@ ocr_image *ocr_image_scaled(ocr_image *image, float x, float y);
 // 0xRRGGBB of one pixel of an image of any depth; for tests.
 uint32_t ocr_image_pixel(const ocr_image *image, int x, int y);
 
-// Paints a rectangle in the colour of the paper around it.
-void ocr_image_erase(ocr_image *image, int left, int top, int right, int bottom);
 // An image of 32 bits without pixels set; null if out of memory. A pixel is 0xRRGGBBAA, and rows have no gaps.
 ocr_image *ocr_image_colour(int width, int height, uint32_t **pixels);
 

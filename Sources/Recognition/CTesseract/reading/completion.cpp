@@ -27,28 +27,6 @@ bool restricts_characters(tesseract::TessBaseAPI &api) {
     return false;
 }
 
-void write(const ocr_request &request, ocr_page &page) {
-    const auto &[text, sheet, has_changed] = *page.layout;
-    const Frame frame(request.boxes, 1, 1);
-    const auto replace = [](char *&output, const std::string &content) {
-        char *copy = copied(content);
-        std::free(output);
-        output = copy;
-    };
-    replace(page.text, plain_text(text));
-    if (request.outputs & OCR_OUTPUT_HOCR) replace(page.hocr, frame.hocr(hocr(text, sheet)));
-    if (request.outputs & OCR_OUTPUT_ALTO) replace(page.alto, frame.alto(alto(text, sheet)));
-    if (request.outputs & OCR_OUTPUT_TSV) replace(page.tsv, frame.tsv(tsv(text, sheet)));
-    if (request.outputs & OCR_OUTPUT_WORDS) replace(page.words, words(text, frame));
-    if (request.outputs & OCR_OUTPUT_LAYER) replace(page.layer, layer(text, Frame(request.file, 1, 1)));
-    page.word_count = 0;
-    page.confidence_sum = 0;
-    text.each_line([&](const Line &line, const Block &) {
-        page.word_count += static_cast<int>(line.words.size());
-        for (const Word &word : line.words) page.confidence_sum += word.confidence;
-    });
-}
-
 // Each step leaves `layout` whole, so that what was done counts when the time runs out.
 void complete(ocr_layout &layout, ocr_engine &engine, const ocr_request &request, const ocr_completion &wish) {
     ProcessorMonitor monitor(request.deadline_milliseconds);
@@ -80,6 +58,29 @@ char *ocr::copied(const std::string &text) {
     return static_cast<char *>(std::memcpy(copy, text.c_str(), text.size() + 1));
 }
 
+void ocr::write_outputs(const ocr_request &request, ocr_page &page) {
+    const PageText &text = page.layout->text;
+    const Sheet &sheet = page.layout->sheet;
+    const Frame frame(request.boxes, 1, 1);
+    const auto replace = [](char *&output, const std::string &content) {
+        char *copy = copied(content);
+        std::free(output);
+        output = copy;
+    };
+    replace(page.text, plain_text(text));
+    if (request.outputs & OCR_OUTPUT_HOCR) replace(page.hocr, frame.hocr(hocr(text, sheet)));
+    if (request.outputs & OCR_OUTPUT_ALTO) replace(page.alto, frame.alto(alto(text, sheet)));
+    if (request.outputs & OCR_OUTPUT_TSV) replace(page.tsv, frame.tsv(tsv(text, sheet)));
+    if (request.outputs & OCR_OUTPUT_WORDS) replace(page.words, words(text, frame));
+    if (request.outputs & OCR_OUTPUT_LAYER) replace(page.layer, layer(text, Frame(request.file, 1, 1)));
+    page.word_count = 0;
+    page.confidence_sum = 0;
+    text.each_line([&](const Line &line, const Block &) {
+        page.word_count += static_cast<int>(line.words.size());
+        for (const Word &word : line.words) page.confidence_sum += word.confidence;
+    });
+}
+
 void ocr::keep_layout(PageText text, const Sheet &sheet, const ocr_look &look, ocr_page &page) {
     const bool has_tables = look.tables != nullptr && !look.tables->tables.empty();
     if (has_tables) {
@@ -100,14 +101,14 @@ void ocr::keep_layout(PageText text, const Sheet &sheet, const ocr_look &look, o
     page.character_confidence = all.confidence();
     page.score = all.score();
     page.torn_character_count = torn_character_count(text);
-    page.layout = new ocr_layout{std::move(text), sheet, has_tables};
+    page.layout = new ocr_layout{std::move(text), sheet, has_tables, {}, {}};
 }
 
 extern "C" ocr_status ocr_page_complete(ocr_page *page, ocr_engine *engine, const ocr_request *request, const ocr_completion *wish) {
     const ocr_status status = status_of([&] { complete(*page->layout, *engine, *request, *wish); }, page->error, sizeof page->error);
     if (!page->layout->has_changed) return status;
     page->status = status_of([&] {
-        write(*request, *page);
+        write_outputs(*request, *page);
         page->has_ink = page->word_count == 0 || has_unread_letters(wish->survey->ink.black.get(), page->layout->text);
     });
     return page->status != OCR_STATUS_DONE ? page->status : status;

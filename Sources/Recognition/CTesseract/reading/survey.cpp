@@ -7,6 +7,7 @@
 #include "../layout/flattening.h"
 #include "../letters.h"
 #include "../settings.h"
+#include "typeset.h"
 
 using namespace ocr;
 
@@ -295,6 +296,12 @@ const ocr_image *ocr_survey_image(const ocr_survey *survey, bool without_tables)
 ocr_survey_facts ocr_survey_facts_of(const ocr_survey *survey) {
     return {survey->ink.is_sideways, survey->has_light_letters,
             static_cast<int>(survey->tables.size()), survey->table_share(), sureness(PageText{survey->tables}).confidence()};
+}
+
+bool ocr_survey_proposes_tables(const ocr_survey *survey) {
+    bool proposes = true;
+    status_of([&] { proposes = !survey->find_tables().empty(); });
+    return proposes;
 }
 
 ocr_status ocr_survey_read_tables(ocr_survey *survey, ocr_engine *engine, const ocr_request *request, bool is_fraktur, int *quarter_turns) {

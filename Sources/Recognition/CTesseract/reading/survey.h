@@ -30,8 +30,10 @@ struct ocr_survey {
     // been turned for that. Throws as `StripReader::read`.
     int read_tables(ocr::StripReader &reader);
 
-  private:
+    // By geometry alone.
     std::vector<ocr::Table> find_tables() const;
+
+  private:
     ocr_survey turned(int quarter_turns) const;
     // How well the longest cells read as they are, and upside down.
     std::pair<double, double> sample(const std::vector<ocr::Table> &found, ocr::StripReader &reader);

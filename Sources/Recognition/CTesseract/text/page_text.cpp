@@ -103,6 +103,7 @@ PageText ocr::page_text(tesseract::TessBaseAPI &api, bool mends_fraktur) {
         word.confidence = place->Confidence(tesseract::RIL_WORD);
         word.spaces = keeps_spaces ? place->BlanksBeforeWord() : 1;
         word.is_right_to_left = place->WordDirection() == tesseract::DIR_RIGHT_TO_LEFT;
+        word.is_known = place->WordIsFromDictionary() || place->WordIsNumeric();
         lines.back().words.push_back(std::move(word));
     } while (place->Next(tesseract::RIL_WORD));
     return text;

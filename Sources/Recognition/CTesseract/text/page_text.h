@@ -22,6 +22,10 @@ struct Word {
     // Spaces between this word and the one before it.
     int spaces = 1;
     bool is_right_to_left = false;
+    // A number, or a word of the model's dictionary.
+    bool is_known = false;
+    // Text of a PDF, which needs no place in its text layer.
+    bool is_typeset = false;
 };
 
 struct Line {
@@ -36,6 +40,8 @@ struct Line {
     Rectangle box;
     // In reading order.
     std::vector<Word> words;
+    // As in `ocr_line`.
+    int rank = -1;
 
     bool is_level() const { return degrees == 0 && !is_vertical_script; }
     // The baseline of a level line at `x`.

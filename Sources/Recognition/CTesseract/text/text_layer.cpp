@@ -122,6 +122,7 @@ std::string ocr::layer(const PageText &page, const Frame &frame) {
     page.each_line([&](const ocr::Line &source, const Block &) {
         ::Line line = line_of(source);
         for (const Word &word : source.words) {
+            if (word.is_typeset) continue;
             std::u32string text = decoded(word.text);
             // Marks of direction have no place in text that stands as it is seen.
             const auto is_mark = [](char32_t code) { return code == 0x200E || code == 0x200F; };

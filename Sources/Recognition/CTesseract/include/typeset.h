@@ -1,0 +1,118 @@
+// The text that a page of a PDF has already: its ink in the rendering, and its place in the layout of the page.
+
+#ifndef CTESSERACT_TYPESET_H
+#define CTESSERACT_TYPESET_H
+
+#include "CTesseract.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+// In pixels, without the right and the lower edge.
+typedef struct ocr_box {
+    int left, top, right, bottom;
+} ocr_box;
+
+// MARK: Ink
+
+// The difference between the renderings of a page with its text and without.
+typedef struct ocr_text_ink ocr_text_ink;
+
+// Of two grey images of one size, which are not consumed. Null if out of memory.
+ocr_text_ink *ocr_text_ink_create(const ocr_image *with_text, const ocr_image *without_text);
+void ocr_text_ink_free(ocr_text_ink *ink);
+
+// A character, and what it leaves in the rendering.
+typedef struct ocr_glyph {
+    ocr_box box;
+    // Only glyphs with equal keys can have the same shape.
+    uint64_t key;
+    // Set by `ocr_text_ink_measure`: whether there is ink in its box, and in the middle half of its height.
+    bool has_ink, has_core;
+    // Grey levels by which it differs from its ground.
+    int contrast;
+    // From 0, and equal for glyphs that look alike; -1 without ink.
+    int shape;
+} ocr_glyph;
+
+typedef struct ocr_word_ink {
+    // It changes pixels, but too little to be seen.
+    bool is_faint;
+    // The page has other marks there, such as the letters of a scan.
+    bool is_over_ink;
+} ocr_word_ink;
+
+// Measures the glyphs of one word. False if out of memory.
+bool ocr_text_ink_measure(ocr_text_ink *ink, ocr_glyph *glyphs, size_t count, int quarter_turns, ocr_word_ink *word);
+// Whether the text has strong ink in a box.
+bool ocr_text_ink_is_in(const ocr_text_ink *ink, ocr_box box);
+// Finds the marks that may be text besides the words in these boxes: rules, frames and bullets are none. Returns their number,
+// at most `capacity`, which it also returns if out of memory.
+size_t ocr_text_ink_rest(const ocr_text_ink *ink, const ocr_box *words, size_t count, ocr_box *marks, size_t capacity);
+// Gives a box of the rendering with text the pixels that it has without.
+void ocr_text_ink_erase(const ocr_text_ink *ink, ocr_image *page, ocr_box box);
+
+// Some glyphs, and what an engine makes of their ink.
+typedef struct ocr_sample {
+    ocr_box box;
+    // Of the font, in pixels.
+    double size;
+    // Clockwise, by which the text is turned.
+    int quarter_turns;
+    // Set by `ocr_text_ink_read`: UTF-8, the least confidence of its words, and whether they are numbers or in the dictionary.
+    char text[256];
+    float confidence;
+    bool is_known;
+} ocr_sample;
+
+// `is_raw` bypasses Tesseract's line finding. After any status but DONE the engine is to be freed.
+ocr_status ocr_text_ink_read(
+    ocr_text_ink *ink, ocr_engine *engine, ocr_sample *samples, size_t count, bool is_raw, int deadline_milliseconds);
+
+// MARK: Layout
+
+// Finds the blocks, paragraphs and lines of `image` as recognition does, and reads none of them: `page` gets a layout without
+// words. The image is not consumed. After any status but DONE the engine is to be freed.
+void ocr_engine_analyse(ocr_engine *engine, const ocr_image *image, const ocr_request *request, ocr_page *page);
+// Whether the ink of a page lies like a table. Only reading its cells tells that it is one.
+bool ocr_survey_proposes_tables(const ocr_survey *survey);
+
+typedef struct ocr_word {
+    const char *text;
+    ocr_box box;
+    float confidence;
+    // Before it.
+    int spaces;
+    bool is_right_to_left;
+    // The PDF has it already, so it is left out of the text layer.
+    bool is_typeset;
+} ocr_word;
+
+typedef struct ocr_line {
+    ocr_box box;
+    // Clockwise, 0...3. Vertical script counts as 1.
+    int quarter_turns;
+    // The baseline of a level line at x is `baseline + slope * x`.
+    double baseline, slope, height;
+    // Of a line that is added: whether it may join a block in which it lies, and else whether it begins one.
+    bool may_join, begins_block;
+    // Blocks are sorted by the least rank of their lines; -1 for none.
+    int rank;
+    const ocr_word *words;
+    size_t word_count;
+} ocr_line;
+
+// The lines of a page that has a layout, in reading order. They live until the page changes. Null if out of memory.
+const ocr_line *ocr_page_lines(ocr_page *page, size_t *count);
+// Gives those lines other words, adds any further ones, and writes the outputs again.
+//
+// With `image`, the page as it was read, `has_ink` is judged again. With `is_layer_only` nothing changes but the text layer.
+ocr_status ocr_page_replace_lines(
+    ocr_page *page, const ocr_request *request, const ocr_line *lines, size_t count, const ocr_image *image, bool is_layer_only);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

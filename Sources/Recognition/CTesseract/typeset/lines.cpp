@@ -1,0 +1,255 @@
+// The lines of a page, handed to Swift and taken back with other words. No exception leaves the C functions.
+
+#include <tesseract/pageiterator.h>
+
+#include <climits>
+#include <tuple>
+
+#include "../engine.h"
+#include "../layout/ink.h"
+#include "../reading/completion.h"
+#include "../settings.h"
+#include "../unread_ink.h"
+
+using namespace ocr;
+
+namespace {
+
+// Of the height of a typeset word's box.
+constexpr double descender_share = 0.22;
+// From this resolution on, a page's layout is found at half its size, for half the cost.
+constexpr int least_halved_resolution = 240;
+// Lines that are so many times further apart than usual in their block have a paragraph's end between them.
+constexpr double paragraph_pitch = 1.3;
+
+Rectangle rectangle(const ocr_box &box) { return {box.left, box.top, box.right, box.bottom}; }
+ocr_box box_of(const Rectangle &box) { return {box.left, box.top, box.right, box.bottom}; }
+
+Line line_at(const tesseract::PageIterator &place) {
+    Line line;
+    Rectangle &box = line.box;
+    place.BoundingBox(tesseract::RIL_TEXTLINE, &box.left, &box.top, &box.right, &box.bottom);
+    int x0 = box.left, y0 = box.bottom, x1 = box.right, y1 = box.bottom;
+    place.Baseline(tesseract::RIL_TEXTLINE, &x0, &y0, &x1, &y1);
+    line.from = {static_cast<double>(x0), static_cast<double>(y0)};
+    line.to = {static_cast<double>(x1), static_cast<double>(y1)};
+    line.height = box.height();
+    line.is_vertical_script = place.BlockType() == tesseract::PT_VERTICAL_TEXT;
+    return line;
+}
+
+// Without words Tesseract also begins paragraphs after short lines, so only its indents and wide gaps count.
+Block with_paragraphs(const std::vector<std::pair<Line, bool>> &lines) {
+    std::vector<double> pitches;
+    for (size_t index = 1; index < lines.size(); index++) pitches.push_back(lines[index].first.from.y - lines[index - 1].first.from.y);
+    const double usual = quantile(pitches, 0.25);
+    Block block;
+    for (size_t index = 0; index < lines.size(); index++) {
+        const auto &[line, is_proposed] = lines[index];
+        if (index == 0 || pitches[index - 1] > paragraph_pitch * usual
+            || (is_proposed && 2 * std::abs(line.box.left - lines[index - 1].first.box.left) > line.height)) {
+            block.paragraphs.emplace_back();
+        }
+        block.paragraphs.back().lines.push_back(line);
+    }
+    return block;
+}
+
+PageText lines_of(tesseract::TessBaseAPI &api) {
+    PageText text;
+    const std::unique_ptr<tesseract::PageIterator> place(api.AnalyseLayout());
+    if (place == nullptr) return text;
+    // With whether Tesseract begins a paragraph there.
+    std::vector<std::vector<std::pair<Line, bool>>> blocks;
+    do {
+        if (place->Empty(tesseract::RIL_TEXTLINE) || !PTIsTextType(place->BlockType())) continue;
+        if (blocks.empty() || place->IsAtBeginningOf(tesseract::RIL_BLOCK)) blocks.emplace_back();
+        blocks.back().emplace_back(line_at(*place), place->IsAtBeginningOf(tesseract::RIL_PARA));
+    } while (place->Next(tesseract::RIL_TEXTLINE));
+    for (const auto &lines : blocks) text.blocks.push_back(with_paragraphs(lines));
+    return text;
+}
+
+// A line of typeset words only takes its measures from them.
+void fill(Line &line, const ocr_line &given) {
+    std::vector<Word> words;
+    for (const ocr_word *word = given.words; word != given.words + given.word_count; word++) {
+        words.push_back({word->text, word->confidence, rectangle(word->box), word->spaces, word->is_right_to_left, false, word->is_typeset});
+    }
+    line.words = std::move(words);
+    line.rank = given.rank;
+    if (line.words.empty() || !std::all_of(line.words.begin(), line.words.end(), [](const Word &word) { return word.is_typeset; })) return;
+    const Rectangle box = box_around(line.words);
+    line.degrees = (360 - 90 * given.quarter_turns) % 360;
+    line.is_vertical_script = false;
+    line.height = std::min(box.height(), given.quarter_turns % 2 == 1 ? box.width() : box.height());
+    line.descenders = line.ascenders = descender_share * line.height;
+    line.from = {static_cast<double>(box.left), box.bottom - line.descenders};
+    line.to = {static_cast<double>(box.right), box.bottom - line.descenders};
+}
+
+// Puts a level line between those of the block in which it lies. False where it lies in none.
+bool join(PageText &text, const Line &line) {
+    const Point middle = line.box.middle();
+    for (Block &block : text.blocks) {
+        if (block.kind != Block::Kind::text || block.paragraphs.empty()) continue;
+        Rectangle box = block.paragraphs[0].lines[0].box;
+        std::vector<Line> *lines = &block.paragraphs[0].lines;
+        size_t place = 0;
+        for (Paragraph &paragraph : block.paragraphs) {
+            for (size_t index = 0; index < paragraph.lines.size(); index++) {
+                box = box.united(paragraph.lines[index].box);
+                if (paragraph.lines[index].box.middle().y <= middle.y) std::tie(lines, place) = std::pair{&paragraph.lines, index + 1};
+            }
+        }
+        if (!box.contains(middle)) continue;
+        lines->insert(lines->begin() + static_cast<long>(place), line);
+        return true;
+    }
+    return false;
+}
+
+// The lines of a block that has only level typeset ones, each with whether it begins a paragraph; else none.
+std::vector<std::pair<Line, bool>> typeset_lines(const Block &block) {
+    std::vector<std::pair<Line, bool>> lines;
+    for (const Paragraph &paragraph : block.paragraphs) {
+        for (const Line &line : paragraph.lines) {
+            const bool is_typeset = std::all_of(line.words.begin(), line.words.end(), [](const Word &word) { return word.is_typeset; });
+            if (block.kind != Block::Kind::text || !line.is_level() || !is_typeset) return {};
+            lines.emplace_back(line, &line == &paragraph.lines[0]);
+        }
+    }
+    return lines;
+}
+
+// Gives a block these lines from top to bottom. False, and nothing changes, if they are in that order or two share a row.
+bool rebuild(Block &block, std::vector<std::pair<Line, bool>> lines) {
+    const auto is_higher = [](const auto &one, const auto &other) { return one.first.from.y < other.first.from.y; };
+    const auto shares_row = [](const auto &upper, const auto &lower) { return 2 * (lower.first.from.y - upper.first.from.y) < upper.first.height; };
+    if (std::is_sorted(lines.begin(), lines.end(), is_higher)) return false;
+    std::stable_sort(lines.begin(), lines.end(), is_higher);
+    if (std::adjacent_find(lines.begin(), lines.end(), shares_row) != lines.end()) return false;
+    PageText own{{with_paragraphs(lines)}};
+    own.tidy();
+    block = std::move(own.blocks[0]);
+    return true;
+}
+
+// Layout analysis takes the line of a drop capital out of its order, or out of its block. Lines are sorted again, and a later
+// block that lies among the lines of an earlier one, or just above them, joins it.
+void untangle(PageText &text) {
+    for (auto first = text.blocks.begin(); first != text.blocks.end(); ++first) {
+        rebuild(*first, typeset_lines(*first));
+        for (auto second = first + 1; second != text.blocks.end(); ++second) {
+            const Rectangle a = first->box, b = second->box;
+            const int shared = std::min(a.right, b.right) - std::max(a.left, b.left);
+            if (2 * shared < std::max(a.width(), b.width()) || b.top >= a.bottom) continue;
+            std::vector<std::pair<Line, bool>> lines = typeset_lines(*first);
+            const std::vector<std::pair<Line, bool>> others = typeset_lines(*second);
+            if (lines.empty() || others.empty() || a.top - b.bottom > lines[0].first.height) continue;
+            lines.insert(lines.end(), others.begin(), others.end());
+            if (rebuild(*first, std::move(lines))) second = text.blocks.erase(second) - 1;
+        }
+    }
+}
+
+// A block without a rank stays behind the one before it.
+void sort_by_rank(PageText &text) {
+    std::vector<std::pair<int, Block>> ranked;
+    for (Block &block : text.blocks) {
+        int least = INT_MAX;
+        for (const Paragraph &paragraph : block.paragraphs) {
+            for (const Line &line : paragraph.lines) least = line.rank >= 0 ? std::min(least, line.rank) : least;
+        }
+        ranked.emplace_back(least < INT_MAX ? least : ranked.empty() ? -1 : ranked.back().first, std::move(block));
+    }
+    std::stable_sort(ranked.begin(), ranked.end(), [](const auto &a, const auto &b) { return a.first < b.first; });
+    for (size_t index = 0; index < ranked.size(); index++) text.blocks[index] = std::move(ranked[index].second);
+}
+
+PageText with_lines(PageText text, const ocr_line *next, const ocr_line *end) {
+    text.each_line([&](Line &line, Block &) {
+        if (next != end) fill(line, *next++);
+    });
+    PageText added;
+    for (bool has_joined = false; next != end; next++) {
+        Line line;
+        line.box = rectangle(next->box);
+        fill(line, *next);
+        const bool begins_block = next->begins_block || has_joined || added.blocks.empty();
+        has_joined = next->may_join && line.is_level() && join(text, line);
+        if (has_joined) continue;
+        if (begins_block) added.blocks.emplace_back().paragraphs.emplace_back();
+        added.blocks.back().paragraphs[0].lines.push_back(std::move(line));
+    }
+    text.tidy();
+    added.tidy();
+    for (Block &block : added.blocks) text.insert(std::move(block));
+    untangle(text);
+    sort_by_rank(text);
+    return text;
+}
+
+}  // namespace
+
+extern "C" {
+
+void ocr_engine_analyse(ocr_engine *engine, const ocr_image *image, const ocr_request *request, ocr_page *page) {
+    *page = ocr_page{};
+    Pix *pix = reinterpret_cast<Pix *>(const_cast<ocr_image *>(image));
+    const auto analyse = [&] {
+        const int resolution = request->resolution > 0 ? request->resolution : pixGetYRes(pix);
+        const int factor = resolution >= least_halved_resolution && pixGetDepth(pix) == 8 && std::min(pixGetWidth(pix), pixGetHeight(pix)) > 1 ? 2 : 1;
+        prepare(engine->api, resolution / factor, static_cast<tesseract::PageSegMode>(request->mode));
+        const Variables variables(engine->api, request->variables);
+        // Looking for a fixed pitch serves only to cut words.
+        const Variables proportional(engine->api, "textord_all_prop=1");
+        engine->api.SetImage(owned(factor == 2 ? pixScaleAreaMap2(pix) : pixClone(pix)).get());
+        PageText text = lines_of(engine->api);
+        text.scale(factor, factor);
+        page->resolution = resolution > 0 ? resolution : engine->api.GetSourceYResolution();
+        engine->api.Clear();
+        page->layout = new ocr_layout{std::move(text), {request->number, pixGetWidth(pix), pixGetHeight(pix), page->resolution}, false, {}, {}};
+    };
+    page->status = status_of(analyse, page->error, sizeof page->error);
+}
+
+const ocr_line *ocr_page_lines(ocr_page *page, size_t *count) {
+    ocr_layout &layout = *page->layout;
+    const ocr_status status = status_of([&] {
+        layout.words.clear();
+        layout.lines.clear();
+        layout.lines.reserve(1);
+        layout.text.each_line([&](const Line &line, const Block &) {
+            std::vector<ocr_word> &words = layout.words.emplace_back();
+            for (const Word &word : line.words) {
+                words.push_back({word.text.c_str(), box_of(word.box), word.confidence, word.spaces, word.is_right_to_left, word.is_typeset});
+            }
+            const int turns = line.is_vertical_script ? 1 : (360 - line.degrees) / 90 % 4;
+            layout.lines.push_back({box_of(line.box), turns, line.baseline_at(0), line.slope(), line.height, false, false, -1, words.data(), words.size()});
+        });
+    });
+    *count = status == OCR_STATUS_DONE ? layout.lines.size() : 0;
+    return status == OCR_STATUS_DONE ? layout.lines.data() : nullptr;
+}
+
+ocr_status ocr_page_replace_lines(
+    ocr_page *page, const ocr_request *request, const ocr_line *lines, size_t count, const ocr_image *image, bool is_layer_only) {
+    return status_of([&] {
+        PageText text = with_lines(page->layout->text, lines, lines + count);
+        if (is_layer_only) {
+            char *operators = copied(layer(text, Frame(request->file, 1, 1)));
+            std::free(page->layer);
+            page->layer = operators;
+            return;
+        }
+        page->layout->text = std::move(text);
+        write_outputs(*request, *page);
+        if (image == nullptr || page->word_count == 0) return;
+        Pix *pix = reinterpret_cast<Pix *>(const_cast<ocr_image *>(image));
+        const PixOwner black = owned(pixGetDepth(pix) == 1 ? pixConvertTo1(pix, 128) : pixConvertTo1Adaptive(pix));
+        page->has_ink = has_unread_letters(black.get(), page->layout->text);
+    });
+}
+
+}  // extern "C"

@@ -1,0 +1,52 @@
+// From the order in which the characters of a line stand to the order in which they are read, by FriBidi.
+
+import CFriBidi
+
+enum BidiOrder {
+    private static let brackets: [(opening: Unicode.Scalar, closing: Unicode.Scalar)] = [
+        ("(", ")"), ("[", "]"), ("{", "}"),
+    ]
+
+    static func isRightToLeft(_ scalar: Unicode.Scalar) -> Bool {
+        scalar.value >= 0x590 && bidi_is_right_to_left(scalar.value)
+    }
+
+    /// The indices of a line's characters in reading order.
+    ///
+    /// Unicode defines only the opposite direction. It is nearly its own inverse, but numbers depend on what precedes them,
+    /// so it is tried from both ends and checked.
+    static func logical(_ visual: [Unicode.Scalar], isRightToLeft: Bool) -> [Int] {
+        let indices: [Int] = Array(visual.indices)
+        let reversed: [Int] = indices.reversed()
+        let candidates: [[Int]] = [
+            shown(visual, isRightToLeft),
+            shown(reversed.map { visual[$0] }, isRightToLeft).reversed().map { reversed[$0] },
+        ]
+        return candidates.first { order in
+            shown(order.map { visual[$0] }, isRightToLeft).map { order[$0] } == indices
+        } ?? candidates[0]
+    }
+
+    /// Some PDFs give a mirrored bracket the character of its shape, and others the one that was typed. Its place tells.
+    static func withBracketsMended(_ word: [Unicode.Scalar]) -> [Unicode.Scalar] {
+        guard let first = word.firstIndex(where: \.isAlphanumeric), let last = word.lastIndex(where: \.isAlphanumeric)
+        else { return word }
+        return word.enumerated().map { index, scalar in
+            guard let pair = brackets.first(where: { $0.opening == scalar || $0.closing == scalar }) else {
+                return scalar
+            }
+            return index < first ? pair.opening : index > last ? pair.closing : scalar
+        }
+    }
+
+    /// The indices of a text's characters from left to right.
+    private static func shown(_ logical: [Unicode.Scalar], _ isRightToLeft: Bool) -> [Int] {
+        var direction: FriBidiParType = isRightToLeft ? bidi_right_to_left : bidi_left_to_right
+        var order = [FriBidiStrIndex](repeating: 0, count: logical.count)
+        let codes: [UInt32] = logical.map(\.value)
+        guard fribidi_log2vis(codes, FriBidiStrIndex(codes.count), &direction, nil, nil, &order, nil) > 0 else {
+            return Array(logical.indices)
+        }
+        return order.map(Int.init)
+    }
+}

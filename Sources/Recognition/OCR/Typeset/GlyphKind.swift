@@ -1,0 +1,93 @@
+// What recognition can tell about a character of a PDF's text, given the scripts of the job's models.
+
+import CFriBidi
+import SystemSupport
+
+enum GlyphKind {
+    /// A digit, or a letter of an alphabet that a model reads well. Each of its shapes is checked.
+    case strict
+    /// Punctuation, which is often misread or missed.
+    case sign
+    /// An accented or regional letter or a symbol, which a model may lack. It is contradicted only as a disguised ligature.
+    case weak
+    /// Of a large or joined script that a model reads. Single errors are common there, so its font is checked as a whole.
+    case bulk
+    /// A letter of a script that no model reads.
+    case foreign
+    /// A combining mark or a control of direction, which may have no ink of its own.
+    case blank
+    /// The number of a glyph instead of a character.
+    case meaningless
+}
+
+/// Sorts characters into kinds, and remembers them: Unicode's names are slow to look up.
+struct GlyphSorter {
+    struct Facts {
+        let kind: GlyphKind
+        let isLetter: Bool
+        let isRightToLeft: Bool
+        /// What is compared with a reading: small letters without accents, and `.` for any sign.
+        let folded: [Unicode.Scalar]
+    }
+
+    /// The first words of the Unicode names of the letters that the models read.
+    private let scripts: Set<String>
+    private var known: [Unicode.Scalar: Facts] = [:]
+
+    /// With the letters that all their models have.
+    private static let alphabets: [String: ClosedRange<UInt32>] = [
+        "LATIN": 0x41...0x7A, "GREEK": 0x391...0x3C9, "CYRILLIC": 0x410...0x44F, "ARMENIAN": 0x531...0x586,
+        "HEBREW": 0x5D0...0x5EA, "GEORGIAN": 0x10D0...0x10F0,
+    ]
+    private static let scriptNames: [String: [String]] = [
+        "Canadian_Aboriginal": ["CANADIAN"], "Fraktur": ["LATIN"], "Han": ["CJK"],
+        "Japanese": ["CJK", "HIRAGANA", "KATAKANA", "KATAKANA-HIRAGANA"], "Korean": ["HANGUL"],
+    ]
+
+    /// - Parameter languages: the names of the models.
+    init(languages: [String]) {
+        scripts = Set(
+            languages.map(LanguageCandidates.script(of:)).flatMap { Self.scriptNames[$0] ?? [$0.uppercased()] })
+    }
+
+    mutating func facts(_ scalar: Unicode.Scalar) -> Facts {
+        if let facts = known[scalar] { return facts }
+        let kind: GlyphKind = kind(of: scalar)
+        let plain: String.UnicodeScalarView = String(scalar).normalised(.nfkc).folded.unicodeScalars
+        let facts = Facts(
+            kind: kind, isLetter: scalar.properties.isAlphabetic, isRightToLeft: bidi_is_right_to_left(scalar.value),
+            folded: kind == .blank ? [] : plain.map { $0.isAlphanumeric ? $0 : "." })
+        known[scalar] = facts
+        return facts
+    }
+
+    /// Whether no model reads most of the letters of some words.
+    mutating func areForeign(_ words: some Sequence<TypesetWord>) -> Bool {
+        var balance: Int = 0
+        for glyph in words.lazy.flatMap(\.glyphs) {
+            let kind: GlyphKind = facts(glyph.scalar).kind
+            balance += kind == .foreign ? 1 : kind == .strict || kind == .bulk || kind == .weak ? -1 : 0
+        }
+        return balance > 0
+    }
+
+    private func kind(of scalar: Unicode.Scalar) -> GlyphKind {
+        switch scalar.properties.generalCategory {
+        case .privateUse, .control, .unassigned, .surrogate: return .meaningless
+        case .nonspacingMark, .enclosingMark, .format: return .blank
+        default: break
+        }
+        if scalar == "\u{FFFD}" { return .meaningless }
+        guard scalar.properties.isAlphabetic else {
+            return !scalar.isASCII ? .weak : scalar.isAlphanumeric ? .strict : .sign
+        }
+        let script: String = scalar.isASCII ? "LATIN" : String(scalar.properties.name?.prefix { $0 != " " } ?? "")
+        guard scripts.contains(script) else { return .foreign }
+        guard let basic = Self.alphabets[script] else { return .bulk }
+        return basic.contains(scalar.value) ? .strict : .weak
+    }
+}
+
+extension Unicode.Scalar {
+    var isAlphanumeric: Bool { properties.isAlphabetic || properties.numericType != nil }
+}

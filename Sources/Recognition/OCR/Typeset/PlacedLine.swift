@@ -1,0 +1,120 @@
+// The words of a line on a page, and their reading order.
+
+import SystemSupport
+
+/// A word of a page, with its box in the pixels of the page as it was read.
+struct PlacedWord {
+    /// In reading order. That of a typeset word is in the order of its glyphs until `WordOverlay` has placed it.
+    var text: String
+    var box: PageBox
+    /// 0...100.
+    var confidence: Float = 100
+    /// Before it.
+    var spaces: Int = 1
+    var isRightToLeft: Bool = false
+    var isTypeset: Bool = false
+}
+
+struct PlacedLine {
+    var words: [PlacedWord]
+    var box: PageBox
+    /// Clockwise, 0...3.
+    var quarterTurns: Int = 0
+    /// The baseline of a level line at x is `baseline + slope * x`.
+    var baseline: Double = 0
+    var slope: Double = 0
+    var height: Double = 0
+    /// Of a line that is added: whether it may join a block in which it lies, and else whether it begins one.
+    var mayJoin: Bool = false
+    var beginsBlock: Bool = false
+    /// Where blocks are to follow the order of their lines' ranks.
+    var rank: Int?
+}
+
+extension PlacedLine {
+    /// Shares of a word's height by which its pieces may be apart, and differ in their baselines.
+    private static let glue: Double = 0.06
+    private static let step: Double = 0.11
+
+    static func rightToLeftShare(_ scalars: some Sequence<Unicode.Scalar>) -> Double {
+        let letters: [Unicode.Scalar] = scalars.filter(\.properties.isAlphabetic)
+        return Double(letters.count(where: BidiOrder.isRightToLeft)) / Double(max(letters.count, 1))
+    }
+
+    /// Brings the words of a line, and the characters of its typeset ones, into reading order.
+    mutating func order(isPageRightToLeft: Bool) {
+        var placed: [(word: PlacedWord, box: PageBox)] = words.map { ($0, $0.box.levelled(quarterTurns: quarterTurns)) }
+        placed.sort { $0.box.left < $1.box.left }
+        var words: [PlacedWord] = []
+        for (index, (word, box)) in placed.enumerated() {
+            // poppler cuts the words of a skewed OCR layer wherever the baseline has moved.
+            if index > 0, word.isTypeset, placed[index - 1].word.isTypeset, let last = words.last,
+                case let before = placed[index - 1].box, abs(box.left - before.right) < Self.glue * box.height,
+                max(abs(box.top - before.top), abs(box.bottom - before.bottom)) < Self.step * box.height
+            {
+                words[words.count - 1].text += word.text
+                words[words.count - 1].box = last.box.union(word.box)
+                words[words.count - 1].confidence = min(last.confidence, word.confidence)
+            } else {
+                words.append(word)
+                words[words.count - 1].spaces = 1
+            }
+        }
+        let scalars = words.lazy.flatMap(\.text.unicodeScalars)
+        if scalars.contains(where: BidiOrder.isRightToLeft) {
+            let share: Double = Self.rightToLeftShare(scalars)
+            words = Self.inReadingOrder(words, isRightToLeft: share > (isPageRightToLeft ? 0.25 : 0.75))
+        }
+        for index in words.indices where words[index].isTypeset { words[index].text = Self.plain(words[index].text) }
+        self.words = words
+    }
+
+    private static func inReadingOrder(_ words: [PlacedWord], isRightToLeft: Bool) -> [PlacedWord] {
+        var visual: [(letter: [Unicode.Scalar], word: Int?)] = []
+        for (index, word) in words.enumerated() {
+            if index > 0 { visual.append(([" "], nil)) }
+            let scalars: [Unicode.Scalar] = Array(word.text.unicodeScalars)
+            // A recognised word is in reading order already, and only takes its place.
+            let standIn: [Unicode.Scalar] = [scalars.first(where: \.isAlphanumeric) ?? "!"]
+            visual += (word.isTypeset ? withMarks(scalars) : [standIn]).map { ($0, index) }
+        }
+        var (order, texts): ([Int], [Int: [Unicode.Scalar]]) = ([], [:])
+        for place in BidiOrder.logical(visual.map { $0.letter[0] }, isRightToLeft: isRightToLeft) {
+            guard let index = visual[place].word else { continue }
+            if texts[index] == nil { order.append(index) }
+            texts[index, default: []] += visual[place].letter
+        }
+        return order.map { index in
+            var word: PlacedWord = words[index]
+            guard word.isTypeset, let text = texts[index] else { return word }
+            word.text = String(String.UnicodeScalarView(BidiOrder.withBracketsMended(text)))
+            word.isRightToLeft = text.contains(where: BidiOrder.isRightToLeft)
+            return word
+        }
+    }
+
+    /// Each letter with its vowel marks behind it. Some programs draw the marks first, which shows at a word's beginning.
+    private static func withMarks(_ scalars: [Unicode.Scalar]) -> [[Unicode.Scalar]] {
+        func isMark(_ scalar: Unicode.Scalar) -> Bool { scalar.properties.generalCategory == .nonspacingMark }
+        let areMarksFirst: Bool = scalars.first.map(isMark) ?? false
+        var letters: [[Unicode.Scalar]] = []
+        for scalar in areMarksFirst ? scalars.reversed() : scalars {
+            if isMark(scalar), !letters.isEmpty {
+                letters[letters.count - 1].append(scalar)
+            } else {
+                letters.append([scalar])
+            }
+        }
+        return areMarksFirst ? letters.reversed() : letters
+    }
+
+    /// Ligatures and Arabic presentation forms become their letters, and what XML cannot hold becomes U+FFFD.
+    private static func plain(_ text: String) -> String {
+        guard text.utf8.contains(where: { $0 < 0x20 || $0 == 0xEF }) else { return text }
+        return text.unicodeScalars.map { scalar in
+            if scalar.value < 0x20 || scalar.value | 1 == 0xFFFF { return "\u{FFFD}" }
+            let isForm: Bool = (0xFB00...0xFDFF).contains(scalar.value) || (0xFE70...0xFEFC).contains(scalar.value)
+            return isForm ? String(scalar).normalised(.nfkc).filter { $0 != " " } : String(scalar)
+        }.joined()
+    }
+}

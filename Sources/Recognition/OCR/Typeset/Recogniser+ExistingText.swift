@@ -1,0 +1,182 @@
+// Which of the text that a page of a PDF has already stands for what the page shows (docs/guides/pdfs.md#existing-text).
+
+import CPoppler
+import CTesseract
+import ClusterModel
+
+/// The text of a page, checked against its rendering.
+struct ExistingText {
+    /// With boxes in the pixels of `rendering`.
+    var words: [TypesetWord] = []
+    let rendering: PDFDocument.Rendering
+    /// Whether images are most of the page.
+    let isScan: Bool
+    /// Whether the page shows more than the words that count.
+    var needsRecognition: Bool = false
+    /// What was not checked, or left out by a threshold.
+    var remarks: [String] = []
+    fileprivate var ink: TextInk?
+    /// What else may be text on the page; nil where that is much, or not known.
+    fileprivate var marks: [PageBox]?
+    /// The pieces of slanted text, which is left to recognition.
+    fileprivate var slanted: [TypesetWord] = []
+
+    var hasHiddenWords: Bool { words.contains { $0.trust == .hidden } }
+    var hasKeptWords: Bool { words.contains { $0.trust == .kept } }
+    var origin: PageNotes.TextOrigin { hasKeptWords ? .kept : .extracted }
+
+    /// The clockwise quarter turns that make most of the words level, unless they only annotate a scan.
+    var uprightTurns: Int {
+        guard !isScan || hasKeptWords else { return 0 }
+        var counts: [Int] = [0, 0, 0, 0]
+        for word in words where word.trust != .hidden {
+            counts[[.sound, .flawed, .kept].contains(word.trust) ? word.quarterTurns : 0] += word.glyphs.count
+        }
+        return (4 - (counts.indices.max { counts[$0] < counts[$1] } ?? 0)) % 4
+    }
+
+    /// Words that would hide what is under them from recognition.
+    private static func isErased(_ word: TypesetWord) -> Bool {
+        word.trust == .sound && word.isOverInk && !word.isOverlapped
+    }
+
+    /// Takes stamps and watermarks off the rendering.
+    func uncover(_ page: borrowing DecodedPage) {
+        for word in words where Self.isErased(word) { ink?.erase(word, from: page) }
+    }
+
+    /// Lays the words on the lines of the page as it lies now.
+    ///
+    /// - Parameter isUncovered: whether `uncover` was called.
+    func overlay(on lines: [PlacedLine], of page: borrowing DecodedPage, isUncovered: Bool) -> WordOverlay {
+        let pixels = (
+            across: rendering.inches.width * rendering.resolution, down: rendering.inches.height * rendering.resolution
+        )
+        let toFile: PageMap = PageMap.scale(1 / pixels.across, 1 / pixels.down).then(page.shown.inverse)
+        let (left, right) = (toFile.then(page.inFile.left.inverse), toFile.then(page.inFile.right.inverse))
+        let (side, turns) = (page.inFile.side, Int((page.inFile.left_degrees / 90).rounded()))
+        let sheet = PageBox(left: 0, top: 0, right: Double(page.width), bottom: Double(page.height))
+        func moved(_ box: PageBox) -> PageBox {
+            let own: PageBox = box.mapped(left)
+            return (side.point(own.left, own.top).x >= 0 ? box.mapped(right) : own).intersection(sheet)
+        }
+        let placed: [WordOverlay.Word] = words.compactMap { word in
+            guard case let box = moved(word.box), box.area > 0 else { return nil }
+            let isDoubtful: Bool = word.trust == .flawed || word.trust == .unconfirmed
+            return WordOverlay.Word(
+                placed: PlacedWord(
+                    text: String(String.UnicodeScalarView(word.scalars)), box: box,
+                    confidence: isDoubtful ? WordOverlay.doubtfulConfidence : 100, isTypeset: true),
+                trust: word.trust, quarterTurns: (word.quarterTurns + turns) & 3, phrase: word.phrase,
+                isErased: isUncovered && Self.isErased(word))
+        }
+        return WordOverlay(placed, on: lines, marks: marks?.map(moved), slanted: slanted.map { moved($0.box) })
+    }
+}
+
+extension Recogniser {
+    /// Nil where a page has no text that the profile takes, or its text cannot be told from the rest.
+    ///
+    /// - Parameters:
+    ///   - page: as the document renders it.
+    ///   - used: told the engine that reads samples.
+    /// - Throws: `timeout`, `outOfMemory`, `engineError`, `languageUnavailable`.
+    func existingText(
+        ofPage number: Int, in document: PDFDocument, _ page: borrowing DecodedPage, _ job: PageJob,
+        used: (Engine) -> Void
+    ) throws(Failure) -> ExistingText? {
+        let look: pdf_look = document.look(atPage: number)
+        let kinds = TextKinds(rawValue: look.text_kinds)
+        let keeps: Bool = job.profile.existingText == .keep
+        guard !kinds.isDisjoint(with: keeps ? [.painted, .hidden] : .painted),
+            let rendering = try? document.rendering(ofPage: number, look, limits: job.limits)
+        else { return nil }
+        var text = ExistingText(rendering: rendering, isScan: look.image_share >= 0.5)
+        do throws(Failure) {
+            if !kinds.isDisjoint(with: .painted) {
+                try check(&text, ofPage: number, in: document, page, job, used: used)
+            }
+            if keeps { try keepLayer(in: &text, ofPage: number, in: document, job) }
+        } catch {
+            guard error.code == .undecodable else { throw error }
+            return nil
+        }
+        return text
+    }
+
+    /// Compares the painted text of a page with its rendering and with recognition.
+    private func check(
+        _ text: inout ExistingText, ofPage number: Int, in document: PDFDocument, _ page: borrowing DecodedPage,
+        _ job: PageJob, used: (Engine) -> Void
+    ) throws(Failure) {
+        var taken: TextKinds = .painted
+        var words: [TypesetWord] = try document.words(taken, ofPage: number, text.rendering, limits: job.limits)
+        let language: String = sampleLanguage(job, for: words)
+        var sorter = GlyphSorter(languages: LanguageSpecification.names(in: language) ?? [])
+        if !document.textKinds(ofPage: number).isDisjoint(with: .slanted), !sorter.areForeign(words) {
+            taken = .level
+            text.slanted = try document.words(.slanted, ofPage: number, text.rendering, limits: job.limits)
+            words = try document.words(taken, ofPage: number, text.rendering, limits: job.limits)
+        }
+        text.needsRecognition = true
+        guard !words.isEmpty else { return }
+        let ink = try TextInk(
+            page, withoutText: document.draw(page: number, without: taken, text.rendering, limits: job.limits))
+        var faintCount: Int = 0
+        for index in words.indices where try ink.measure(&words[index]) { faintCount += 1 }
+        var check = FontCheck(words, sorter: sorter)
+        let engine: Engine = try self.engine(for: language, in: job.directory)
+        used(engine)
+        while case let samples = check.nextSamples(), !samples.isEmpty {
+            let readings: [FontCheck.Reading] = try ink.read(
+                samples, with: engine, isRaw: check.round % 2 == 1, deadline: job.deadline)
+            for (reading, sample) in zip(readings, samples) { check.take(reading, of: sample) }
+        }
+        let (judged, uncheckedCount) = check.verdicts()
+        (text.words, text.ink) = (judged, ink)
+        if !text.isScan { text.marks = ink.marks(besides: judged.filter { $0.trust != .hidden }) }
+        text.needsRecognition =
+            text.marks?.isEmpty != true || judged.contains { $0.trust == .refuted || $0.trust == .unconfirmed }
+        if uncheckedCount > 0 {
+            text.remarks.append(
+                "words extracted unchecked, because \(language) does not read their script: \(uncheckedCount)")
+        }
+        if faintCount > 0, !text.isScan {
+            text.remarks.append("words left out, because they are too faint to be seen: \(faintCount)")
+        }
+    }
+
+    /// Adds an earlier OCR layer: text that is not painted, or lies under the images of a scan.
+    private func keepLayer(in text: inout ExistingText, ofPage number: Int, in document: PDFDocument, _ job: PageJob)
+        throws(Failure)
+    {
+        var layer: [TypesetWord] = text.isScan ? text.words.filter { $0.trust == .hidden } : []
+        if document.textKinds(ofPage: number).contains(.hidden) {
+            layer += try document.words(.hidden, ofPage: number, text.rendering, limits: job.limits)
+        }
+        var sorter = GlyphSorter(languages: [])
+        let glyphs: [TypesetWord.Glyph] = layer.flatMap(\.glyphs)
+        guard 2 * glyphs.count(where: { sorter.facts($0.scalar).kind == .meaningless }) < glyphs.count else {
+            text.needsRecognition = text.needsRecognition || text.ink == nil
+            return
+        }
+        // A layer over visible text would give each word twice.
+        let seen: [PageBox] = text.words.filter { $0.trust == .sound || $0.trust == .flawed }.map(\.box)
+        layer.removeAll { word in seen.contains { $0.intersection(word.box).area > word.box.area / 2 } }
+        for index in layer.indices { layer[index].trust = .kept }
+        text.words = text.words.filter { $0.trust != .hidden } + layer
+        // Whether the layer accounts for the scan shows when its words are laid on it.
+        if !layer.isEmpty { text.needsRecognition = text.words.contains { $0.trust == .refuted } }
+    }
+
+    /// The models that check typeset text. Of the candidates of `auto`, the first that reads its script.
+    func sampleLanguage(_ job: PageJob, for words: [TypesetWord]) -> String {
+        guard LanguageSpecification.isAutomatic(job.language) else { return job.language }
+        let names: [String] = LanguageCandidates.names(job.language, in: job.directory)
+        let usual: String = Self.choices(names, nil)[0].first ?? job.language
+        return ([usual] + names).first { name in
+            var sorter = GlyphSorter(languages: [name])
+            return !sorter.areForeign(words)
+        } ?? usual
+    }
+}
