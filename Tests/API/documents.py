@@ -31,6 +31,11 @@ def pdf(
         stream("", content.encode()),
         *more,
     ]
+    return assembled(objects)
+
+
+def assembled(objects: list[bytes]) -> bytes:
+    """A PDF of objects numbered from 1, the catalogue first."""
     file, table = b"%PDF-1.7\n", b"0000000000 65535 f \n"
     for number, body in enumerate(objects, 1):
         table += b"%010d 00000 n \n" % len(file)
