@@ -3,7 +3,7 @@
     Benchmarks/run.sh [--only PART,…] [FOLDER]
 
 Parts: images, smallest, speed, exact, engine, cluster, submit, pages, s3, reuse, outputs, quality, tables, pdf,
-delivery, export, search, web, api, fleet.
+documents, delivery, export, search, web, api, fleet.
 FOLDER holds the images (default: those of fetch_pages.py, else Samples). Settings come from the environment, see
 Benchmarks/README.md.
 Exit codes: 0 all measured · 1 something could not be measured, or with BENCH_STRICT=1 a target is missed.
@@ -19,6 +19,7 @@ from pathlib import Path
 
 import api_requests
 import cluster_jobs
+import document_costs
 import engine_jobs
 import exact_pages
 import export_jobs
@@ -213,7 +214,7 @@ def add_image_rows(settings: Settings, report: Report, parts: list[str]) -> None
 
 
 PARTS = ["images", "smallest", "speed", "exact", "engine", "cluster", "submit", "pages", "s3", "reuse", "outputs",
-         "quality", "tables", "pdf", "delivery", "export", "search", "web", "api", "fleet"]
+         "quality", "tables", "pdf", "documents", "delivery", "export", "search", "web", "api", "fleet"]
 
 
 def main() -> int:
@@ -259,6 +260,8 @@ def main() -> int:
         table_costs.add_rows(settings, report)
     if "pdf" in parts:
         pdf_documents.add_rows(settings, report)
+    if "documents" in parts:
+        document_costs.add_rows(settings, report)
     if "delivery" in parts:
         pdf_delivery.add_rows(settings, report)
     if "export" in parts:

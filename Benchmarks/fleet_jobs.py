@@ -45,13 +45,13 @@ def size(settings: Settings, name: str, usual: int, quick: int) -> int:
     return int(environment_number(f"BENCH_FLEET_{name}", quick if settings.quick else usual))
 
 
-def released_binary(folder: Path) -> str | None:
+def released_binary(folder: Path, variable: str = "BENCH_FLEET_RELEASE", version: str = RELEASE) -> str | None:
     """The binary of the earlier release, unpacked into the folder if it is compressed; None if none is named."""
-    if not (named := os.environ.get("BENCH_FLEET_RELEASE")):
+    if not (named := os.environ.get(variable)):
         return None
     path = Path(named)
     if not path.is_file():
-        raise Unavailable(f"{path} does not exist: set BENCH_FLEET_RELEASE to a binary of version {RELEASE}")
+        raise Unavailable(f"{path} does not exist: set {variable} to a binary of version {version}")
     if path.suffix != ".zst":
         return str(path.absolute())
     binary = folder / "node"

@@ -45,16 +45,25 @@ RECOGNISE = ("--existing-text", "ignore")
 
 
 def pdf(pages: int, lines: int = 12) -> bytes:
-    objects = [b"<< /Type /Catalog /Pages 2 0 R >>", b"", b"<< /Type /Font /Subtype /Type1 /BaseFont /Helvetica >>"]
-    kids = []
+    contents = []
     for number in range(1, pages + 1):
         rows = [" ".join(WORDS[(number * 7 + row * 5 + word * 3) % len(WORDS)] for word in range(7))
                 for row in range(lines)]
         shown = "".join(f"({text}) Tj T* " for text in [f"Page number {number} of the document", *rows])
-        content = f"BT /F1 16 Tf 40 360 Td 24 TL {shown}ET".encode()
+        contents.append(f"BT /F1 16 Tf 40 360 Td 24 TL {shown}ET".encode())
+    return pdf_of(contents, "480 400", ["Helvetica"])
+
+
+def pdf_of(contents: list[bytes], size: str, fonts: list[str]) -> bytes:
+    """A PDF with a page of `size` points for each drawing. The fonts are /F1, /F2 and so on."""
+    objects = [b"<< /Type /Catalog /Pages 2 0 R >>", b""]
+    objects += [f"<< /Type /Font /Subtype /Type1 /BaseFont /{name} >>".encode() for name in fonts]
+    names = " ".join(f"/F{number} {number + 2} 0 R" for number in range(1, len(fonts) + 1))
+    kids, pages = [], len(contents)
+    for content in contents:
         objects.append(b"<< /Length %d >>\nstream\n%s\nendstream" % (len(content), content))
-        objects.append(b"<< /Type /Page /Parent 2 0 R /MediaBox [0 0 480 400] /Contents %d 0 R"
-                       b" /Resources << /Font << /F1 3 0 R >> >> >>" % len(objects))
+        objects.append(f"<< /Type /Page /Parent 2 0 R /MediaBox [0 0 {size}] /Contents {len(objects)} 0 R"
+                       f" /Resources << /Font << {names} >> >> >>".encode())
         kids.append(b"%d 0 R" % len(objects))
     objects[1] = b"<< /Type /Pages /Count %d /Kids [%s] >>" % (pages, b" ".join(kids))
     data, offsets = bytearray(b"%PDF-1.4\n"), []
