@@ -434,7 +434,8 @@ class Driver:
             self.last_views.pdf_exports()
         # A dead node cannot confirm the drain.
         if self.model.nodes == self.world.plan.nodes:
-            answer = self.fleet.ask("drain", "--cluster")
+            # The default deadline: a replica that missed the news of a delivery asks for it after about 10 s.
+            answer = self.fleet.ask("drain", "--cluster", "--deadline", "30s")
             expected = 0 if self.model.has_sink else INCOMPLETE
             check(answer.returncode == expected, f"drain has the wrong exit status: {answer.stdout}{answer.stderr}")
             self.until("the drained nodes have exited", lambda: not self.fleet.running)
