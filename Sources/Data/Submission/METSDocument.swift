@@ -16,6 +16,8 @@ struct METSDocument {
         var names: [String] = []
         /// How good its images are, the best first.
         var rank: Int = METSDocument.usualRank
+        /// The group from which it has its rank: groups inside one may be the volumes of a work.
+        var family: Int = 0
     }
 
     private struct File {
@@ -69,7 +71,7 @@ struct METSDocument {
                 switch event {
                 case .start("fileGrp"):
                     groups.append(
-                        Self.group(use: try reader.attribute("USE"), id: try reader.attribute("ID"), in: groups[group]))
+                        self.group(use: try reader.attribute("USE"), id: try reader.attribute("ID"), in: group))
                     openGroups.append(groups.count - 1)
                 case .end("fileGrp"): _ = openGroups.popLast()
                 case .start("file"):
@@ -137,7 +139,7 @@ struct METSDocument {
         let pages: [Page] = (maps.first(where: \.isPhysical) ?? maps.first)?.pages ?? []
         let pageTypes: Set<String> = Set(pages.filter { $0.fileIDs.contains(where: imageIDs.contains) }.map(\.type))
         let topGroup: Int? = best(usable.isEmpty ? images : usable).first?.group
-        let top: [File] = images.filter { $0.group == topGroup }
+        let top: [File] = images.filter { groups[$0.group].family == topGroup.map { groups[$0].family } }
         var lesserCount: Int = 0
         for page in pages {
             let listed: [File] = page.fileIDs.compactMap { byID[$0] }
@@ -187,16 +189,18 @@ struct METSDocument {
         return [page]
     }
 
-    private static func group(use: String?, id: String?, in outer: Group) -> Group {
-        let words: String = (use ?? id ?? "").lowercased()
+    /// The group that comes next in `groups`.
+    private func group(use: String?, id: String?, in number: Int) -> Group {
+        let (words, outer) = ((use ?? id ?? "").lowercased(), groups[number])
+        let rank: Int? = Self.uses.firstIndex { $0.contains { words.contains($0) } }
         return Group(
-            names: [use].compactMap(\.self) + outer.names + [id].compactMap(\.self),
-            rank: uses.firstIndex { $0.contains { words.contains($0) } } ?? outer.rank)
+            names: [use].compactMap(\.self) + outer.names + [id].compactMap(\.self), rank: rank ?? outer.rank,
+            family: rank == nil && !outer.names.isEmpty ? outer.family : groups.count)
     }
 
     /// Files that state their own use form a group inside theirs.
     private mutating func group(ofUse use: String, in outer: Int) -> Int {
-        let own: Group = Self.group(use: use, id: nil, in: groups[outer])
+        let own: Group = group(use: use, id: nil, in: outer)
         // A use that says nothing of quality may be the page's own name.
         guard own.rank != groups[outer].rank else { return outer }
         if let known = groups[outer...].firstIndex(where: {
