@@ -174,7 +174,7 @@ class ArchiveContentTests(DocumentTest):
 
     def test_the_further_frames_of_a_jpeg_xl_file_are_named(self) -> None:
         frames = [Image.open(io.BytesIO(image(word))) for word in WORDS[:2]]
-        frames[0].save(self.folder / "two.png", save_all=True, append_images=frames[1:])
+        frames[0].save(self.folder / "two.png", save_all=True, append_images=frames[1:], duration=100)
         tool("cjxl", self.folder / "two.png", self.folder / "two.jxl")
         (row,) = self.rows("two.jxl")
         self.assertEqual((words_in(row["text"]), "first" in row["damage"]), (["anchor"], True))
