@@ -97,7 +97,7 @@ extension Recogniser {
         let engine: Engine = try self.engine(for: prepared.language, in: job.directory)
         used(engine)
         let original: OriginalPage? = keepsPicture ? OriginalPage(page) : nil
-        let hasWords: Bool = existing?.words.contains { $0.trust != .hidden } ?? false
+        let hasWords: Bool = existing?.hasVisibleText ?? false
         let (reading, care, remark) = try read(&page, with: engine, job, keepsLayout: hasWords)
         var origin: PageNotes.TextOrigin?
         var hasLoss: Bool = false

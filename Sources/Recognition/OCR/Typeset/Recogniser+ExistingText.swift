@@ -21,6 +21,8 @@ struct ExistingText {
     /// The pieces of slanted text, which is left to recognition.
     fileprivate var slanted: [TypesetWord] = []
 
+    /// Whether recognition must be compared with it: to take its words, or to notice that some were not read.
+    var hasVisibleText: Bool { !slanted.isEmpty || words.contains { $0.trust != .hidden } }
     var hasHiddenWords: Bool { words.contains { $0.trust == .hidden } }
     var hasKeptWords: Bool { words.contains { $0.trust == .kept } }
     var origin: PageNotes.TextOrigin { hasKeptWords ? .kept : .extracted }
@@ -70,7 +72,10 @@ struct ExistingText {
                 trust: word.trust, quarterTurns: (word.quarterTurns + turns) & 3, phrase: word.phrase,
                 isErased: isUncovered && Self.isErased(word))
         }
-        return WordOverlay(placed, on: lines, marks: marks?.map(moved), slanted: slanted.map { moved($0.box) })
+        let pieces: [PlacedWord] = slanted.map {
+            PlacedWord(text: String(String.UnicodeScalarView($0.scalars)), box: moved($0.box))
+        }
+        return WordOverlay(placed, on: lines, marks: marks?.map(moved), slanted: pieces)
     }
 }
 
@@ -141,7 +146,7 @@ extension Recogniser {
             text.remarks.append(
                 "words extracted unchecked, because \(language) does not read their script: \(uncheckedCount)")
         }
-        if faintCount > 0, !text.isScan {
+        if faintCount > 0 {
             text.remarks.append("words left out, because they are too faint to be seen: \(faintCount)")
         }
     }

@@ -42,15 +42,15 @@ struct WordOverlay {
 
     /// Those that were given, in their order and perhaps empty, and then the added ones.
     private(set) var lines: [PlacedLine]
-    /// Whether nothing was recognised in the place of a refuted word or a piece of slanted text.
+    /// Whether nothing was recognised in the place of a refuted word, or something else in that of slanted text.
     private(set) var hasLoss: Bool = false
     private var words: [Word]
 
     /// - Parameters:
     ///   - words: in poppler's order.
     ///   - marks: all else on the page that may be text; nil where that is not known.
-    ///   - slanted: the places of text that was left to recognition.
-    init(_ words: [Word], on lines: [PlacedLine], marks: [PageBox]? = nil, slanted: [PageBox] = []) {
+    ///   - slanted: the pieces of text that was left to recognition.
+    init(_ words: [Word], on lines: [PlacedLine], marks: [PageBox]? = nil, slanted: [PlacedWord] = []) {
         (self.words, self.lines) = (words.filter { $0.trust != .hidden }, lines)
         if lines.contains(where: { !$0.words.isEmpty }) { replaceRecognised(marks: marks) }
         findLoss(slanted: slanted)
@@ -121,26 +121,34 @@ struct WordOverlay {
         }
     }
 
-    private mutating func findLoss(slanted: [PageBox]) {
+    private mutating func findLoss(slanted: [PlacedWord]) {
         let refuted: [PageBox] = words.filter { $0.trust == .refuted }.map(\.box)
         guard !refuted.isEmpty || !slanted.isEmpty else { return }
-        let recognised: [PageBox] = lines.flatMap(\.words).map(\.box)
+        let recognised: [PlacedWord] = lines.flatMap(\.words)
         // A covered word has the ink of the one that was written over it.
         let typeset: [PageBox] = words.filter(\.counts).map(\.box)
         let uncovered: [PageBox] = refuted.filter { box in
             !typeset.contains { $0.intersection(box).area >= Rules.sharedArea * box.area }
         }
-        hasLoss = (uncovered + slanted).contains { box in
-            box.area > 0 && !recognised.contains { $0.intersection(box).area > 0 }
+        func readings(in box: PageBox) -> [String] {
+            recognised.filter { $0.box.intersection(box).area > 0 }.map(\.text)
         }
+        hasLoss =
+            uncovered.contains { $0.area > 0 && readings(in: $0).isEmpty }
+            || slanted.contains { piece in
+                piece.box.area > 0 && !Self.letters(readings(in: piece.box).joined()).contains(Self.letters(piece.text))
+            }
+    }
+
+    private static func letters(_ text: String) -> [Unicode.Scalar] {
+        text.folded.unicodeScalars.filter(\.isAlphanumeric)
     }
 
     /// Whether a recognised word has letters beside the typeset ones: outlines, or glyphs without a character.
     private func hasMore(_ read: PlacedWord, than own: [Int]) -> Bool {
         let box: PageBox = own.reduce(words[own[0]].box) { $0.union(words[$1].box) }
         guard read.box.width - read.box.intersection(box).width > 0.2 * box.height else { return false }
-        func letters(_ text: String) -> [Unicode.Scalar] { text.folded.unicodeScalars.filter(\.isAlphanumeric) }
-        let (found, typeset) = (letters(read.text), letters(own.map { words[$0].placed.text }.joined()))
+        let (found, typeset) = (Self.letters(read.text), Self.letters(own.map { words[$0].placed.text }.joined()))
         return found.count > typeset.count && !typeset.isEmpty && found.contains(typeset)
     }
 
