@@ -78,6 +78,8 @@ class Model:
         self.has_sink, self.has_pdfs = "sink" in plan.options, "pdfs" in plan.options
         self.is_watch, self.is_upload = "watch" in plan.options, "upload" in plan.options
         self.sources: dict[str, Content] = {}
+        #: Sources that were deleted after a download. A node keeps what it fetched for a job that was then stolen.
+        self.downloaded: dict[str, Content] = {}
         self.batch = Batch()
         self.backup: Batch | None = None
         self.nodes = plan.nodes
@@ -309,12 +311,13 @@ class Model:
             restarted = restarts(source, outdated) if source and outdated else set()
             self.batch.files[name] = {end for record in records | restarted for end in self.ends(name, record, fault)}
         if step.kind == "vanish":
-            del self.sources[step.target]
+            self.downloaded[step.target] = self.sources.pop(step.target)
         self.may_deliver()
 
     def ends(self, name: str, record: Record, fault: str) -> set[Record]:
         """How a record can end."""
         can_read = fault != "forbid" and (self.is_upload or self.sources.get(name) == record.content)
+        may_read = not can_read and self.downloaded.get(name) == record.content
         words = record.content.words
 
         def run(part: Part, pages: range) -> Part:
@@ -322,13 +325,14 @@ class Model:
                 return part
             # The first part of a split archive is done in any case (docs/guides/pdfs.md#multi-page-files).
             leads_others = name.endswith(".zip") and pages.start == 0 and len(pages) < len(words)
-            if not can_read or not (leads_others or any(words[page] for page in pages)):
+            if not (can_read or may_read) or not (leads_others or any(words[page] for page in pages)):
                 return part.become(State.FAILED)
             return replace(part, state=State.DONE, has_unread_page=not all(words[page] for page in pages))
 
         end = Record(record.content, tuple(map(run, record.parts, record.content.ranges)))
         # Any attempt after the first download finds nothing.
-        return end.spread(lambda part: [part, part.become(State.FAILED)]) if fault == "vanish" else {end}
+        may_fail = may_read or fault == "vanish"
+        return end.spread(lambda part: [part, part.become(State.FAILED)]) if may_fail else {end}
 
     def narrow(self, sightings: dict[str, Sighting]) -> None:
         """Keeps the records that an export without disagreements has shown."""
