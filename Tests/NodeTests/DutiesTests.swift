@@ -47,6 +47,21 @@ import Testing
         #expect(book.step(for: Self.stamp) == .write(isOwed: false))
     }
 
+    @Test func `a part leaves its PDF only to a part that is pending, never to one that is missing`() {
+        let ranges = [PageRange.all] + PageSplit.furtherParts(pageCount: 10)
+        // Each part is missing, pending or done.
+        for code in 0..<27 {
+            let states = [code % 3, code / 3 % 3, code / 9]
+            let parts = zip(ranges, states).filter { $1 > 0 }.map { pages, state in
+                var part = FilePart(pages: pages, outcome: state == 1 ? .pending : .done)
+                part.filePageCount = state == 2 ? 10 : nil
+                return part
+            }
+            let expected: PDFBook.Turn = states.contains(1) ? .laterPart : states.contains(0) ? .retry : .now
+            #expect(ranges.count == 3 && PDFBook.turn(for: FileResult(parts)) == expected, "\(states)")
+        }
+    }
+
     @Test func `a PDF is given up at once, after three attempts or after an hour, by the kind of its failure`() {
         let ends = [Failure.Code.undecodable, .workerKilled, .sourceUnreachable].map { code in
             var book = PDFBook()

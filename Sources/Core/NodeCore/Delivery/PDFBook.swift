@@ -45,6 +45,20 @@ package struct PDFBook: Sendable {
         return !hasNoParts && !record.part.isBeyondEnd
     }
 
+    /// Who makes the PDF of a split file when one of its parts has ended.
+    package enum Turn: Hashable, Sendable {
+        case now
+        /// A part that has yet to end owes it then.
+        case laterPart
+        /// The part still owes it. Those that are missing may come back from the sink as delivered, and would owe nothing.
+        case retry
+    }
+
+    /// - Parameter file: the parts that the cluster has at this moment.
+    package static func turn(for file: FileResult) -> Turn {
+        file.hasEnded ? .now : file.parts.contains { $0.outcome == .pending } ? .laterPart : .retry
+    }
+
     /// The record that says of a done job that its PDF cannot be made, or with a nil `damage` that it is to be made again.
     ///
     /// - Parameter result: the whole result, which says the same.

@@ -59,9 +59,14 @@ package struct SinkPrinter: Sendable {
         }
         var printed: [String]?
         for _ in 0...Self.roundCount {
-            // A part that has yet to end owes the PDF then.
-            guard let file = try await sinks.questions.file(job.source, in: batch), file.result.hasEnded,
-                file.jobs.map(\.resultDigest) != printed, let layers = try await layers(of: file, own, in: place)
+            let file: FileJobs? = try await sinks.questions.file(job.source, in: batch)
+            switch PDFBook.turn(for: file?.result ?? FileResult()) {
+            case .now: break
+            case .laterPart: return
+            case .retry: throw Failure(.sourceUnreachable, "some of its parts are not in the cluster")
+            }
+            guard let file, file.jobs.map(\.resultDigest) != printed,
+                let layers = try await layers(of: file, own, in: place)
             else { return }
             try await write(layers, of: JobSpecification(file.jobs[0], batch: batch.id), to: place)
             // Another node may have written a newer PDF before this one arrived.
