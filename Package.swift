@@ -65,6 +65,16 @@ func library(_ path: String, uses: String = "", settings: [SwiftSetting] = stric
         swiftSettings: settings)
 }
 
+/// C and C++ that work on every pixel or word of a page, and are therefore optimised in debug builds, too.
+func pixelCode(_ name: String, uses: String = "", linking: [LinkerSetting] = []) -> Target {
+    .target(
+        name: name, dependencies: dependencies(uses), path: "Sources/Recognition/\(name)",
+        // The stable sort of libstdc++ 12 calls a function that its own header deprecates.
+        cxxSettings: [
+            .unsafeFlags(["-O2"], .when(configuration: .debug)), .unsafeFlags(["-Wno-deprecated-declarations"]),
+        ], linkerSettings: linking)
+}
+
 /// lld comes with Swift. It is faster than gold, and can pack relocations (see the Makefile). The runtime finds its metadata
 /// by the bounds of sections, which must not be collected.
 let lld: LinkerSetting = .unsafeFlags(["-use-ld=lld", "-Xlinker", "-z", "-Xlinker", "nostart-stop-gc"])
@@ -159,16 +169,16 @@ let package = Package(
             name: "CFastEngine", path: "Sources/Recognition/CFastEngine",
             cxxSettings: [.unsafeFlags(["-O2"], .when(configuration: .debug))],
             linkerSettings: [.linkedLibrary("tesseract"), leptonica, .linkedLibrary("jpeg"), .linkedLibrary("m")]),
-        .target(
-            name: "CTesseract", dependencies: ["CFastEngine"], path: "Sources/Recognition/CTesseract",
-            // The stable sort of libstdc++ 12 calls a function that its own header deprecates.
-            cxxSettings: [
-                .unsafeFlags(["-O2"], .when(configuration: .debug)), .unsafeFlags(["-Wno-deprecated-declarations"]),
-            ],
-            linkerSettings: [
-                .linkedLibrary("tesseract"), leptonica, .linkedLibrary("tiff"), .linkedLibrary("jpeg"),
-                .linkedLibrary("webp"), .linkedLibrary("z"),
-            ]),
+        pixelCode(
+            "CImages",
+            linking: [leptonica] + ["tiff", "jpeg", "webp", "z"].map { .linkedLibrary($0) }),
+        pixelCode("CPageText"),
+        pixelCode("CLayout", uses: "CImages CPageText"),
+        pixelCode("CLineModel", uses: "CImages CLayout CPageText"),
+        pixelCode(
+            "CTesseract", uses: "CFastEngine CImages CLayout CLineModel CPageText",
+            linking: [.linkedLibrary("tesseract")]),
+        library("Sources/Recognition/PageLayout", settings: hot + optimised),
         .target(
             name: "CPoppler", path: "Sources/Recognition/CPoppler",
             linkerSettings: [
@@ -179,7 +189,11 @@ let package = Package(
         .target(name: "CWorkerSandbox", path: "Sources/Recognition/CWorkerSandbox"),
         library(
             "Sources/Recognition/OCR",
-            uses: "CArchive CCompression CFriBidi CPoppler CTesseract ClusterModel Crypto SystemSupport"),
+            uses:
+                """
+                CArchive CCompression CFriBidi CImages CLayout CLineModel CPageText CPoppler CTesseract ClusterModel
+                Crypto PageLayout SystemSupport
+                """),
         library(
             "Sources/Recognition/WorkerPool", uses: "CWorkerSandbox ClusterModel SystemPackage SystemSupport"),
         library("Sources/Recognition/WorkerMain", uses: "ClusterModel OCR Readers Wire WorkerPool"),
@@ -354,10 +368,12 @@ let package = Package(
             "Tests/OCRTests",
             uses:
                 """
-                CTesseract ClusterModel Crypto OCR PageFiles bare-loop compare-engine engine-faults engine-probes
+                CImages CLayout CTesseract ClusterModel Crypto OCR PageFiles PageLayout bare-loop compare-engine
+                engine-faults engine-probes
                 """),
         tests("Tests/ObjectStorageCredentialsTests", uses: "CloudMetadata ClusterModel MetadataFixture ObjectStorage"),
         tests("Tests/ObjectStorageTests", uses: "ClusterModel Crypto MetadataFixture NIOHTTP1 ObjectStorage"),
+        tests("Tests/PageLayoutTests", uses: "ClusterModel PageLayout"),
         tests("Tests/ReadersTests", uses: "ClusterModel MetadataFixture ObjectStorage Readers"),
         tests("Tests/ResultsTests", uses: "ClusterModel Reports Results SQLite Terminal Wire"),
         tests("Tests/SearchWordsTests", uses: "CSQLite SearchWords"),

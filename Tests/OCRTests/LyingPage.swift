@@ -1,6 +1,7 @@
 // Pages that lie as no scanner should leave them, made of good ones.
 
-import CTesseract
+import CImages
+import CLayout
 import ClusterModel
 import Foundation
 import Testing

@@ -1,6 +1,7 @@
 // The decisions about a PDF's own text, without a PDF or an engine. Tests/API/test_documents_composed.py has whole pages.
 
 import ClusterModel
+import PageLayout
 import TestHarness
 import Testing
 

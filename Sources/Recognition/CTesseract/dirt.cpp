@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "letters.h"
+#include "text/letters.h"
 
 namespace tesseract {
 

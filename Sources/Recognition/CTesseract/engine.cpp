@@ -19,12 +19,13 @@
 #include "CTesseract.h"
 #include "dirt.h"
 #include "engine.h"
-#include "letters.h"
+#include "images/pix.h"
+#include "layout/unread_ink.h"
 #include "outputs.h"
-#include "pix.h"
 #include "reading/completion.h"
+#include "recognised_text.h"
 #include "settings.h"
-#include "unread_ink.h"
+#include "text/letters.h"
 
 using ocr::copied;
 using ocr::PixOwner;

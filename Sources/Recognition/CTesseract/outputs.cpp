@@ -5,7 +5,7 @@
 #include <memory>
 #include <stdexcept>
 
-#include "letters.h"
+#include "text/letters.h"
 
 namespace {
 

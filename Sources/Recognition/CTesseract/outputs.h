@@ -8,7 +8,7 @@
 #include <string>
 
 #include "CTesseract.h"
-#include "frame.h"
+#include "text/frame.h"
 
 namespace ocr {
 

@@ -1,7 +1,10 @@
 // The pixels of a page, and what was done to them since they were decoded.
 
-import CTesseract
+import CImages
+import CLayout
+import CPageText
 import ClusterModel
+import PageLayout
 
 /// A decoded page, upright as far as its file says. Owns leptonica's Pix until it is handed to Tesseract.
 struct DecodedPage: ~Copyable {

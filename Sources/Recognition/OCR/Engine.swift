@@ -106,17 +106,41 @@ final class Engine {
         return reading
     }
 
-    /// Reads the tables of a page into its survey.
+    /// Reads a few cells of what may be tables on a page.
     ///
-    /// - Returns: the clockwise quarter turns by which the survey was turned; the page must follow.
+    /// - Returns: the clockwise quarter turns, 0 or 2, after which they are upright; nil where there is nothing legible.
     /// - Throws: as `read`.
-    func readTables(_ survey: PageSurvey, of page: borrowing DecodedPage, _ looks: PageLooks) throws(Failure) -> Int {
+    func sampleTables(_ survey: PageSurvey, of page: borrowing DecodedPage, _ looks: PageLooks) throws(Failure) -> Int?
+    {
         var turns: Int32 = 0
         let status: ocr_status = withRequest(
             for: page, number: looks.number, profile: looks.profile, remaining: looks.remaining
-        ) { ocr_survey_read_tables(survey.handle, handle, $0, looks.hasFrakturModel, &turns) }
+        ) { ocr_survey_sample_tables(survey.handle, handle, $0, looks.hasFrakturModel, &turns) }
+        try Self.check(status, page, message: "Tesseract gave up on a cell of a table")
+        return turns < 0 ? nil : Int(turns)
+    }
+
+    /// Reads the tables of a page into its survey.
+    ///
+    /// - Throws: as `read`.
+    func readTables(_ survey: PageSurvey, of page: borrowing DecodedPage, _ looks: PageLooks) throws(Failure) {
+        let status: ocr_status = withRequest(
+            for: page, number: looks.number, profile: looks.profile, remaining: looks.remaining
+        ) { ocr_survey_read_tables(survey.handle, handle, $0, looks.hasFrakturModel) }
         try Self.check(status, page, message: "Tesseract gave up on a row of a table")
-        return Int(turns)
+    }
+
+    /// Reads a column again, and puts that into a reading unless it is less confident.
+    ///
+    /// - Throws: as `read`.
+    func reread(
+        _ column: ocr_column, of survey: PageSurvey, in reading: PageReading, of page: borrowing DecodedPage,
+        _ looks: PageLooks
+    ) throws(Failure) {
+        let status: ocr_status = withRequest(
+            for: page, number: looks.number, profile: looks.profile, remaining: looks.remaining
+        ) { ocr_page_reread_column(&reading.page, handle, $0, survey.handle, column) }
+        try Self.check(status, page, message: "Tesseract gave up on a line of a column")
     }
 
     /// Adds to a reading what it has missed, and rereads its doubtful words.
@@ -145,26 +169,6 @@ final class Engine {
         return reading
     }
 
-    /// Gives the lines of a reading other words, and writes its outputs again.
-    ///
-    /// - Parameters:
-    ///   - judgesInk: whether to find out again if much ink lies outside the words.
-    ///   - isLayerOnly: changes nothing but the text layer.
-    /// - Throws: `outOfMemory`.
-    func replace(
-        _ lines: [PlacedLine], in reading: PageReading, of page: borrowing DecodedPage, _ job: PageJob, judgesInk: Bool,
-        isLayerOnly: Bool
-    ) throws(Failure) {
-        let image: OpaquePointer? = judgesInk ? page.image : nil
-        let status: ocr_status = withRequest(for: page, number: job.number, profile: job.profile, remaining: .zero) {
-            request in
-            lines.withCLines {
-                ocr_page_replace_lines(&reading.page, request, $0.baseAddress, $0.count, image, isLayerOnly)
-            }
-        }
-        try Self.check(status, page, message: "the words of the page cannot be written")
-    }
-
     /// The page segmentation mode of a job. A model of a vertical script brings its own, which "auto" leaves it, as the
     /// tesseract program does.
     func mode(of profile: Profile) -> Int {
@@ -173,16 +177,18 @@ final class Engine {
         return isAutomatic && modelMode != Self.libraryMode ? modelMode : profile.pageSegmentationMode
     }
 
+    /// Whether a job leaves the layout of its pages to be found.
+    func seeksColumns(_ profile: Profile) -> Bool { [1, 3].contains(mode(of: profile)) }
+
     private func withRequest<Value>(
         for page: borrowing DecodedPage, number: Int, profile: Profile, remaining: Duration, resolution: Int? = nil,
         _ body: (UnsafePointer<ocr_request>) -> Value
     ) -> Value {
-        let (boxes, file) = (page.placement(profile.coordinates), page.inFile)
+        var request = ocr_request(page, number: number, profile: profile)
+        (request.mode, request.resolution) = (Int32(mode(of: profile)), Int32(resolution ?? profile.dpi ?? 0))
+        request.deadline_milliseconds = Self.milliseconds(remaining)
         return profile.variables.withCString { variables in
-            var request = ocr_request(
-                mode: Int32(mode(of: profile)), resolution: Int32(resolution ?? profile.dpi ?? 0),
-                deadline_milliseconds: Self.milliseconds(remaining), number: Int32(clamping: number),
-                outputs: PageOutputs.flags(profile.outputs), boxes: boxes, file: file, variables: variables)
+            request.variables = variables
             return body(&request)
         }
     }
@@ -240,6 +246,15 @@ final class Engine {
         // Bounded first: a day is as good as for ever, and the sum cannot overflow.
         let bounded = min(max(seconds, 0), 86_400)
         return max(Int32(bounded * 1_000 + attoseconds / 1_000_000_000_000_000), 1)
+    }
+}
+
+extension ocr_request {
+    /// With all that writing a page's outputs needs.
+    init(_ page: borrowing DecodedPage, number: Int, profile: Profile) {
+        self.init()
+        (self.number, outputs) = (Int32(clamping: number), PageOutputs.flags(profile.outputs))
+        (boxes, file) = (page.placement(profile.coordinates), page.inFile)
     }
 }
 

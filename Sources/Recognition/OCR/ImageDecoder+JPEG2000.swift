@@ -1,6 +1,6 @@
 // JPEG 2000: what leptonica does not notice or does not take.
 
-import CTesseract
+import CImages
 import ClusterModel
 
 extension ImageDecoder {

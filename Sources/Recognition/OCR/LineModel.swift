@@ -1,6 +1,6 @@
-// The network that rereads lines at `--quality best`. CTesseract/line_model.h has the interface that pages are read with.
+// The network that rereads lines at `--quality best`. CLineModel has the interface that pages are read with.
 
-import CTesseract
+import CLineModel
 import ClusterModel
 
 /// A loaded line model that has read the test line. Not for concurrent use.

@@ -1,6 +1,6 @@
 // JPEG XL, HEIC, AVIF and DjVu, whose libraries a machine need not have.
 
-import CTesseract
+import CImages
 import ClusterModel
 
 /// An opened file of such a format, over bytes that must outlive it.

@@ -1,6 +1,6 @@
 // Pages for other readers than Tesseract: as they were decoded, before anything was done to read them better.
 
-import CTesseract
+import CImages
 import ClusterModel
 
 /// The pixels of a page, kept while Tesseract uses its own.

@@ -1,6 +1,7 @@
 // The lines of text that are typical of a page, for finding its orientation, script and language.
 
-import CTesseract
+import CImages
+import CLayout
 import ClusterModel
 
 /// The body of one page as it lies now; a page that was turned or straightened needs another one.

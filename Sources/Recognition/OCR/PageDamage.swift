@@ -1,7 +1,7 @@
 // What a decoder cannot read of a page, and what follows from it: a page of which next to nothing is lost is read all the same,
 // and its result says so; one that lost more fails.
 
-import CTesseract
+import CImages
 import ClusterModel
 
 /// Rows of a page that are lost, and the decoder's own words.

@@ -1,6 +1,7 @@
 // Affine maps between the pictures of a page: as it is stored, as it is shown, and as it is recognised.
 
-import CTesseract
+import CPageText
+import PageLayout
 
 #if canImport(Glibc)
     import Glibc
@@ -68,46 +69,7 @@ extension ocr_placement {
     }
 }
 
-/// An upright rectangle in pixels.
-struct PageBox: Hashable {
-    var left: Double
-    var top: Double
-    var right: Double
-    var bottom: Double
-
-    var width: Double { right - left }
-    var height: Double { bottom - top }
-
-    func union(_ other: PageBox) -> PageBox {
-        PageBox(
-            left: min(left, other.left), top: min(top, other.top), right: max(right, other.right),
-            bottom: max(bottom, other.bottom))
-    }
-
-    var area: Double { max(width, 0) * max(height, 0) }
-
-    /// Without area where the two are apart.
-    func intersection(_ other: PageBox) -> PageBox {
-        PageBox(
-            left: max(left, other.left), top: max(top, other.top), right: min(right, other.right),
-            bottom: min(bottom, other.bottom))
-    }
-
-    /// With margins at the sides, and above and below.
-    func grown(_ across: Double, _ down: Double) -> PageBox {
-        PageBox(left: left - across, top: top - down, right: right + across, bottom: bottom + down)
-    }
-
-    /// The box of text that is turned clockwise, turned back around the origin.
-    func levelled(quarterTurns: Int) -> PageBox {
-        switch quarterTurns & 3 {
-        case 0: self
-        case 1: PageBox(left: top, top: -right, right: bottom, bottom: -left)
-        case 2: PageBox(left: -right, top: -bottom, right: -left, bottom: -top)
-        default: PageBox(left: -bottom, top: left, right: -top, bottom: right)
-        }
-    }
-
+extension PageBox {
     /// The smallest box around where this one goes.
     func mapped(_ map: PageMap) -> PageBox {
         let corners: [PageBox] = [(left, top), (right, top), (left, bottom), (right, bottom)].map { u, v in

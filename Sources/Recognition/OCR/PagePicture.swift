@@ -1,6 +1,6 @@
 // A page as people look at it. Browsers show neither TIFF nor PDF nor JPEG 2000, and no page of a file but the first.
 
-import CTesseract
+import CImages
 import ClusterModel
 
 package enum PagePicture {

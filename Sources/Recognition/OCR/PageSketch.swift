@@ -1,6 +1,6 @@
 // A small copy of a page in black and white: quick to tell from it how far the page is askew.
 
-import CTesseract
+import CLayout
 import ClusterModel
 
 /// The sketch of one page as it lies now; a page that was turned needs another one.

@@ -1,22 +1,57 @@
 // A page as `--quality better` sees it before Tesseract does.
 
+import CPageText
 import CTesseract
 import ClusterModel
+import PageLayout
 
-/// A page with its background flattened and its ink analysed. `Engine.readTables` adds its tables.
+/// A page with its background flattened, its ink analysed and its columns found. `Engine.readTables` adds its tables.
 final class PageSurvey {
     /// The `ocr_survey`, valid for as long as this object lives.
     let handle: OpaquePointer
+    /// Nil for a page that is not set in columns, or where they are not sought.
+    private(set) var regions: PageRegions?
+    private let seeksColumns: Bool
+
+    private static let noMemory: Failure = Failure(.outOfMemory, "no memory for a copy of the page")
 
     /// - Throws: `outOfMemory`.
-    init(_ page: borrowing DecodedPage) throws(Failure) {
-        guard let image = page.image, let handle = ocr_survey_create(image) else {
-            throw Failure(.outOfMemory, "no memory for a copy of the page")
+    convenience init(_ page: borrowing DecodedPage, seeksColumns: Bool) throws(Failure) {
+        try self.init(handle: page.image.flatMap(ocr_survey_create), seeksColumns: seeksColumns)
+    }
+
+    private init(handle: OpaquePointer?, seeksColumns: Bool) throws(Failure) {
+        guard let handle else { throw Self.noMemory }
+        (self.handle, self.seeksColumns) = (handle, seeksColumns)
+        guard !facts.is_sideways else { return }
+        var ink: PageInk = self.ink
+        let implied: [PageInk.Rule] = DenseTable.rules(in: ink)
+        let rules: [ocr_rule] = implied.map {
+            ocr_rule(begin: $0.begin, end: $0.end, at_begin: $0.atBegin, at_end: $0.atEnd)
         }
-        self.handle = handle
+        guard ocr_survey_add_rules(handle, rules, rules.count) else { throw Self.noMemory }
+        ink.verticalRules += implied
+        guard seeksColumns, let found = PageRegions(ink) else { return }
+        let (frame, labels) = (found.frame, found.labels)
+        let isSet: Bool = labels.values.withUnsafeBufferPointer {
+            ocr_survey_set_regions(
+                handle,
+                ocr_region_grid(
+                    left: frame.left, top: frame.top, cell: frame.cell, labels: $0.baseAddress, width: labels.width,
+                    count: $0.count))
+        }
+        guard isSet else { throw Self.noMemory }
+        regions = found
     }
 
     deinit { ocr_survey_free(handle) }
+
+    /// The survey of the page after clockwise quarter turns.
+    ///
+    /// - Throws: `outOfMemory`.
+    func turned(quarterTurns: Int) throws(Failure) -> PageSurvey {
+        try PageSurvey(handle: ocr_survey_turned(handle, Int32(quarterTurns)), seeksColumns: seeksColumns)
+    }
 
     var facts: ocr_survey_facts { ocr_survey_facts_of(handle) }
 
@@ -25,4 +60,35 @@ final class PageSurvey {
 
     /// The flattened page, which the survey owns.
     func image(withoutTables: Bool) -> OpaquePointer { ocr_survey_image(handle, withoutTables) }
+
+    private var ink: PageInk {
+        func copied<Item>(_ empty: Item, _ copy: (UnsafeMutablePointer<Item>?, Int) -> Int) -> [Item] {
+            var items = [Item](repeating: empty, count: copy(nil, 0))
+            _ = items.withUnsafeMutableBufferPointer { copy($0.baseAddress, $0.count) }
+            return items
+        }
+        func pieces(areMarks: Bool) -> [PageBox] {
+            copied(ocr_area()) { ocr_survey_pieces(handle, areMarks, $0, $1) }
+                .map { PageBox(left: $0.left, top: $0.top, right: $0.right, bottom: $0.bottom) }
+        }
+        func rules(areVertical: Bool) -> [PageInk.Rule] {
+            copied(ocr_rule()) { ocr_survey_strokes(handle, areVertical, $0, $1) }
+                .map { PageInk.Rule(begin: $0.begin, end: $0.end, atBegin: $0.at_begin, atEnd: $0.at_end) }
+        }
+        return PageInk(
+            size: facts.letter_size, pieces: pieces(areMarks: false), marks: pieces(areMarks: true),
+            verticalRules: rules(areVertical: true), horizontalRules: rules(areVertical: false))
+    }
+
+    /// The lines of a reading of this page as `PageRegions` takes them.
+    func layout(of lines: [PlacedLine]) -> [LayoutLine] {
+        let level: PageMap = facts.to_level
+        return lines.map { line in
+            LayoutLine(
+                words: line.words.map {
+                    LayoutLine.Word(
+                        box: $0.box.mapped(level), isSubstantial: $0.text.count { $0.isLetter || $0.isNumber } > 1)
+                }, isLevel: line.quarterTurns == 0, table: line.table)
+        }
+    }
 }

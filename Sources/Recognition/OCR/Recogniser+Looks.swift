@@ -7,6 +7,10 @@
 
 import CTesseract
 import ClusterModel
+import PageLayout
+
+/// The reading of a page that counts, what was done for it, and the survey of the page as it lies now.
+typealias LookedPage = (reading: PageReading, care: PageCare, remark: String?, survey: PageSurvey?)
 
 /// One way to look at a page.
 private struct Look {
@@ -71,41 +75,66 @@ extension Recogniser {
     /// Recognises a page as `Profile.quality` and `Profile.shrinks` ask for it.
     ///
     /// - Throws: as `Engine.read`, where not even the first reading succeeds or the line model fails.
-    func recognise(_ page: inout DecodedPage, _ looks: PageLooks) throws(Failure) -> (
-        PageReading, PageCare, remark: String?
-    ) {
+    func recognise(_ page: inout DecodedPage, _ looks: PageLooks) throws(Failure) -> LookedPage {
         guard looks.profile.quality != .plain else {
             let look: Look = shrunk(Look(), page, looks)
-            return (try read(page, look, looks), PageCare(scale: look.scale ?? 1, readings: 1, droppedLines: 0), nil)
+            let care = PageCare(scale: look.scale ?? 1, readings: 1, droppedLines: 0)
+            return (try read(page, look, looks), care, nil, nil)
         }
         let survey: PageSurvey = try self.survey(&page, looks)
         let first: Look = shrunk(Look(survey: survey, usesTables: survey.facts.table_count > 0), page, looks)
         var best = BestReading(reading: try read(page, first, looks), look: first, survey: survey)
         var omission: Failure?
         do throws(Failure) { try lookAgain(&page, looks, best: &best) } catch { omission = error }
+        do throws(Failure) { try rereadCrossedColumns(best, page, looks) } catch { omission = omission ?? error }
         do throws(Failure) { try complete(best, page, looks) } catch {
             guard error.code == .timeout else { throw error }
             omission = omission ?? error
         }
+        try best.reading.arrange(by: best.survey, of: page, number: looks.number, profile: looks.profile)
         let care = PageCare(
             scale: best.look.scale ?? 1, readings: best.count, droppedLines: Int(best.reading.page.dropped_line_count))
         return (
             best.reading, care,
             omission.map {
                 "page \(looks.number) got less care than --quality \(looks.profile.quality.rawValue) asks for: \($0.text)"
-            }
+            }, best.survey
         )
     }
 
-    /// Flattens a page and reads its tables, which may turn it.
+    /// Flattens a page, finds its columns, and reads its tables in whichever way they lie, which may turn it.
     private func survey(_ page: inout DecodedPage, _ looks: PageLooks) throws(Failure) -> PageSurvey {
-        let survey = try PageSurvey(page)
-        let turns: Int = try withEngine(looks) { engine throws(Failure) in
-            Rules.tableModes.contains(engine.mode(of: looks.profile))
-                ? try engine.readTables(survey, of: page, looks) : 0
+        let (survey, turns): (PageSurvey, Int) = try withEngine(looks) { engine throws(Failure) in
+            let own = try PageSurvey(page, seeksColumns: engine.seeksColumns(looks.profile))
+            guard Rules.tableModes.contains(engine.mode(of: looks.profile)) else { return (own, 0) }
+            let levelling: Int = own.facts.is_sideways ? 1 : 0
+            let level: PageSurvey = levelling == 0 ? own : try own.turned(quarterTurns: levelling)
+            guard level.proposesTables, let more = try engine.sampleTables(level, of: page, looks) else {
+                return (own, 0)
+            }
+            let upright: PageSurvey = more == 0 ? level : try own.turned(quarterTurns: levelling + more)
+            try engine.readTables(upright, of: page, looks)
+            return upright.facts.table_count > 0 ? (upright, levelling + more) : (own, 0)
         }
         try page.turn(quarterTurns: turns)
         return survey
+    }
+
+    /// Reads the columns alone whose lines have run on across a gutter.
+    private func rereadCrossedColumns(_ best: BestReading, _ page: borrowing DecodedPage, _ looks: PageLooks)
+        throws(Failure)
+    {
+        guard let regions = best.survey.regions else { return }
+        for region in regions.crossed(by: best.survey.layout(of: try best.reading.lines())) {
+            guard let body = regions.bodies[region] else { continue }
+            let column = ocr_column(
+                region: Int32(region),
+                body: ocr_area(left: body.left, top: body.top, right: body.right, bottom: body.bottom),
+                is_fraktur: looks.hasFrakturModel)
+            try withEngine(looks) { engine throws(Failure) in
+                try engine.reread(column, of: best.survey, in: best.reading, of: page, looks)
+            }
+        }
     }
 
     /// Looks at a doubtful page in other ways: as it was scanned, upright, enlarged, and with local thresholds.
@@ -128,6 +157,8 @@ extension Recogniser {
             look.resolution = resolution(look, letters, looks.profile)
             try tryLook(page, look, looks, best: &best)
         }
+        // Thresholds only decide where Tesseract finds lines, and these have shown clear columns with nothing left over.
+        if best.survey.regions != nil, !best.reading.page.has_ink { return }
         let isTwoValued = page.image.map { ocr_image_is_two_valued($0) } ?? false
         guard best.confidence < Rules.certain, look.scale != nil || !isTwoValued else { return }
         look.hasLocalThresholds = true
@@ -140,7 +171,7 @@ extension Recogniser {
         let turns: Int = try turnUpright(&page, reader: looks.language, in: looks.directory, deadline: looks.deadline)
         guard turns != 0 else { return }
         do throws(Failure) {
-            let survey = try PageSurvey(page)
+            let survey: PageSurvey = try best.survey.turned(quarterTurns: turns)
             if try tryLook(page, shrunk(Look(survey: survey), page, looks), looks, best: &best) {
                 best.survey = survey
                 return

@@ -98,15 +98,16 @@ extension Recogniser {
         used(engine)
         let original: OriginalPage? = keepsPicture ? OriginalPage(page) : nil
         let hasWords: Bool = existing?.hasVisibleText ?? false
-        let (reading, care, remark) = try read(&page, with: engine, job, keepsLayout: hasWords)
+        let (reading, care, remark, survey) = try read(&page, with: engine, job, keepsLayout: hasWords)
         var origin: PageNotes.TextOrigin?
         var hasLoss: Bool = false
         if hasWords, let existing {
             let extracts: Bool = job.profile.existingText != .ignore
             let overlay: WordOverlay = existing.overlay(on: try reading.lines(), of: page, isUncovered: extracts)
-            // Recognition may have replaced the handle.
-            try self.engine(for: prepared.language, in: job.directory).replace(
-                overlay.lines, in: reading, of: page, job, judgesInk: reading.page.has_ink, isLayerOnly: !extracts)
+            try reading.replace(overlay.lines, of: page, job, judgesInk: reading.page.has_ink, isLayerOnly: !extracts)
+            if extracts, let survey {
+                try reading.arrange(by: survey, of: page, number: job.number, profile: job.profile)
+            }
             let words: [PlacedWord] = overlay.lines.flatMap(\.words)
             if extracts, words.contains(where: \.isTypeset) {
                 origin = words.allSatisfy(\.isTypeset) ? existing.origin : .mixed
@@ -124,7 +125,7 @@ extension Recogniser {
     }
 
     private func read(_ page: inout DecodedPage, with engine: Engine, _ job: PageJob, keepsLayout: Bool) throws(Failure)
-        -> (PageReading, PageCare, remark: String?)
+        -> LookedPage
     {
         guard job.profile.quality == .plain, !job.profile.shrinks, !keepsLayout else {
             let looks = PageLooks(
@@ -136,7 +137,7 @@ extension Recogniser {
         let remaining: Duration = ProcessorClock.now.duration(to: job.deadline)
         return (
             try engine.read(image, of: page, number: job.number, profile: job.profile, remaining: remaining),
-            PageCare(), nil
+            PageCare(), nil, nil
         )
     }
 
@@ -148,14 +149,16 @@ extension Recogniser {
         throws(Failure) -> ReadText?
     {
         guard !existing.needsRecognition else { return nil }
-        if job.profile.quality != .plain, try PageSurvey(page).proposesTables { return nil }
         let engine: Engine = try self.engine(for: sampleLanguage(job, for: existing.words), in: job.directory)
         used(engine)
+        let survey: PageSurvey? =
+            job.profile.quality == .plain ? nil : try PageSurvey(page, seeksColumns: engine.seeksColumns(job.profile))
+        if survey?.proposesTables == true { return nil }
         let reading: PageReading = try engine.analyse(page, job)
         let overlay: WordOverlay = existing.overlay(on: try reading.lines(), of: page, isUncovered: true)
-        try engine.replace(
-            overlay.lines, in: reading, of: page, job, judgesInk: existing.hasKeptWords, isLayerOnly: false)
+        try reading.replace(overlay.lines, of: page, job, judgesInk: existing.hasKeptWords, isLayerOnly: false)
         guard !reading.page.has_ink else { return nil }
+        if let survey { try reading.arrange(by: survey, of: page, number: job.number, profile: job.profile) }
         var result: PageResult = reading.result(of: page, job.profile.coordinates)
         result.notes.textOrigin = result.isBlank ? nil : existing.origin
         if LanguageSpecification.isAutomatic(job.language) {

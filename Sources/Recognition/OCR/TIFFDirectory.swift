@@ -1,7 +1,7 @@
 // The directory chain of a TIFF, walked before any library sees it: leptonica and libtiff go round a cycle for ever, and
 // both take the reduced copies in a pyramid for pages.
 
-import CTesseract
+import CImages
 import ClusterModel
 
 /// One image file directory: what is needed to bound its decoding and to choose the way.

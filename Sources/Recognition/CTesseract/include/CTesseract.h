@@ -1,6 +1,5 @@
-// A narrow C interface over Tesseract, leptonica and libtiff: what OCR needs, with no C++ type, exception or stdio
-// stream in sight. Everything takes bytes in memory; no function here opens a file except `ocr_engine_create`, which
-// reads models.
+// A narrow C interface over Tesseract, with no C++ type, exception or stdio stream in sight. No function here opens a file
+// except those that load models.
 
 #ifndef CTESSERACT_H
 #define CTESSERACT_H
@@ -8,6 +7,11 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+#include "CImages.h"
+#include "CLayout.h"
+#include "CLineModel.h"
+#include "CPageText.h"
 
 #ifdef __cplusplus
 extern "C" {
@@ -33,185 +37,12 @@ bool ocr_can_allocate(size_t byte_count);
 // MARK: Library versions
 
 const char *ocr_tesseract_version(void);
-// Copies at most capacity - 1 bytes and a NUL.
-void ocr_leptonica_version(char *buffer, size_t capacity);
 
 // The instruction set whose code Tesseract has chosen on this processor: "AVX512", "AVX2", "AVX", "SSE4.1", "NEON" or
 // "generic"; null where this version of Tesseract does not tell.
 const char *ocr_instruction_set(void);
 
-// MARK: Messages of the decoders
-
-// The decoders (libpng, libjpeg, libtiff, leptonica) print to standard error. Between these two calls, on this thread,
-// what they print is kept back instead, and `ocr_messages_end` gives the first error, or a warning where there is no
-// error. Not reentrant; holds a lock.
-void ocr_messages_begin(void);
-void ocr_messages_end(char *buffer, size_t capacity);
-
-// MARK: Images
-
-// A decoded image (leptonica's PIX).
-typedef struct ocr_image ocr_image;
-
-// Damage that cannot be counted in rows.
-typedef enum ocr_doubt {
-    OCR_DOUBT_NONE,
-    // Later scans, which refine or colour the image, are missing.
-    OCR_DOUBT_DETAIL,
-    // The decoder went astray somewhere before it noticed.
-    OCR_DOUBT_PLACE,
-} ocr_doubt;
-
-// What a decoder cannot read of a page.
-typedef struct ocr_damage {
-    // A byte for each row as it is stored, from the top: not 0 where the row is lost. The caller's.
-    uint8_t *lost_rows;
-    int row_count;
-    ocr_doubt doubt;
-    // What the decoder said first; "" if it had nothing to say.
-    char words[200];
-} ocr_damage;
-
-// Any format but TIFF; null if leptonica cannot decode it.
-ocr_image *ocr_image_decode(const uint8_t *bytes, size_t byte_count);
-// The stripped page of a TIFF whose directory is at `directory_offset`, as leptonica decodes it. What libtiff says of
-// pixels is among the messages of the decoders.
-ocr_image *ocr_image_decode_tiff(const uint8_t *bytes, size_t byte_count, uint64_t directory_offset);
-// The same for grey or RGB samples whose depth is no power of two, reduced to 8 bits. Null at the first damage.
-ocr_image *ocr_image_decode_tiff_packed(const uint8_t *bytes, size_t byte_count, uint64_t directory_offset);
-// The same by libtiff's RGBA reader, which also knows tiles, separate planes and the old way of JPEG. The orientation tag
-// must be 1. With `has_alpha` the page lies on white. Null at the first damage with `stops_at_damage`.
-ocr_image *ocr_image_decode_tiff_rgba(
-    const uint8_t *bytes, size_t byte_count, uint64_t directory_offset, bool has_alpha, bool stops_at_damage);
-
-// Whether libtiff can unpack this value of the tag Compression.
-bool ocr_tiff_has_codec(uint16_t compression);
-
-// Finds out which rows of such a page libtiff cannot decode.
-void ocr_tiff_examine(const uint8_t *bytes, size_t byte_count, uint64_t directory_offset, ocr_damage *damage);
-// Finds out which rows of a JPEG cannot be decoded.
-void ocr_jpeg_examine(const uint8_t *bytes, size_t byte_count, ocr_damage *damage);
-// The same for a strip or tile of a TIFF, whose `tables` (or null) stand apart. One of more than `pixel_limit` pixels is skipped.
-void ocr_jpeg_examine_part(
-    const uint8_t *tables, size_t table_byte_count, const uint8_t *bytes, size_t byte_count, uint64_t pixel_limit,
-    ocr_damage *damage);
-// A JPEG of which something is missing, as far as it goes.
-ocr_image *ocr_image_decode_damaged_jpeg(const uint8_t *bytes, size_t byte_count);
-// A sound PNG with the pixels of a damaged one, white where there are none; for `ocr_png_free`. Null if its header is damaged or
-// there is no memory.
-uint8_t *ocr_png_mended(const uint8_t *bytes, size_t byte_count, size_t *mended_count, ocr_damage *damage);
-void ocr_png_free(uint8_t *mended);
-// A WebP of which the end is missing, as far as it goes.
-ocr_image *ocr_image_decode_damaged_webp(const uint8_t *bytes, size_t byte_count, ocr_damage *damage);
-
-// Says of an image of 32 bits that its last 8 are an alpha channel.
-void ocr_image_note_alpha(ocr_image *image);
-// Puts an image with an alpha channel on white; leaves one that is opaque everywhere as it is. `is_multiplied`: its colours
-// were multiplied by that channel. Gives `image`.
-ocr_image *ocr_image_on_white(ocr_image *image, bool is_multiplied);
-// Makes the pixels of one grey value, or of one colour 0xRRGGBB, white, unless that would leave an empty page.
-void ocr_image_whiten_colour(ocr_image *image, uint32_t colour);
-// Makes lost rows white.
-void ocr_image_whiten(ocr_image *image, const ocr_damage *damage);
-
-// An 8-bit grey image without pixels set, of a resolution in pixels per inch; null if out of memory. Its rows are written
-// by `ocr_image_grey_rows`' caller and then brought into leptonica's order by `ocr_image_grey_filled`.
-ocr_image *ocr_image_grey(int width, int height, int resolution);
-// The rows of such an image, one after the other, each of `*row_byte_count` bytes.
-uint8_t *ocr_image_grey_rows(ocr_image *image, size_t *row_byte_count);
-void ocr_image_grey_filled(ocr_image *image);
-
-// `image` turned clockwise by `quarter_turns` (0...3), then mirrored left to right. Consumes `image`; null if out of
-// memory.
-ocr_image *ocr_image_turned(ocr_image *image, int quarter_turns, bool mirrored);
-void ocr_image_free(ocr_image *image);
-int ocr_image_width(const ocr_image *image);
-int ocr_image_height(const ocr_image *image);
-// Vertical pixels per inch, 0 if the image does not say.
-int ocr_image_resolution(const ocr_image *image);
-// Pixels per inch along a row and down a column; 0: they are not known.
-void ocr_image_set_resolution(ocr_image *image, int across, int down);
-// By how much an image is to be scaled for its pixels to be square; 1 and 1 where they are, nearly or as far as is known.
-void ocr_image_squaring(const ocr_image *image, float *x, float *y);
-// `image` scaled, its resolution too. Consumes `image`; null if out of memory.
-ocr_image *ocr_image_scaled(ocr_image *image, float x, float y);
-// 0xRRGGBB of one pixel of an image of any depth; for tests.
-uint32_t ocr_image_pixel(const ocr_image *image, int x, int y);
-
-// An image of 32 bits without pixels set; null if out of memory. A pixel is 0xRRGGBBAA, and rows have no gaps.
-ocr_image *ocr_image_colour(int width, int height, uint32_t **pixels);
-
-// MARK: Formats whose libraries are optional
-
-typedef enum ocr_codec { OCR_CODEC_JPEG_XL, OCR_CODEC_HEIF, OCR_CODEC_DJVU } ocr_codec;
-
-// Loads the library of a codec, once; false if it is not installed. Inside the sandbox nothing can be loaded any more.
-bool ocr_codec_load(ocr_codec codec);
-
-// An opened file of such a format; its bytes belong to the caller and must outlive it.
-typedef struct ocr_coded ocr_coded;
-
-// Null, and a text in `error`, if it cannot be read. The codec must be loaded.
-ocr_coded *ocr_coded_open(ocr_codec codec, const uint8_t *bytes, size_t byte_count, char *error, size_t capacity);
-void ocr_coded_close(ocr_coded *file);
-int ocr_coded_page_count(const ocr_coded *file);
-// Whether it is an animation, of which only the first frame is a page.
-bool ocr_coded_has_more_frames(const ocr_coded *file);
-// The pixels of a page, from 0, without decoding it; false if it is damaged.
-bool ocr_coded_size(ocr_coded *file, int index, int *width, int *height);
-// A page, upright and on white. Null, and a text in `error`, on failure.
-ocr_image *ocr_coded_decode(ocr_coded *file, int index, char *error, size_t capacity);
-
-// MARK: How a page lies
-
-// The lines of text of a page, along both axes.
-typedef struct ocr_body ocr_body;
-
-// Null if out of memory.
-ocr_body *ocr_body_create(const ocr_image *image);
-void ocr_body_free(ocr_body *body);
-// The length, in line heights, of all lines that are level when the page is turned clockwise by `quarter_turns` (0...3).
-int ocr_body_text_length(const ocr_body *body, int quarter_turns);
-// One of those lines, cut out of the page and turned, to be freed; null after the last. The first few are spread over the page.
-ocr_image *ocr_body_line(const ocr_body *body, const ocr_image *image, int quarter_turns, int index);
-// The first `line_count` of them below each other, in black and white, to be freed; null if there is none.
-ocr_image *ocr_body_excerpt(const ocr_body *body, const ocr_image *image, int quarter_turns, int line_count);
-
-// A small copy of a page in black and white, from which its skew is found.
-typedef struct ocr_sketch ocr_sketch;
-
-// Null if out of memory.
-ocr_sketch *ocr_sketch_create(const ocr_image *image);
-void ocr_sketch_free(ocr_sketch *sketch);
-// By how many degrees the page is to be turned clockwise for its lines to be level, at most 7 either way, and how much
-// clearer they are then than at other angles. False where nothing can be told.
-bool ocr_sketch_skew(const ocr_sketch *sketch, float *degrees, float *confidence);
-
-// The column of the page that lies between two facing pages, or between two columns of text; 0 if there is none.
-int ocr_sketch_gutter(const ocr_sketch *sketch);
-// The columns `left` to `right`, without the latter; null if out of memory.
-ocr_image *ocr_image_columns(const ocr_image *image, int left, int right);
-// Two images of one depth side by side, on white and level with each other's middle; null if out of memory.
-ocr_image *ocr_image_side_by_side(const ocr_image *left, const ocr_image *right);
-
-// `image` in grey, halved until its longer side has at most `side` pixels. Null if out of memory.
-ocr_image *ocr_image_reduced(const ocr_image *image, int side);
-// `image` turned clockwise by a few degrees, on white, large enough to lose no corner. Consumes `image`; null if out of
-// memory.
-ocr_image *ocr_image_straightened(ocr_image *image, float degrees);
-
-// MARK: Preparation for a better reading
-
-// Pixels from the foot to the head of most small letters of a page: the median height of its pieces that may be letters, each
-// weighed by its height. 0 where there are too few.
-int ocr_image_letter_height(const ocr_image *image);
-// Whether Tesseract reads the image's own greys: of colours it takes as black what is dark in any one of the three.
-bool ocr_image_is_plain(const ocr_image *image);
-bool ocr_image_is_two_valued(const ocr_image *image);
-// A copy of `image` in grey, scaled; null if out of memory.
-ocr_image *ocr_image_prepared(const ocr_image *image, float scale);
-// The same pixels once more, to be freed on their own.
-ocr_image *ocr_image_shared(ocr_image *image);
+// MARK: Orientation and script
 
 // Tesseract's detector of orientation and script, with the model osd.
 typedef struct ocr_detector ocr_detector;
@@ -235,24 +66,6 @@ void ocr_detector_free(ocr_detector *detector);
 // Looks at up to `letter_limit` letters of a page, and needs a tenth as many. False when Tesseract failed; then the detector is
 // to be freed.
 bool ocr_detector_look(ocr_detector *detector, const ocr_image *image, int letter_limit, ocr_orientation *orientation);
-
-// MARK: The line model
-
-// A PP-OCR recognition network; line_model.h has its C++ interface.
-typedef struct ocr_line_model ocr_line_model;
-
-// Loads ONNX Runtime from `path`, once, with telemetry off. Call it before the sandbox closes. False, and a text in `error`,
-// on failure.
-bool ocr_line_runtime_load(const char *path, char *error, size_t capacity);
-// "1.32.0"; null until the runtime is loaded.
-const char *ocr_line_runtime_version(void);
-// Loads a model from the bytes of an ONNX file, which are not kept. `characters` has one character per line, without the blank
-// and the space; null takes them from the model's `character` metadata. Null, and a text in `error`, on failure.
-ocr_line_model *ocr_line_model_create(
-    const uint8_t *bytes, size_t byte_count, const char *characters, char *error, size_t capacity);
-void ocr_line_model_free(ocr_line_model *model);
-// Writes the likeliest text of 48 rows of `width` grey pixels to `text`. False, and why in `text`, on failure.
-bool ocr_line_model_read(ocr_line_model *model, const uint8_t *grey, int width, char *text, size_t capacity);
 
 // MARK: Recognition
 
@@ -289,40 +102,6 @@ enum {
     OCR_OUTPUT_WORDS = 8,
     OCR_OUTPUT_LAYER = 16,
 };
-
-// An affine map: (u, v) goes to (a u + c v + x, b u + d v + y).
-typedef struct ocr_map {
-    double a, b, c, d, x, y;
-} ocr_map;
-
-// Where the pixels of a page that was prepared for recognition are in another picture of it.
-typedef struct ocr_placement {
-    // Of that picture.
-    int width, height;
-    // Facing pages are straightened separately: `right` holds where `side` maps a point to an x of 0 or more.
-    ocr_map left, right, side;
-    // Degrees by which the text of each side is turned counterclockwise in the file.
-    double left_degrees, right_degrees;
-} ocr_placement;
-
-// How the samples of an image become a picture for people, where they are no ordinary grey.
-typedef struct ocr_picture {
-    // Black is the greatest sample.
-    bool is_negative;
-    // Of samples of 16 bits; 0 where the image does not say.
-    int greatest_sample;
-} ocr_picture;
-
-// `image` for people: a PNG where it is black and white, else a JPEG, whose longer side has at most `side` pixels. For
-// `ocr_picture_free`; null if out of memory.
-uint8_t *ocr_picture_encoded(const ocr_image *image, ocr_picture picture, int side, int quality, size_t *byte_count);
-// `image` as a file that a PDF can hold. With a `quality` of 0 it loses nothing: Group 4 TIFF or PNG. Otherwise it is a JPEG,
-// unless it is bitonal and keeps its size. For `ocr_picture_free`; null if out of memory.
-uint8_t *ocr_picture_for_document(const ocr_image *image, ocr_picture picture, int side, int quality, size_t *byte_count);
-// An image as PNG of at most `byte_limit` bytes, for `ocr_picture_free`; in grey and smaller where it would have more. Null
-// if out of memory.
-uint8_t *ocr_image_png(ocr_image *image, size_t byte_limit, size_t *byte_count);
-void ocr_picture_free(uint8_t *bytes);
 
 // A page with its background flattened and its ink analysed.
 typedef struct ocr_survey ocr_survey;
@@ -400,6 +179,8 @@ void ocr_page_free(ocr_page *page);
 
 // Null if out of memory.
 ocr_survey *ocr_survey_create(const ocr_image *page);
+// That of the same page after clockwise quarter turns; null if out of memory.
+ocr_survey *ocr_survey_turned(const ocr_survey *survey, int quarter_turns);
 void ocr_survey_free(ocr_survey *survey);
 // The flattened page, which belongs to the survey; perhaps with white in the place of the tables that were read.
 const ocr_image *ocr_survey_image(const ocr_survey *survey, bool without_tables);
@@ -412,13 +193,18 @@ typedef struct ocr_survey_facts {
     // Of the tables that were read: their share of the page's letters, 0...1, and the mean confidence of their characters, 0...100.
     int table_count;
     double table_share, table_confidence;
+    // The height of capitals in pixels, or 0; and the map that removes the page's skew.
+    double letter_size;
+    ocr_map to_level;
 } ocr_survey_facts;
 
 ocr_survey_facts ocr_survey_facts_of(const ocr_survey *survey);
-// Finds tables in whichever way they lie, and reads them row by row. The survey may turn clockwise by `*quarter_turns`, and the
-// caller must then turn its page. After any status but DONE the engine is to be freed.
-ocr_status ocr_survey_read_tables(
+// Reads a few cells of what may be tables. `*quarter_turns` is 0, 2 where they are upside down, or -1 where there is nothing legible.
+// After any status but DONE the engine is to be freed.
+ocr_status ocr_survey_sample_tables(
     ocr_survey *survey, ocr_engine *engine, const ocr_request *request, bool is_fraktur, int *quarter_turns);
+// Reads them row by row, and keeps those that are tables. After any status but DONE the engine is to be freed.
+ocr_status ocr_survey_read_tables(ocr_survey *survey, ocr_engine *engine, const ocr_request *request, bool is_fraktur);
 
 // What is added to the reading that counts.
 typedef struct ocr_completion {

@@ -76,7 +76,7 @@ ocr_status ocr_text_ink_read(
 // words. The image is not consumed. After any status but DONE the engine is to be freed.
 void ocr_engine_analyse(ocr_engine *engine, const ocr_image *image, const ocr_request *request, ocr_page *page);
 // Whether the ink of a page lies like a table. Only reading its cells tells that it is one.
-bool ocr_survey_proposes_tables(const ocr_survey *survey);
+bool ocr_survey_proposes_tables(ocr_survey *survey);
 
 typedef struct ocr_word {
     const char *text;
@@ -99,6 +99,8 @@ typedef struct ocr_line {
     bool may_join, begins_block;
     // Blocks are sorted by the least rank of their lines; -1 for none.
     int rank;
+    // The same number, from 1, for all lines of a table; else 0.
+    int table;
     const ocr_word *words;
     size_t word_count;
 } ocr_line;

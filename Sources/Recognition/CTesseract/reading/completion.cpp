@@ -7,7 +7,7 @@
 #include <cstring>
 
 #include "../settings.h"
-#include "../unread_ink.h"
+#include "layout/unread_ink.h"
 #include "missed_lines.h"
 #include "rereading.h"
 
@@ -85,8 +85,17 @@ void ocr::keep_layout(PageText text, const Sheet &sheet, const ocr_look &look, o
     const bool has_tables = look.tables != nullptr && !look.tables->tables.empty();
     if (has_tables) {
         text.shear(look.tables->rest_slope, sheet.width / 2);
-        text.each_line([](Line &line, Block &) {
-            if (sureness(line.words).confidence() < least_confidence_beside_table) line.words.clear();
+        const ocr_survey &survey = *look.tables;
+        text.each_line([&](Line &line, Block &) {
+            const auto shares_region = [&](const Area &table) {
+                return survey.regions.at(table.middle()) == survey.regions.at(survey.ink.level(line.box.middle()));
+            };
+            if (line.words.empty() || sureness(line.words).confidence() >= least_confidence_beside_table
+                || std::none_of(survey.table_areas.begin(), survey.table_areas.end(), shares_region)) {
+                return;
+            }
+            line.words.clear();
+            page.dropped_line_count += 1;
         });
     }
     text.tidy();

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "../text/page_writer.h"
+#include "text/page_writer.h"
 #include "typeset.h"
 
 // Everything is in the pixels of the page, whatever copy of it was read.

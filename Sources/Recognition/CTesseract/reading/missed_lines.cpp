@@ -4,7 +4,7 @@
 
 #include <cmath>
 
-#include "../letters.h"
+#include "text/letters.h"
 
 using namespace ocr;
 

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "line_reading.h"
+#include "lines/line_reading.h"
 #include "survey.h"
 
 namespace ocr {

@@ -5,7 +5,7 @@
 
 #include <cmath>
 
-#include "../letters.h"
+#include "text/letters.h"
 
 using namespace ocr;
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "../engine.h"
-#include "line_reading.h"
+#include "lines/line_reading.h"
 
 namespace ocr {
 

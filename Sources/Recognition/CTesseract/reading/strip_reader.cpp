@@ -4,12 +4,15 @@
 
 #include <cmath>
 
+#include "../recognised_text.h"
+#include "text/letters.h"
+
 using namespace ocr;
 
 namespace {
 
 // Pixels of the strip.
-constexpr int capital_height = 26, strip_height = 56, strip_baseline = 38, gap = 24;
+constexpr int capital_height = 26, strip_height = 56, strip_baseline = 38, usual_gap = 24, wide_gap = 72;
 // Tesseract's coordinates have 16 bits.
 constexpr int widest_strip = 16'000;
 constexpr int strip_resolution = 300;
@@ -37,7 +40,9 @@ StripReader::StripReader(tesseract::TessBaseAPI &api, ProcessorMonitor &monitor,
     prepare(api, strip_resolution, tesseract::PSM_SINGLE_LINE);
 }
 
-std::vector<Line> StripReader::read(Pix *grey, const std::vector<Snippet> &snippets, bool is_raw) {
+std::vector<Line> StripReader::read(Pix *grey, const std::vector<Snippet> &snippets, bool is_raw) { return read_apart(grey, snippets, is_raw, usual_gap); }
+
+std::vector<Line> StripReader::read_apart(Pix *grey, const std::vector<Snippet> &snippets, bool is_raw, int gap) {
     std::vector<Place> places;
     std::vector<Line> lines;
     int width = gap / 2;
@@ -64,8 +69,11 @@ std::vector<Line> StripReader::read(Pix *grey, const std::vector<Snippet> &snipp
     api.SetPageSegMode(is_raw ? tesseract::PSM_RAW_LINE : tesseract::PSM_SINGLE_LINE);
     api.SetImage(strip.get());
     monitor.recognise(api);
+    bool has_joined = false;
     page_text(api, mends_fraktur).each_line([&](const Line &line, const Block &) {
         for (Word word : line.words) {
+            const auto covers = [&](const Place &place) { return word.box.left <= place.left + place.columns / 2 && word.box.right >= place.left + place.columns / 2; };
+            has_joined = has_joined || std::count_if(places.begin(), places.end(), covers) > 2;
             size_t index = 0;
             while (index + 1 < places.size() && places[index + 1].left - gap / 2 < word.box.middle().x) index++;
             const Place &place = places[index];
@@ -77,8 +85,19 @@ std::vector<Line> StripReader::read(Pix *grey, const std::vector<Snippet> &snipp
             if (word.box.width() > 0) lines[index].words.push_back(std::move(word));
         }
     });
+    // A row of single digits looks like one letter-spaced word.
+    if (has_joined && gap == usual_gap) return read_apart(grey, snippets, is_raw, wide_gap);
     if (places.size() < snippets.size()) {
         for (Line &line : read(grey, {snippets.begin() + static_cast<long>(places.size()), snippets.end()}, is_raw)) lines.push_back(std::move(line));
     }
     return lines;
+}
+
+void ocr::drop_remains(std::vector<Word> &words) {
+    for (Word &word : words) {
+        const size_t begin = word.text.find_first_not_of("|_"), end = word.text.find_last_not_of("|_");
+        word.text = begin == std::string::npos ? "" : word.text.substr(begin, end + 1 - begin);
+    }
+    const auto is_remainder = [](const Word &word) { return word.text.empty() || (letter_count(word.text) == 0 && word.confidence < 50); };
+    words.erase(std::remove_if(words.begin(), words.end(), is_remainder), words.end());
 }

@@ -3,8 +3,9 @@
 #pragma once
 
 #include "../engine.h"
-#include "../layout/band.h"
-#include "../layout/rows.h"
+#include "../settings.h"
+#include "layout/band.h"
+#include "layout/rows.h"
 
 namespace ocr {
 
@@ -32,9 +33,24 @@ class StripReader {
     std::vector<Line> read(Pix *grey, const std::vector<Snippet> &snippets, bool is_raw = false);
 
   private:
+    std::vector<Line> read_apart(Pix *grey, const std::vector<Snippet> &snippets, bool is_raw, int gap);
+
     tesseract::TessBaseAPI &api;
     ProcessorMonitor &monitor;
     bool mends_fraktur;
 };
+
+// Calls `body` with a reader for a request, as `status_of` does.
+template <typename Body> ocr_status with_reader(ocr_engine &engine, const ocr_request &request, bool is_fraktur, const Body &body) {
+    return status_of([&] {
+        ProcessorMonitor monitor(request.deadline_milliseconds);
+        StripReader reader(engine.api, monitor, is_fraktur);
+        const Variables variables(engine.api, request.variables);
+        body(reader);
+    });
+}
+
+// Removes the signs that are read for what is left of rules and leaders.
+void drop_remains(std::vector<Word> &words);
 
 }  // namespace ocr

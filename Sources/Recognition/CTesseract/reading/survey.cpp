@@ -3,10 +3,10 @@
 #include "survey.h"
 
 #include <cmath>
+#include <map>
 
-#include "../layout/flattening.h"
-#include "../letters.h"
-#include "../settings.h"
+#include "layout/flattening.h"
+#include "text/letters.h"
 #include "typeset.h"
 
 using namespace ocr;
@@ -21,6 +21,8 @@ constexpr double table_confidence = 55, cell_confidence = 65;
 // The least share of rows with several such cells, with rules or leaders and without.
 constexpr double least_marked_share = 0.2, least_plain_share = 0.4;
 constexpr size_t least_rows = 3, least_sentence_words = 4;
+// In capital heights: the frame of a table and the rules of its header lie this close to its cells.
+constexpr double rule_reach = 4;
 // The sine of half a degree.
 constexpr double least_skew = 0.0087;
 
@@ -58,14 +60,13 @@ void whiten(Pix *pix, const Area &area, const Ink &ink) {
     }
 }
 
-// What is left of rules and leaders is read as signs.
-void drop_remains(std::vector<Word> &words) {
-    for (Word &word : words) {
-        const size_t begin = word.text.find_first_not_of("|_"), end = word.text.find_last_not_of("|_");
-        word.text = begin == std::string::npos ? "" : word.text.substr(begin, end + 1 - begin);
-    }
-    const auto is_remainder = [](const Word &word) { return word.text.empty() || (letter_count(word.text) == 0 && word.confidence < 50); };
-    words.erase(std::remove_if(words.begin(), words.end(), is_remainder), words.end());
+// The pixels of the rules in and around tables. Tesseract needs the others to find the columns and sections of the page.
+PixOwner rules_around(const std::vector<Area> &tables, const Ink &ink) {
+    PixOwner others = owned(pixCopy(nullptr, ink.rule_pixels.get()));
+    const double margin = rule_reach * ink.size;
+    for (const Area &area : tables) whiten(others.get(), Area{area.left - margin, area.top - margin, area.right + margin, area.bottom + margin}, ink);
+    pixXor(others.get(), others.get(), ink.rule_pixels.get());
+    return others;
 }
 
 bool is_readable(const Paragraph &cell) {
@@ -121,8 +122,9 @@ bool is_running_text(const Block &table) {
     for (const Paragraph &cell : table.paragraphs) {
         const std::vector<Word> &words = cell.lines[0].words;
         if (words.size() >= least_sentence_words) long_row = cell.row;
-        continued += cell.row == long_row && words[0].text[0] >= 'a' && words[0].text[0] <= 'z' ? 1 : 0;
-        keys[cell.column] += words.size() < least_sentence_words && is_readable(cell) ? 1 : 0;
+        const bool is_continued = cell.row == long_row && words[0].text[0] >= 'a' && words[0].text[0] <= 'z';
+        continued += is_continued ? 1 : 0;
+        keys[cell.column] += words.size() < least_sentence_words && !is_continued && is_readable(cell) ? 1 : 0;
     }
     return 4 * continued >= row_count && 2 * *std::max_element(keys.begin(), keys.end()) < row_count;
 }
@@ -199,13 +201,21 @@ double ocr_survey::table_share() const {
     return inside / all;
 }
 
-std::vector<Table> ocr_survey::find_tables() const {
-    return ink.size > 0 && !ink.is_sideways ? tables_in(rows_of(ink.pieces, ink), ink) : std::vector<Table>();
+const std::vector<Table> &ocr_survey::candidates() {
+    if (proposed) return *proposed;
+    std::map<int, std::vector<Piece>> parts;
+    for (const Piece &piece : ink.pieces) {
+        if (!ink.is_sideways) parts[regions.at(piece.middle())].push_back(piece);
+    }
+    std::vector<Table> found;
+    for (const auto &[region, pieces] : parts) {
+        for (Table &table : tables_in(rows_of(pieces, ink), ink)) found.push_back(std::move(table));
+    }
+    return proposed.emplace(std::move(found));
 }
 
-ocr_survey ocr_survey::turned(int quarter_turns) const { return ocr_survey(owned(pixRotateOrth(flat.get(), quarter_turns))); }
-
-std::pair<double, double> ocr_survey::sample(const std::vector<Table> &found, StripReader &reader) {
+std::pair<double, double> ocr_survey::sample(StripReader &reader) {
+    const std::vector<Table> &found = candidates();
     std::vector<const Phrase *> cells;
     for (const Table &table : found) {
         for (const auto &row : table.rows) {
@@ -228,27 +238,8 @@ std::pair<double, double> ocr_survey::sample(const std::vector<Table> &found, St
     return {upright, upright >= upright_confidence ? 0 : confidence(2)};
 }
 
-int ocr_survey::read_tables(StripReader &reader) {
-    int quarter_turns = ink.is_sideways ? 1 : 0;
-    std::unique_ptr<ocr_survey> other = ink.is_sideways ? std::make_unique<ocr_survey>(turned(1)) : nullptr;
-    const auto current = [&]() -> ocr_survey & { return other != nullptr ? *other : *this; };
-    std::vector<Table> found = current().find_tables();
-    if (found.empty()) return 0;
-    const auto [upright, inverted] = current().sample(found, reader);
-    if (std::max(upright, inverted) < 0.8 * table_confidence) return 0;
-    if (inverted > upright) {
-        quarter_turns += 2;
-        other = std::make_unique<ocr_survey>(turned(quarter_turns));
-        found = other->find_tables();
-    }
-    current().read(found, reader);
-    if (other == nullptr || other->tables.empty()) return 0;
-    other->has_light_letters = has_light_letters;
-    *this = std::move(*other);
-    return quarter_turns;
-}
-
-void ocr_survey::read(const std::vector<Table> &found, StripReader &reader) {
+void ocr_survey::read_tables(StripReader &reader) {
+    const std::vector<Table> &found = candidates();
     PixOwner bare = owned(pixCopy(nullptr, grey()));
     if (ink.rule_pixels != nullptr) whiten(bare.get(), ink.rule_pixels.get());
     for (const Table &table : found) {
@@ -267,7 +258,7 @@ void ocr_survey::read(const std::vector<Table> &found, StripReader &reader) {
         table_areas.push_back(area);
     }
     if (rest == nullptr) return;
-    if (ink.rule_pixels != nullptr) whiten(rest.get(), ink.rule_pixels.get());
+    if (ink.rule_pixels != nullptr) whiten(rest.get(), rules_around(table_areas, ink).get());
     cleaned = std::move(bare);
     // Tesseract finds the skew of a page by its many lines, and tears a few long ones apart.
     if (std::fabs(ink.along.y) < least_skew) return;
@@ -287,6 +278,15 @@ ocr_survey *ocr_survey_create(const ocr_image *page) {
     return survey;
 }
 
+ocr_survey *ocr_survey_turned(const ocr_survey *survey, int quarter_turns) {
+    ocr_survey *turned = nullptr;
+    status_of([&] {
+        turned = new ocr_survey(owned(pixRotateOrth(survey->flat.get(), quarter_turns)));
+        turned->has_light_letters = survey->has_light_letters;
+    });
+    return turned;
+}
+
 void ocr_survey_free(ocr_survey *survey) { delete survey; }
 
 const ocr_image *ocr_survey_image(const ocr_survey *survey, bool without_tables) {
@@ -294,23 +294,27 @@ const ocr_image *ocr_survey_image(const ocr_survey *survey, bool without_tables)
 }
 
 ocr_survey_facts ocr_survey_facts_of(const ocr_survey *survey) {
+    const Point along = survey->ink.along;
     return {survey->ink.is_sideways, survey->has_light_letters,
-            static_cast<int>(survey->tables.size()), survey->table_share(), sureness(PageText{survey->tables}).confidence()};
+            static_cast<int>(survey->tables.size()), survey->table_share(), sureness(PageText{survey->tables}).confidence(),
+            survey->ink.size, {along.x, -along.y, along.y, along.x, 0, 0}};
 }
 
-bool ocr_survey_proposes_tables(const ocr_survey *survey) {
+bool ocr_survey_proposes_tables(ocr_survey *survey) {
     bool proposes = true;
-    status_of([&] { proposes = !survey->find_tables().empty(); });
+    status_of([&] { proposes = !survey->candidates().empty(); });
     return proposes;
 }
 
-ocr_status ocr_survey_read_tables(ocr_survey *survey, ocr_engine *engine, const ocr_request *request, bool is_fraktur, int *quarter_turns) {
-    return status_of([&] {
-        ProcessorMonitor monitor(request->deadline_milliseconds);
-        StripReader reader(engine->api, monitor, is_fraktur);
-        const Variables variables(engine->api, request->variables);
-        *quarter_turns = survey->read_tables(reader);
+ocr_status ocr_survey_sample_tables(ocr_survey *survey, ocr_engine *engine, const ocr_request *request, bool is_fraktur, int *quarter_turns) {
+    return with_reader(*engine, *request, is_fraktur, [&](StripReader &reader) {
+        const auto [upright, inverted] = survey->sample(reader);
+        *quarter_turns = std::max(upright, inverted) < 0.8 * table_confidence ? -1 : inverted > upright ? 2 : 0;
     });
+}
+
+ocr_status ocr_survey_read_tables(ocr_survey *survey, ocr_engine *engine, const ocr_request *request, bool is_fraktur) {
+    return with_reader(*engine, *request, is_fraktur, [&](StripReader &reader) { survey->read_tables(reader); });
 }
 
 }  // extern "C"

@@ -2,7 +2,9 @@
 
 #pragma once
 
-#include "../layout/tables.h"
+#include <optional>
+
+#include "layout/tables.h"
 #include "strip_reader.h"
 
 struct ocr_survey {
@@ -15,6 +17,8 @@ struct ocr_survey {
     bool has_light_letters = false;
     // Lines that run up or down the page. Their pieces are no longer in `ink`.
     std::vector<ocr::Area> cross_lines;
+    // Empty for a page that is not set in columns.
+    ocr::RegionGrid regions;
     // The tables that were read, their areas, and `flat` without them; null without any.
     std::vector<ocr::Block> tables;
     std::vector<ocr::Area> table_areas;
@@ -26,18 +30,13 @@ struct ocr_survey {
     Pix *grey();
     // The share of the page's letters that are in `tables`.
     double table_share() const;
-    // Finds the tables in whichever way the page lies, and reads them. Gives the clockwise quarter turns by which the survey has
-    // been turned for that. Throws as `StripReader::read`.
-    int read_tables(ocr::StripReader &reader);
-
-    // By geometry alone.
-    std::vector<ocr::Table> find_tables() const;
+    // What may be tables by geometry alone, each within one region.
+    const std::vector<ocr::Table> &candidates();
+    // How well their longest cells read as they are, and upside down. Throws as `StripReader::read`, as the next does.
+    std::pair<double, double> sample(ocr::StripReader &reader);
+    void read_tables(ocr::StripReader &reader);
 
   private:
-    ocr_survey turned(int quarter_turns) const;
-    // How well the longest cells read as they are, and upside down.
-    std::pair<double, double> sample(const std::vector<ocr::Table> &found, ocr::StripReader &reader);
-    void read(const std::vector<ocr::Table> &found, ocr::StripReader &reader);
-
+    std::optional<std::vector<ocr::Table>> proposed;
     ocr::PixOwner cleaned;
 };

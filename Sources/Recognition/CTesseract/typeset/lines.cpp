@@ -6,10 +6,11 @@
 #include <tuple>
 
 #include "../engine.h"
-#include "../layout/ink.h"
 #include "../reading/completion.h"
+#include "../recognised_text.h"
 #include "../settings.h"
-#include "../unread_ink.h"
+#include "layout/ink.h"
+#include "layout/unread_ink.h"
 
 using namespace ocr;
 
@@ -26,14 +27,8 @@ Rectangle rectangle(const ocr_box &box) { return {box.left, box.top, box.right, 
 ocr_box box_of(const Rectangle &box) { return {box.left, box.top, box.right, box.bottom}; }
 
 Line line_at(const tesseract::PageIterator &place) {
-    Line line;
-    Rectangle &box = line.box;
-    place.BoundingBox(tesseract::RIL_TEXTLINE, &box.left, &box.top, &box.right, &box.bottom);
-    int x0 = box.left, y0 = box.bottom, x1 = box.right, y1 = box.bottom;
-    place.Baseline(tesseract::RIL_TEXTLINE, &x0, &y0, &x1, &y1);
-    line.from = {static_cast<double>(x0), static_cast<double>(y0)};
-    line.to = {static_cast<double>(x1), static_cast<double>(y1)};
-    line.height = box.height();
+    Line line = line_outline(place);
+    line.height = line.box.height();
     line.is_vertical_script = place.BlockType() == tesseract::PT_VERTICAL_TEXT;
     return line;
 }
@@ -131,6 +126,7 @@ bool rebuild(Block &block, std::vector<std::pair<Line, bool>> lines) {
     if (std::adjacent_find(lines.begin(), lines.end(), shares_row) != lines.end()) return false;
     PageText own{{with_paragraphs(lines)}};
     own.tidy();
+    own.blocks[0].region = block.region;
     block = std::move(own.blocks[0]);
     return true;
 }
@@ -220,13 +216,14 @@ const ocr_line *ocr_page_lines(ocr_page *page, size_t *count) {
         layout.words.clear();
         layout.lines.clear();
         layout.lines.reserve(1);
-        layout.text.each_line([&](const Line &line, const Block &) {
+        layout.text.each_line([&](const Line &line, const Block &block) {
             std::vector<ocr_word> &words = layout.words.emplace_back();
             for (const Word &word : line.words) {
                 words.push_back({word.text.c_str(), box_of(word.box), word.confidence, word.spaces, word.is_right_to_left, word.is_typeset});
             }
             const int turns = line.is_vertical_script ? 1 : (360 - line.degrees) / 90 % 4;
-            layout.lines.push_back({box_of(line.box), turns, line.baseline_at(0), line.slope(), line.height, false, false, -1, words.data(), words.size()});
+            const int table = block.kind == Block::Kind::table ? static_cast<int>(&block - layout.text.blocks.data()) + 1 : 0;
+            layout.lines.push_back({box_of(line.box), turns, line.baseline_at(0), line.slope(), line.height, false, false, -1, table, words.data(), words.size()});
         });
     });
     *count = status == OCR_STATUS_DONE ? layout.lines.size() : 0;

@@ -6,7 +6,7 @@
 #include <unordered_map>
 
 #include "../reading/strip_reader.h"
-#include "other_ink.h"
+#include "layout/other_ink.h"
 #include "typeset.h"
 
 using namespace ocr;

@@ -3,6 +3,8 @@
 //
 // Invariant: a letter of an alphabet or a digit is trusted by its shape in the rendering, never by its font's name alone.
 
+import PageLayout
+
 struct FontCheck {
     /// Glyphs of a word that are read together.
     struct Sample {

@@ -2,6 +2,7 @@
 
 import CPoppler
 import ClusterModel
+import PageLayout
 
 /// Kinds of text on a page, as its drawing operators tell them.
 struct TextKinds: OptionSet {

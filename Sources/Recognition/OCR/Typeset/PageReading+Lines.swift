@@ -2,6 +2,7 @@
 
 import CTesseract
 import ClusterModel
+import PageLayout
 
 extension PageReading {
     /// In reading order.
@@ -20,12 +21,57 @@ extension PageReading {
                         spaces: Int($0.spaces), isRightToLeft: $0.is_right_to_left, isTypeset: $0.is_typeset)
                 }, box: PageBox(line.box), quarterTurns: Int(line.quarter_turns))
             (own.baseline, own.slope, own.height) = (line.baseline, line.slope, line.height)
+            own.table = line.table > 0 ? Int(line.table) : nil
             return own
         }
+    }
+
+    /// Gives the lines other words, and writes the outputs again.
+    ///
+    /// - Parameters:
+    ///   - judgesInk: whether to find out again if much ink lies outside the words.
+    ///   - isLayerOnly: changes nothing but the text layer.
+    /// - Throws: `outOfMemory`.
+    func replace(
+        _ lines: [PlacedLine], of decoded: borrowing DecodedPage, _ job: PageJob, judgesInk: Bool, isLayerOnly: Bool
+    ) throws(Failure) {
+        var request = ocr_request(decoded, number: job.number, profile: job.profile)
+        let image: OpaquePointer? = judgesInk ? decoded.image : nil
+        try Self.check(
+            lines.withCLines { ocr_page_replace_lines(&page, &request, $0.baseAddress, $0.count, image, isLayerOnly) })
+    }
+
+    /// Cuts the lines at the gutters of the page, brings them into reading order, and writes the outputs again. Changes
+    /// nothing on a page that is not set in columns.
+    ///
+    /// - Throws: `outOfMemory`.
+    func arrange(by survey: PageSurvey, of decoded: borrowing DecodedPage, number: Int, profile: Profile)
+        throws(Failure)
+    {
+        guard let regions = survey.regions else { return }
+        let lines: [PlacedLine] = try lines()
+        let parts: [ocr_line_part] = regions.order(survey.layout(of: lines), isRightToLeft: lines.areRightToLeft).map {
+            ocr_line_part(
+                line: $0.line, first_word: $0.words.lowerBound, word_count: $0.words.count, region: Int32($0.region),
+                continues_line: $0.continuesLine)
+        }
+        var request = ocr_request(decoded, number: number, profile: profile)
+        try Self.check(ocr_page_arrange(&page, &request, parts, parts.count))
+    }
+
+    /// - Throws: `outOfMemory`, which is all that can go wrong without recognition.
+    private static func check(_ status: ocr_status) throws(Failure) {
+        guard status == OCR_STATUS_DONE else { throw Failure(.outOfMemory, "no memory for the words of the page") }
     }
 }
 
 extension [PlacedLine] {
+    /// Whether most of their letters are of a right-to-left script.
+    var areRightToLeft: Bool {
+        let scalars = lazy.flatMap(\.words).flatMap(\.text.unicodeScalars)
+        return scalars.contains(where: BidiOrder.isRightToLeft) && PlacedLine.rightToLeftShare(scalars) > 0.5
+    }
+
     /// Calls `body` with the lines as C takes them.
     func withCLines<Value>(_ body: (UnsafeBufferPointer<ocr_line>) -> Value) -> Value {
         let all: [PlacedWord] = flatMap(\.words)
@@ -45,7 +91,7 @@ extension [PlacedLine] {
                     return ocr_line(
                         box: ocr_box(line.box), quarter_turns: Int32(line.quarterTurns), baseline: line.baseline,
                         slope: line.slope, height: line.height, may_join: line.mayJoin, begins_block: line.beginsBlock,
-                        rank: Int32(clamping: line.rank ?? -1),
+                        rank: Int32(clamping: line.rank ?? -1), table: Int32(clamping: line.table ?? 0),
                         words: words.baseAddress?.advanced(by: first), word_count: line.words.count)
                 }
                 return lines.withUnsafeBufferPointer(body)

@@ -1,5 +1,6 @@
 // The words of a line on a page, and their reading order.
 
+import PageLayout
 import SystemSupport
 
 /// A word of a page, with its box in the pixels of the page as it was read.
@@ -29,6 +30,8 @@ struct PlacedLine {
     var beginsBlock: Bool = false
     /// Where blocks are to follow the order of their lines' ranks.
     var rank: Int?
+    /// The same for all lines of a table.
+    var table: Int?
 }
 
 extension PlacedLine {

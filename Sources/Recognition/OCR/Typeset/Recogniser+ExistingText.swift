@@ -3,6 +3,7 @@
 import CPoppler
 import CTesseract
 import ClusterModel
+import PageLayout
 
 /// The text of a page, checked against its rendering.
 struct ExistingText {

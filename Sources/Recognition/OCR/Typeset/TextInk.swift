@@ -2,6 +2,7 @@
 
 import CTesseract
 import ClusterModel
+import PageLayout
 
 /// The difference between the renderings of a page with its text and without.
 final class TextInk {

@@ -1,5 +1,7 @@
 // The words that a page of a PDF has already, put together from the pieces that poppler finds.
 
+import PageLayout
+
 /// A word with its box in the pixels of the rendered page.
 struct TypesetWord {
     struct Glyph {

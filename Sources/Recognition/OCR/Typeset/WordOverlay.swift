@@ -4,6 +4,7 @@
 // - Every typeset word that counts is in exactly one line, unless a recognised word that contains it stays.
 // - A recognised word goes only where typeset words cover it, or where the page shows nothing else that may be text.
 
+import PageLayout
 import SystemSupport
 
 struct WordOverlay {
@@ -57,9 +58,7 @@ struct WordOverlay {
         self.words.removeAll { !$0.counts }
         joinInitials()
         place()
-        let scalars = self.lines.lazy.flatMap(\.words).flatMap(\.text.unicodeScalars)
-        let isRightToLeft: Bool =
-            scalars.contains(where: BidiOrder.isRightToLeft) && PlacedLine.rightToLeftShare(scalars) > 0.5
+        let isRightToLeft: Bool = self.lines.areRightToLeft
         for index in self.lines.indices where self.lines[index].words.contains(where: \.isTypeset) {
             self.lines[index].order(isPageRightToLeft: isRightToLeft)
             // Layout analysis knows the direction only from its model, and poppler from the text.

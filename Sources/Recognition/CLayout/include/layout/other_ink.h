@@ -1,0 +1,16 @@
+// What a page without its text still shows that may be text. Throws std::bad_alloc.
+
+#pragma once
+
+#include <vector>
+
+#include "images/pix.h"
+#include "text/frame.h"
+
+namespace ocr {
+
+// At most `limit` marks of `grey`, which has 8 bits and a resolution. Only plain rules, frames, fills and bullets are known to be
+// no text.
+std::vector<Rectangle> possible_text(Pix *grey, size_t limit);
+
+}  // namespace ocr

@@ -1,0 +1,272 @@
+// Lengths are in capital heights (`Ink::size`) unless they say otherwise.
+
+#include "layout/rows.h"
+
+#include <cmath>
+#include <map>
+
+using namespace ocr;
+
+namespace {
+
+// Letters further apart start another run. Runs are then linked into rows by their height on the page.
+constexpr double run_gap = 2.5;
+constexpr double row_tolerance = 0.55;
+// A phrase ends at a gap of this many of the page's spaces, within these bounds.
+constexpr double phrase_spaces = 1.7, least_phrase_gap = 1.0, widest_phrase_gap = 2.2;
+// Marks further from all letters are specks.
+constexpr double mark_reach = 0.6;
+// Three dots close together are an ellipsis.
+constexpr size_t least_leader_count = 3;
+constexpr double least_leader_length = 1.6;
+constexpr size_t least_cross_letters = 5;
+
+bool by_left(const Area &a, const Area &b) { return a.left < b.left; }
+
+// The mean height on the page of up to six pieces.
+template <typename Iterator> double middle_of(Iterator piece, Iterator end) {
+    double sum = 0, count = 0;
+    for (; piece != end && count < 6; ++piece, count++) sum += piece->middle().y;
+    return sum / count;
+}
+
+double gap_before(const Phrase &phrase, size_t index) { return phrase.pieces[index].left - phrase.pieces[index - 1].right; }
+
+// Runs that continue each other across gaps of any width.
+struct Track {
+    std::vector<Piece> pieces;
+    // Horizontal positions from left to right, each with the height of the row there.
+    std::vector<Point> course;
+    double right = 0;
+
+    double middle_at(double x) const {
+        const auto next = std::find_if(course.begin(), course.end(), [&](Point point) { return point.x >= x; });
+        if (next == course.begin() || next == course.end()) return next == course.end() ? course.back().y : next->y;
+        return next[-1].y + (next->y - next[-1].y) * (x - next[-1].x) / (next->x - next[-1].x);
+    }
+};
+
+std::vector<Track> tracks_of(const std::vector<Phrase> &runs, double size) {
+    std::vector<Track> tracks;
+    for (const Phrase &run : runs) {
+        const double begin = middle_of(run.pieces.begin(), run.pieces.end()), end = middle_of(run.pieces.rbegin(), run.pieces.rend());
+        Track *best = nullptr;
+        double nearest = row_tolerance * size;
+        for (Track &track : tracks) {
+            // A run inside another one is a part of a broken letter.
+            const double offset = std::fabs((run.left >= track.right ? track.course.back().y : track.middle_at(run.left)) - begin);
+            if (offset < nearest) std::tie(best, nearest) = std::pair{&track, offset};
+        }
+        if (best == nullptr) best = &tracks.emplace_back();
+        if (best->course.empty() || (run.left > best->course.back().x && run.pieces.size() > 1)) {
+            best->course.insert(best->course.end(), {{run.left, begin}, {run.right, end}});
+        }
+        best->right = std::max(best->right, run.right);
+        best->pieces.insert(best->pieces.end(), run.pieces.begin(), run.pieces.end());
+    }
+    std::sort(tracks.begin(), tracks.end(), [](const Track &a, const Track &b) { return a.course[0].y < b.course[0].y; });
+    return tracks;
+}
+
+void add_marks(std::vector<Track> &tracks, const std::vector<Piece> &pieces, double size) {
+    for (const Piece &mark : pieces) {
+        if (!mark.is_mark) continue;
+        const Point middle = mark.middle();
+        Track *best = nullptr;
+        double nearest = 0.9 * size;
+        auto track = std::lower_bound(tracks.begin(), tracks.end(), middle.y - 3 * size, [](const Track &a, double y) { return a.course[0].y < y; });
+        for (; track != tracks.end() && track->course[0].y < middle.y + 3 * size; ++track) {
+            const double offset = std::fabs(track->middle_at(middle.x) - middle.y);
+            if (offset < nearest) std::tie(best, nearest) = std::pair{&*track, offset};
+        }
+        if (best != nullptr) best->pieces.push_back(mark);
+    }
+}
+
+bool is_ruled_between(const Ink &ink, double left, double right, double y) {
+    return std::any_of(ink.vertical_rules.begin(), ink.vertical_rules.end(), [&](const Rule &rule) {
+        return y > rule.begin - ink.size / 2 && y < rule.end + ink.size / 2 && rule.at(y) > left && rule.at(y) < right;
+    });
+}
+
+// Unlike the strokes of a quotation mark, or a full stop and a comma.
+bool is_dot_pair(const Piece &a, const Piece &b, double size) {
+    return b.left - a.right > 0.15 * size && std::fabs(a.top - b.top) + std::fabs(a.bottom - b.bottom) < 0.15 * size + 1 && a.height() < 1.5 * a.width() + 1;
+}
+
+// Moves leaders and specks from `pieces`, which are sorted, to the row's fillers. Gives the right ends of the leaders.
+std::vector<double> take_fillers(std::vector<Piece> &pieces, double size, Row &row) {
+    std::vector<Piece> kept;
+    std::vector<double> leader_ends;
+    double letters_end = -HUGE_VAL;
+    for (size_t index = 0; index < pieces.size();) {
+        if (!pieces[index].is_mark || pieces[index].middle().x < letters_end) {
+            if (!pieces[index].is_mark) letters_end = std::max(letters_end, pieces[index].right);
+            kept.push_back(pieces[index++]);
+            continue;
+        }
+        size_t next = index;
+        while (next < pieces.size() && pieces[next].is_mark) next++;
+        const double letters_begin = next < pieces.size() ? pieces[next].left : HUGE_VAL;
+        size_t end = next;
+        while (end > index && pieces[end - 1].middle().x > letters_begin) end--;
+        const double length = end > index ? pieces[end - 1].right - pieces[index].left : 0;
+        const bool is_leader = (end - index >= least_leader_count && length >= least_leader_length * size)
+            || (end - index >= least_leader_count && std::min(letters_begin - pieces[end - 1].right, pieces[index].left - letters_end) > size);
+        // Where an entry nearly fills its column, two or three dots are left of a leader.
+        const bool is_stub = end - index >= 2 && letters_begin - pieces[end - 1].right > mark_reach * size && is_dot_pair(pieces[end - 2], pieces[end - 1], size);
+        if (is_leader) leader_ends.push_back(pieces[end - 1].right);
+        for (double edge = letters_end; index < next; index++) {
+            const Piece &mark = pieces[index];
+            const bool is_attached = std::min(mark.left - edge, letters_begin - mark.right) < mark_reach * size;
+            const bool is_kept = index >= end || (!is_leader && !is_stub && is_attached && mark.width() < 2.5 * size);
+            (is_kept ? kept : row.fillers).push_back(mark);
+            if (is_kept) edge = mark.right;
+        }
+    }
+    pieces = std::move(kept);
+    return leader_ends;
+}
+
+// Wider in typescripts than in print.
+double phrase_gap(const std::vector<Phrase> &runs, double size) {
+    std::vector<double> spaces;
+    for (const Phrase &run : runs) {
+        for (size_t index = 1; index < run.pieces.size(); index++) {
+            if (gap_before(run, index) > 0.45 * size) spaces.push_back(gap_before(run, index));
+        }
+    }
+    return std::clamp(phrase_spaces * quantile(std::move(spaces), 0.4), least_phrase_gap * size, widest_phrase_gap * size);
+}
+
+Piece transposed(const Piece &piece, double size) { return {piece.transposed(), piece.box, piece.width() < 0.42 * size}; }
+
+}  // namespace
+
+void Phrase::add(const Piece &piece) {
+    static_cast<Area &>(*this) = pieces.empty() ? Area(piece) : united(piece);
+    pieces.push_back(piece);
+}
+
+size_t Phrase::letter_count() const {
+    return static_cast<size_t>(std::count_if(pieces.begin(), pieces.end(), [](const Piece &piece) { return !piece.is_mark; }));
+}
+
+double Phrase::baseline() const {
+    std::vector<double> feet;
+    for (const Piece &piece : pieces) {
+        if (!piece.is_mark) feet.push_back(piece.bottom);
+    }
+    return feet.empty() ? bottom : quantile(std::move(feet), 0.4);
+}
+
+double Phrase::letter_height() const { return quantile(pieces, 0.85, [](const Piece &piece) { return piece.height(); }); }
+
+std::vector<Phrase> ocr::chained(std::vector<Piece> pieces, double size, double gap) {
+    std::stable_sort(pieces.begin(), pieces.end(), by_left);
+    std::vector<Phrase> runs;
+    // Of the runs that may still grow, by their recent middle: the index, and the recent height.
+    std::multimap<double, std::pair<size_t, double>> open;
+    for (const Piece &piece : pieces) {
+        if (piece.is_mark) continue;
+        double middle = piece.middle().y, height = piece.height(), nearest = HUGE_VAL;
+        auto best = open.end();
+        for (auto run = open.lower_bound(middle - 2 * size); run != open.end() && run->first < middle + 2 * size;) {
+            const double distance = piece.left - runs[run->second.first].right, offset = std::fabs(run->first - middle);
+            const auto [lower, higher] = std::minmax(height, run->second.second);
+            if (distance > 4 * gap * size) {
+                run = open.erase(run);
+                continue;
+            }
+            if (distance < gap * std::max(higher, 0.8 * size) && offset < 0.5 * higher && higher < 2.5 * lower && offset < nearest) {
+                std::tie(best, nearest) = std::pair{run, offset};
+            }
+            ++run;
+        }
+        const size_t index = best != open.end() ? best->second.first : runs.size();
+        if (best != open.end()) {
+            middle = 0.7 * best->first + 0.3 * middle;
+            height = 0.7 * best->second.second + 0.3 * height;
+            open.erase(best);
+        } else {
+            runs.emplace_back();
+        }
+        runs[index].add(piece);
+        open.insert({middle, {index, height}});
+    }
+    return runs;
+}
+
+std::vector<Area> ocr::take_cross_lines(std::vector<Piece> &pieces, double size) {
+    // Letters of level lines have close neighbours at their sides.
+    std::vector<Piece> loose;
+    for (const Phrase &run : chained(pieces, size, 0.9)) {
+        for (size_t index = 0; run.pieces.size() <= 2 && index < run.pieces.size(); index++) loose.push_back(transposed(run.pieces[index], size));
+    }
+    for (const Piece &piece : pieces) {
+        // A narrow letter on its side looks like a dash.
+        if (piece.is_mark && piece.width() > 0.7 * size && piece.width() < 2 * size) loose.push_back(transposed(piece, size));
+    }
+    const auto is_tight = [](const Phrase &run) {
+        std::vector<double> gaps;
+        for (size_t index = 1; index < run.pieces.size(); index++) gaps.push_back(gap_before(run, index));
+        // A column of single digits has wider gaps, and the remains of a rule are longer than they are wide.
+        return !gaps.empty() && quantile(std::move(gaps), 0.4) < 0.3 * run.letter_height()
+            && quantile(run.pieces, 0.5, [](const Piece &piece) { return piece.width() / piece.height(); }) < 1.3;
+    };
+    std::sort(loose.begin(), loose.end(), by_left);
+    std::vector<Area> lines;
+    for (const Phrase &run : chained(loose, size, run_gap)) {
+        const auto is_known = [&](const Area &line) { return line.transposed().contains(run.middle()); };
+        if (run.pieces.size() < least_cross_letters || !is_tight(run) || std::any_of(lines.begin(), lines.end(), is_known)) continue;
+        // Thin and broken letters interrupt a run, and a page number stands apart from it.
+        std::vector<Phrase> parts;
+        for (const Piece &piece : loose) {
+            const Area *last = parts.empty() ? nullptr : &parts.back();
+            const bool is_inside = piece.middle().y > run.top && piece.middle().y < run.bottom && piece.height() < 1.3 * run.height();
+            if (is_inside && (last == nullptr || piece.left - last->right > run_gap * run.height())) parts.emplace_back();
+            if (is_inside) parts.back().add(piece);
+        }
+        for (const Phrase &part : parts) {
+            if (!part.contains(run.middle()) && (part.letter_count() < 2 || !is_tight(part))) continue;
+            lines.push_back(Area{part.left - size / 2, part.top - size / 8, part.right + size / 2, part.bottom + size / 8}.transposed());
+        }
+    }
+    const auto is_taken = [&](const Piece &piece) {
+        return std::any_of(lines.begin(), lines.end(), [&](const Area &line) { return line.contains(piece.middle()); });
+    };
+    pieces.erase(std::remove_if(pieces.begin(), pieces.end(), is_taken), pieces.end());
+    return lines;
+}
+
+std::vector<Row> ocr::rows_of(const std::vector<Piece> &pieces, const Ink &ink) {
+    const std::vector<Phrase> runs = chained(pieces, ink.size, run_gap);
+    const double gap = phrase_gap(runs, ink.size);
+    std::vector<Track> tracks = tracks_of(runs, ink.size);
+    add_marks(tracks, pieces, ink.size);
+    std::vector<Row> rows;
+    for (Track &track : tracks) {
+        Row row;
+        row.middle = quantile(track.course, 0.5, [](Point point) { return point.y; });
+        std::stable_sort(track.pieces.begin(), track.pieces.end(), by_left);
+        const std::vector<double> leader_ends = take_fillers(track.pieces, ink.size, row);
+        for (const Piece &piece : track.pieces) {
+            const double edge = row.phrases.empty() ? -HUGE_VAL : row.phrases.back().right;
+            const bool follows_leader = std::any_of(leader_ends.begin(), leader_ends.end(), [&](double end) { return end > edge && end <= piece.right; });
+            if (piece.left - edge > gap || follows_leader || is_ruled_between(ink, edge - 1, piece.left + 1, piece.middle().y)) {
+                row.phrases.emplace_back();
+                row.phrases.back().follows_leader = follows_leader && row.phrases.size() > 1;
+            }
+            row.phrases.back().add(piece);
+        }
+        const auto is_speck = [&](const Phrase &phrase) {
+            const bool is_text = phrase.letter_count() > 0 && phrase.height() > 0.5 * ink.size && phrase.width() > 0.16 * phrase.height();
+            if (!is_text) row.fillers.insert(row.fillers.end(), phrase.pieces.begin(), phrase.pieces.end());
+            return !is_text;
+        };
+        row.phrases.erase(std::remove_if(row.phrases.begin(), row.phrases.end(), is_speck), row.phrases.end());
+        if (!row.phrases.empty()) rows.push_back(std::move(row));
+    }
+    std::stable_sort(rows.begin(), rows.end(), [](const Row &a, const Row &b) { return a.middle < b.middle; });
+    return rows;
+}

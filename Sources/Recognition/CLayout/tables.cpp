@@ -1,0 +1,315 @@
+// Consecutive rows with several phrases are a candidate. It is narrowed until its rows share their columns, and is a table
+// if these differ from the columns of running text. Lengths are in capital heights (`Ink::size`).
+
+#include "layout/tables.h"
+
+#include <cmath>
+
+#include "layout/columns.h"
+
+using namespace ocr;
+
+namespace {
+
+using Rows = std::vector<Row>;
+using Grid = std::vector<std::vector<Phrase>>;
+
+// Rows with two or more cells that make a table: with rules or leaders, and with neither.
+constexpr size_t least_marked_rows = 3, least_plain_rows = 4;
+constexpr double least_split_share = 0.4;
+// A candidate ends at a larger gap between rows, or after more rows of one phrase, unless a rule runs through them.
+constexpr double widest_row_gap = 6;
+constexpr int single_row_limit = 3;
+// Lines of prose are at least this wide, and most of them fill this share of their column.
+constexpr double narrowest_prose = 13, prose_fill = 0.75;
+// Columns of prose with this share of all letters are the columns of the page, whatever stands beside them.
+constexpr double prose_share = 0.7;
+// Of the rows, at most so many run across a separator.
+constexpr double spanning_share = 0.25;
+// Without rules or leaders, the cells of most rows stand on one baseline within this.
+constexpr double baseline_tolerance = 0.35;
+// Numbers, dates and abbreviations are at most this wide.
+constexpr double widest_short_cell = 7;
+constexpr size_t cell_line_limit = 5;
+constexpr int depth_limit = 12;
+
+bool is_filled(const Phrase &cell) { return !cell.pieces.empty(); }
+bool is_split(const Row &row) { return row.phrases.size() > 1; }
+bool has_leader(const Row &row) {
+    return std::any_of(row.phrases.begin(), row.phrases.end(), [](const Phrase &phrase) { return phrase.follows_leader; });
+}
+
+template <typename Items, typename Test> size_t count_of(const Items &items, const Test &test) {
+    return static_cast<size_t>(std::count_if(items.begin(), items.end(), test));
+}
+
+// What the cells of one column have in common.
+struct Column {
+    size_t count = 0, letter_count = 0;
+    double left = 0, right = 0, usual_width = 0;
+    bool is_prose = false, is_justified = false;
+};
+
+std::vector<Column> columns_of(const Grid &grid, double size) {
+    std::vector<Column> columns(grid[0].size());
+    for (size_t index = 0; index < columns.size(); index++) {
+        std::vector<Area> cells;
+        for (const auto &row : grid) {
+            if (is_filled(row[index])) cells.push_back(row[index]);
+            columns[index].letter_count += row[index].letter_count();
+        }
+        Column &column = columns[index];
+        column.count = cells.size();
+        column.left = quantile(cells, 0.2, [](const Area &cell) { return cell.left; });
+        column.right = quantile(cells, 0.8, [](const Area &cell) { return cell.right; });
+        column.usual_width = quantile(cells, 0.5, [](const Area &cell) { return cell.width(); });
+        const size_t full = count_of(cells, [&](const Area &cell) { return cell.width() > prose_fill * (column.right - column.left); });
+        const size_t flush = count_of(cells, [&](const Area &cell) { return std::fabs(cell.right - column.right) + std::fabs(cell.left - column.left) < 1.5 * size; });
+        column.is_prose = column.usual_width >= narrowest_prose * size && 3 * cells.size() >= grid.size() && 5 * full >= 3 * cells.size();
+        column.is_justified = column.is_prose && 5 * flush >= 3 * cells.size();
+    }
+    return columns;
+}
+
+// The number of columns after which the same columns follow again, as in an index or a directory; 0 if they do not.
+size_t period_of(const std::vector<Column> &columns, double size) {
+    for (size_t period = 1; 2 * period <= columns.size(); period++) {
+        const double shift = columns[period].left - columns[0].left;
+        bool repeats = columns.size() % period == 0 && shift > 12 * size;
+        bool has_text = false;
+        for (size_t index = period; repeats && index < columns.size(); index++) {
+            const Column &a = columns[index - period], &b = columns[index];
+            has_text = has_text || a.usual_width > widest_short_cell * size;
+            repeats = std::fabs(b.left - a.left - shift) < 1.5 * size
+                && std::fabs(a.usual_width - b.usual_width) < 0.25 * std::max(a.usual_width, b.usual_width) + size / 2;
+        }
+        if (repeats && has_text) return period;
+    }
+    return 0;
+}
+
+class Finder {
+  public:
+    Finder(const Ink &ink, std::vector<Rule> column_rules) : ink(ink), size(ink.size), column_rules(std::move(column_rules)) {}
+
+    std::vector<Table> tables;
+
+    void search(const Rows &rows, int depth) {
+        for (size_t first = 0, last = 0; first < rows.size(); first = last + 1) {
+            last = first;
+            if (!is_split(rows[first])) continue;
+            int singles = 0;
+            for (size_t next = first + 1; next < rows.size() && singles <= single_row_limit; next++) {
+                const size_t before = rules_through(rows[next - 1], rows[next - 1]), both = rules_through(rows[next - 1], rows[next]);
+                const bool is_ruled = both >= 2;
+                if (!is_ruled && (before >= 2 || rules_through(rows[next], rows[next]) >= 2)) break;
+                if (!is_ruled && rows[next].middle - rows[next - 1].middle > widest_row_gap * size) break;
+                singles = is_split(rows[next]) || is_ruled ? 0 : singles + 1;
+                if (singles == 0) last = next;
+            }
+            examine(Rows(rows.begin() + static_cast<long>(first), rows.begin() + static_cast<long>(last) + 1), depth + 1);
+        }
+    }
+
+  private:
+    // The column rules that run through both rows.
+    size_t rules_through(const Row &upper, const Row &lower) const {
+        return count_of(column_rules, [&](const Rule &rule) { return rule.begin < upper.middle + size && rule.end > lower.middle - size; });
+    }
+
+    void examine(const Rows &rows, int depth) {
+        if (depth > depth_limit || count_of(rows, is_split) < least_marked_rows) return;
+        const std::vector<Separator> separators = separators_of(rows, ink);
+        if (split_at_headings(rows, separators, depth)) return;
+        Grid grid;
+        size_t spanning = 0;
+        for (const Row &row : rows) {
+            grid.push_back(cells_of(row, separators, size));
+            spanning += spans({grid.back(), {}, row.middle}, separators, size) ? 1 : 0;
+        }
+        if (static_cast<double>(spanning) > spanning_share * static_cast<double>(rows.size())) return;
+        const std::vector<Column> columns = columns_of(grid, size);
+        if (split_at_gutters(rows, separators, columns, depth)) return;
+        split_at_leaders(rows, grid);
+        const size_t split_rows = count_of(grid, [](const auto &row) { return count_of(row, is_filled) > 1; });
+        const size_t rule_count = count_of(separators, [](const Separator &one) { return one.is_drawn; });
+        const bool is_marked = rule_count >= 1 || 2 * count_of(rows, has_leader) >= split_rows;
+        if (split_rows < (is_marked ? least_marked_rows : least_plain_rows)) return;
+        if (static_cast<double>(split_rows) < (rule_count >= 2 ? 0.5 : 1) * least_split_share * static_cast<double>(rows.size())) return;
+        const auto is_usual = [&](const Column &column) { return 2 * column.count >= split_rows; };
+        const bool has_short_column = std::any_of(columns.begin(), columns.end(), [&](const Column &column) {
+            return is_usual(column) && column.usual_width <= widest_short_cell * size;
+        });
+        const size_t level_rows = count_of(grid, [&](const auto &row) { return is_level(row); });
+        if (is_marked || ((has_short_column || count_of(columns, is_usual) >= 3) && 4 * level_rows >= 3 * split_rows)) {
+            add(rows, std::move(grid), is_marked);
+        }
+    }
+
+    // Whether a row has several cells, all on one baseline.
+    bool is_level(const std::vector<Phrase> &row) const {
+        std::vector<double> baselines;
+        for (const Phrase &cell : row) {
+            if (is_filled(cell)) baselines.push_back(cell.baseline());
+        }
+        const auto is_step = [&](double a, double b) { return std::fabs(a - b) > baseline_tolerance * size; };
+        return baselines.size() > 1 && std::adjacent_find(baselines.begin(), baselines.end(), is_step) == baselines.end();
+    }
+
+    // Headings and paragraphs that run across the columns divide a candidate. So do such rows at its edges.
+    bool split_at_headings(const Rows &rows, const std::vector<Separator> &separators, int depth) {
+        std::vector<Rows> parts(1);
+        for (const Row &row : rows) {
+            const bool is_edge = &row == &rows.front() || &row == &rows.back();
+            if ((is_edge || !is_split(row)) && rules_through(row, row) < 2 && !has_leader(row) && spans(row, separators, size)) {
+                parts.emplace_back();
+            } else {
+                parts.back().push_back(row);
+            }
+        }
+        for (size_t index = 0; parts.size() > 1 && index < parts.size(); index++) search(parts[index], depth);
+        return parts.size() > 1;
+    }
+
+    // Columns of the page divide a candidate: those of prose, and those that repeat.
+    bool split_at_gutters(const Rows &rows, const std::vector<Separator> &separators, const std::vector<Column> &columns, int depth) {
+        const size_t prose_count = count_of(columns, [](const Column &column) { return column.is_prose; });
+        const size_t rule_count = count_of(separators, [](const Separator &one) { return one.is_drawn; });
+        const bool is_grid = rule_count >= 1 && count_of(rows, [&](const Row &row) { return is_underlined(row); }) * 2 > rows.size();
+        const size_t period = period_of(columns, size);
+        double prose_letters = 0, letters = 0;
+        for (const Column &column : columns) {
+            letters += static_cast<double>(column.letter_count);
+            prose_letters += column.is_prose ? static_cast<double>(column.letter_count) : 0;
+        }
+        const bool is_beside_prose = rule_count < 2 && count_of(columns, [](const Column &column) { return column.is_justified; }) > 0;
+        const bool has_prose = 2 * count_of(rows, has_leader) < rows.size()
+            && (is_beside_prose || (prose_count >= 2 && prose_letters >= prose_share * letters));
+        if (separators.empty() || is_grid || (period == 0 && !has_prose)) return false;
+        for (size_t first = 0, end = 0; first < columns.size(); first = end) {
+            end = first + std::max<size_t>(period, 1);
+            while (period == 0 && !columns[first].is_prose && end < columns.size() && !columns[end].is_prose) end++;
+            Rows part;
+            for (const Row &row : rows) {
+                const double left = first > 0 ? separators[first - 1].line.at(row.middle) : -HUGE_VAL;
+                const double right = end < columns.size() ? separators[end - 1].line.at(row.middle) : HUGE_VAL;
+                const auto is_inside = [&](const Area &area) { return area.middle().x > left && area.middle().x <= right; };
+                Row cut;
+                std::copy_if(row.phrases.begin(), row.phrases.end(), std::back_inserter(cut.phrases), is_inside);
+                std::copy_if(row.fillers.begin(), row.fillers.end(), std::back_inserter(cut.fillers), is_inside);
+                if (cut.phrases.empty()) continue;
+                cut.phrases[0].follows_leader = false;
+                cut.middle = cut.phrases[0].middle().y;
+                part.push_back(std::move(cut));
+            }
+            search(part, depth);
+        }
+        return true;
+    }
+
+    bool is_underlined(const Row &row) const { return rule_between(row.middle, row.middle + 2 * size, row); }
+
+    // Whether horizontal rules, which may be broken, run between two heights along most of a row.
+    bool rule_between(double upper, double lower, const Row &row) const {
+        const double left = row.phrases.front().left, right = row.phrases.back().right;
+        double along = 0, all = 0;
+        for (const Rule &rule : ink.horizontal_rules) {
+            const double y = rule.at(std::clamp((left + right) / 2, rule.begin, rule.end));
+            if (y <= upper || y >= lower) continue;
+            along += std::max(std::min(rule.end, right) - std::max(rule.begin, left), 0.0);
+            all += rule.length();
+        }
+        return 2 * along > right - left && all > 15 * size;
+    }
+
+    // Entries on both sides of leaders may overlap from row to row, and leave no gutter.
+    void split_at_leaders(const Rows &rows, Grid &grid) const {
+        for (size_t column = grid[0].size(); column-- > 0;) {
+            std::vector<double> places(rows.size(), HUGE_VAL);
+            for (size_t index = 0; index < rows.size(); index++) {
+                const Phrase &cell = grid[index][column];
+                for (const Phrase &phrase : rows[index].phrases) {
+                    if (phrase.follows_leader && is_filled(cell) && phrase.left > cell.left && phrase.left < cell.right) places[index] = phrase.left;
+                }
+            }
+            if (3 * count_of(places, [](double place) { return place < HUGE_VAL; }) < rows.size()) continue;
+            const double usual = quantile(places, 0.15);
+            for (size_t index = 0; index < rows.size(); index++) {
+                const Phrase &cell = grid[index][column];
+                const double place = places[index] == HUGE_VAL && cell.left >= usual - size ? cell.left : places[index];
+                Phrase parts[2];
+                for (const Piece &piece : cell.pieces) parts[piece.left >= place].add(piece);
+                grid[index][column] = parts[0];
+                grid[index].insert(grid[index].begin() + static_cast<long>(column) + 1, parts[1]);
+            }
+        }
+    }
+
+    // For each line of a table, whether it continues the cells of the line above it.
+    std::vector<bool> continuations(const Rows &rows, const Grid &grid) const {
+        const std::vector<Column> columns = columns_of(grid, size);
+        const auto key = static_cast<size_t>(std::find_if(columns.begin(), columns.end(), [&](const Column &column) {
+            return 2 * column.count > grid.size();
+        }) - columns.begin());
+        std::vector<bool> continues(rows.size());
+        const auto has_key = [&](size_t index) { return key < columns.size() && is_filled(grid[index][key]); };
+        for (size_t first = 0, end = 1; first < rows.size(); first = end++) {
+            while (end < rows.size() && !rule_between(rows[end - 1].middle, rows[end].middle, rows[end - 1])) end++;
+            size_t keys = 0;
+            for (size_t index = first; index < end; index++) keys += has_key(index) ? 1 : 0;
+            const bool is_boxed = end - first <= cell_line_limit && end - first < rows.size() && keys <= 1;
+            bool is_keyed = has_key(first);
+            for (size_t index = first + 1; index < end; index++) {
+                // An entry that has run out of room.
+                bool is_wrapped = !has_key(index) && rows[index].middle - rows[index - 1].middle < 2.5 * size;
+                for (size_t column = 0; column < columns.size(); column++) {
+                    const Phrase &cell = grid[index][column], &above = grid[index - 1][column];
+                    if (!is_filled(cell)) continue;
+                    is_wrapped = is_wrapped && column > key && is_filled(above) && above.width() > narrowest_prose * size
+                        && above.right > columns[column].right - 3 * size && cell.width() < above.width() + size;
+                }
+                // Cells that are centred vertically stand between the lines of their neighbours.
+                const bool is_staggered = rows[index].middle - rows[index - 1].middle < size && !(has_key(index) && is_keyed);
+                continues[index] = is_boxed || is_wrapped || is_staggered;
+                is_keyed = has_key(index) || (continues[index] && is_keyed);
+            }
+        }
+        return continues;
+    }
+
+    void add(const Rows &rows, Grid grid, bool is_marked) {
+        Table table;
+        table.is_marked = is_marked;
+        const std::vector<bool> continues = continuations(rows, grid);
+        for (size_t index = 0; index < rows.size(); index++) {
+            if (!continues[index]) table.rows.emplace_back(grid[index].size());
+            for (size_t column = 0; column < grid[index].size(); column++) {
+                if (is_filled(grid[index][column])) table.rows.back()[column].push_back(std::move(grid[index][column]));
+            }
+            table.fillers.insert(table.fillers.end(), rows[index].fillers.begin(), rows[index].fillers.end());
+        }
+        tables.push_back(std::move(table));
+    }
+
+    const Ink &ink;
+    const double size;
+    const std::vector<Rule> column_rules;
+};
+
+}  // namespace
+
+std::vector<Table> ocr::tables_in(const std::vector<Row> &rows, const Ink &ink) {
+    // Edges of the paper are long and thin too, but have text on one side only.
+    std::vector<Rule> column_rules;
+    for (const Rule &rule : ink.vertical_rules) {
+        size_t left = 0, right = 0;
+        for (const Row &row : rows) {
+            if (row.middle < rule.begin || row.middle > rule.end) continue;
+            for (const Phrase &phrase : row.phrases) (phrase.middle().x < rule.at(row.middle) ? left : right) += phrase.letter_count() > 1 ? 1 : 0;
+        }
+        if (std::min(left, right) > 0) column_rules.push_back(rule);
+    }
+    Finder finder(ink, std::move(column_rules));
+    finder.search(rows, 0);
+    return std::move(finder.tables);
+}

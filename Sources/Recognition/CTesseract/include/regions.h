@@ -1,0 +1,65 @@
+// A survey's ink for the layout decisions of `PageLayout`, and their results applied to the survey and to a reading.
+
+#ifndef CTESSERACT_REGIONS_H
+#define CTESSERACT_REGIONS_H
+
+#include "typeset.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+// In level coordinates: pixels after the page's skew has been removed.
+typedef struct ocr_area {
+    double left, top, right, bottom;
+} ocr_area;
+
+// A line in level coordinates from `begin` to `end` along its axis, with its position on the other axis at both ends.
+typedef struct ocr_rule {
+    double begin, end, at_begin, at_end;
+} ocr_rule;
+
+// Copies up to `capacity` boxes of the page's dots and dashes, or of its other pieces. Returns how many there are.
+size_t ocr_survey_pieces(const ocr_survey *survey, bool are_marks, ocr_area *pieces, size_t capacity);
+// The same for what may be rules between its columns.
+size_t ocr_survey_strokes(const ocr_survey *survey, bool are_vertical, ocr_rule *strokes, size_t capacity);
+
+// The region of each cell of a grid in level coordinates, row by row. Those at the edge extend over the margins.
+typedef struct ocr_region_grid {
+    double left, top, cell;
+    const uint8_t *labels;
+    size_t width, count;
+} ocr_region_grid;
+
+// Tables are then sought within each region. False if out of memory.
+bool ocr_survey_set_regions(ocr_survey *survey, ocr_region_grid grid);
+// Adds column rules that a table has although they are not seen. False if out of memory.
+bool ocr_survey_add_rules(ocr_survey *survey, const ocr_rule *rules, size_t count);
+
+typedef struct ocr_column {
+    int region;
+    // The box around its lines.
+    ocr_area body;
+    bool is_fraktur;
+} ocr_column;
+
+// Reads a column again line by line, and keeps that unless it is less confident. `ocr_page_complete` writes the outputs. After any
+// status but DONE the engine is to be freed.
+ocr_status ocr_page_reread_column(ocr_page *page, ocr_engine *engine, const ocr_request *request, ocr_survey *survey, ocr_column column);
+
+// Words of one of the `ocr_page_lines`, and the number of their region.
+typedef struct ocr_line_part {
+    size_t line, first_word, word_count;
+    int region;
+    // It belongs to the line of the part before it.
+    bool continues_line;
+} ocr_line_part;
+
+// Gives the page these lines in this order, and writes its outputs again.
+ocr_status ocr_page_arrange(ocr_page *page, const ocr_request *request, const ocr_line_part *parts, size_t count);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

@@ -1,0 +1,106 @@
+// Applies the regions that `PageLayout` has found. No exception leaves the C functions.
+
+#include "regions.h"
+
+#include "column_reading.h"
+#include "completion.h"
+
+using namespace ocr;
+
+namespace {
+
+PageText arranged(const PageText &text, const ocr_line_part *parts, size_t count) {
+    struct Source {
+        const Block *block;
+        const Paragraph *paragraph;
+        const Line *line;
+    };
+    std::vector<Source> sources;
+    for (const Block &block : text.blocks) {
+        for (const Paragraph &paragraph : block.paragraphs) {
+            for (const Line &line : paragraph.lines) sources.push_back({&block, &paragraph, &line});
+        }
+    }
+    PageText result;
+    Source last{};
+    for (const ocr_line_part *part = parts; part != parts + count; part++) {
+        const Source &source = sources.at(part->line);
+        const auto first = source.line->words.begin() + static_cast<long>(part->first_word);
+        const std::vector<Word> words(first, first + static_cast<long>(part->word_count));
+        if (!part->continues_line) {
+            const bool begins_block = source.block != last.block || part->region != result.blocks.back().region;
+            if (begins_block) result.blocks.push_back({source.block->kind, {}, {}, source.block->column_count, part->region});
+            std::vector<Paragraph> &paragraphs = result.blocks.back().paragraphs;
+            if (begins_block || source.paragraph != last.paragraph) {
+                paragraphs.push_back({{}, source.paragraph->language, source.paragraph->row, source.paragraph->column});
+            }
+            paragraphs.back().lines.emplace_back(*source.line).words.clear();
+            last = source;
+        }
+        Line &line = result.blocks.back().paragraphs.back().lines.back();
+        const size_t known = line.words.size();
+        line.words.insert(line.words.end(), words.begin(), words.end());
+        line.words[known].spaces = 1;
+        if (line.is_level()) {
+            const Rectangle box = box_around(line.words);
+            line.from = {static_cast<double>(box.left), last.line->baseline_at(box.left)};
+            line.to = {static_cast<double>(box.right), last.line->baseline_at(box.right)};
+        }
+    }
+    std::copy_if(text.blocks.begin(), text.blocks.end(), std::back_inserter(result.blocks), [](const Block &block) { return block.paragraphs.empty(); });
+    result.tidy();
+    return result;
+}
+
+}  // namespace
+
+extern "C" {
+
+size_t ocr_survey_pieces(const ocr_survey *survey, bool are_marks, ocr_area *pieces, size_t capacity) {
+    size_t count = 0;
+    const auto add = [&](const Area &area) {
+        if (count++ < capacity) *pieces++ = {area.left, area.top, area.right, area.bottom};
+    };
+    for (const Piece &piece : survey->ink.pieces) {
+        if (piece.is_mark == are_marks) add(piece);
+    }
+    if (!are_marks) std::for_each(survey->ink.large_pieces.begin(), survey->ink.large_pieces.end(), add);
+    return count;
+}
+
+size_t ocr_survey_strokes(const ocr_survey *survey, bool are_vertical, ocr_rule *strokes, size_t capacity) {
+    const std::vector<Rule> &all = are_vertical ? survey->ink.vertical_strokes : survey->ink.horizontal_strokes;
+    for (size_t index = 0; index < std::min(all.size(), capacity); index++) {
+        strokes[index] = {all[index].begin, all[index].end, all[index].at_begin, all[index].at_end};
+    }
+    return all.size();
+}
+
+bool ocr_survey_set_regions(ocr_survey *survey, ocr_region_grid grid) {
+    return status_of([&] { survey->regions = {{grid.left, grid.top}, grid.cell, grid.width, {grid.labels, grid.labels + grid.count}}; }) == OCR_STATUS_DONE;
+}
+
+bool ocr_survey_add_rules(ocr_survey *survey, const ocr_rule *rules, size_t count) {
+    const auto add = [&] {
+        std::vector<Rule> &all = survey->ink.vertical_rules;
+        for (const ocr_rule *rule = rules; rule != rules + count; rule++) all.push_back({rule->begin, rule->end, rule->at_begin, rule->at_end});
+        std::stable_sort(all.begin(), all.end(), [](const Rule &a, const Rule &b) { return a.begin < b.begin; });
+    };
+    return status_of(add) == OCR_STATUS_DONE;
+}
+
+ocr_status ocr_page_reread_column(ocr_page *page, ocr_engine *engine, const ocr_request *request, ocr_survey *survey, ocr_column column) {
+    return with_reader(*engine, *request, column.is_fraktur, [&](StripReader &reader) {
+        const Area body{column.body.left, column.body.top, column.body.right, column.body.bottom};
+        if (reread_column(page->layout->text, *survey, column.region, body, reader)) page->layout->has_changed = true;
+    });
+}
+
+ocr_status ocr_page_arrange(ocr_page *page, const ocr_request *request, const ocr_line_part *parts, size_t count) {
+    return status_of([&] {
+        page->layout->text = arranged(page->layout->text, parts, count);
+        write_outputs(*request, *page);
+    });
+}
+
+}  // extern "C"

@@ -1,0 +1,47 @@
+// The rectangle in which layout is described.
+
+/// An upright rectangle in pixels.
+package struct PageBox: Hashable, Sendable {
+    package var left: Double
+    package var top: Double
+    package var right: Double
+    package var bottom: Double
+
+    package init(left: Double, top: Double, right: Double, bottom: Double) {
+        (self.left, self.top, self.right, self.bottom) = (left, top, right, bottom)
+    }
+
+    package var middle: (x: Double, y: Double) { ((left + right) / 2, (top + bottom) / 2) }
+    package var width: Double { right - left }
+    package var height: Double { bottom - top }
+
+    package func union(_ other: PageBox) -> PageBox {
+        PageBox(
+            left: min(left, other.left), top: min(top, other.top), right: max(right, other.right),
+            bottom: max(bottom, other.bottom))
+    }
+
+    package var area: Double { max(width, 0) * max(height, 0) }
+
+    /// Without area where the two are apart.
+    package func intersection(_ other: PageBox) -> PageBox {
+        PageBox(
+            left: max(left, other.left), top: max(top, other.top), right: min(right, other.right),
+            bottom: min(bottom, other.bottom))
+    }
+
+    /// With margins at the sides, and above and below.
+    package func grown(_ across: Double, _ down: Double) -> PageBox {
+        PageBox(left: left - across, top: top - down, right: right + across, bottom: bottom + down)
+    }
+
+    /// The box of text that is turned clockwise, turned back around the origin.
+    package func levelled(quarterTurns: Int) -> PageBox {
+        switch quarterTurns & 3 {
+        case 0: self
+        case 1: PageBox(left: top, top: -right, right: bottom, bottom: -left)
+        case 2: PageBox(left: -right, top: -bottom, right: -left, bottom: -top)
+        default: PageBox(left: -bottom, top: left, right: -top, bottom: right)
+        }
+    }
+}
