@@ -1,5 +1,6 @@
-"""What finding and reading tables costs at `--quality better`: on pages without one, against BENCH_FLEET_RELEASE if it
-is set, and on registers, against a plain reading of as many words on ordinary pages."""
+"""What finding and reading tables and columns costs at `--quality better`: on pages without a table, against
+BENCH_FLEET_RELEASE if it is set; on registers, against a plain reading of as many words on ordinary pages; and on pages
+in columns, against a plain reading."""
 
 from __future__ import annotations
 
@@ -19,6 +20,7 @@ from speed_ratios import IMAGES_AT_ONCE, exported_texts
 BETTER = ("--quality", "better")
 WITHOUT_TABLES = (f"CPU of better on pages without a table, against {RELEASE}", "≤", 1.05)
 PER_WORD = ("CPU per word of better on registers, against plain on ordinary pages", "≤", 3.0)
+COLUMNS = ("CPU of better on pages in columns, against plain", "≤", 1.7)
 
 
 def read(tool: OurNode, node: Node, images: list[Image], scratch: Path, batch: str, *options: str) -> tuple[float, int]:
@@ -74,8 +76,29 @@ def measure(settings: Settings) -> tuple[dict[str, float], Counter[str]]:
     return seconds, words
 
 
+def add_column_row(settings: Settings, report: Report) -> None:
+    """Both levels take turns on each page, on one node that has loaded its models."""
+    tessdata, named = tessdata_folder(), os.environ.get("BENCH_COLUMNS")
+    tool = OurNode(settings, tessdata)
+    _, pages = load_images(replace(settings, corpus=Path(named) if named else None), installed_languages(tessdata),
+                           "tables (columns)", "corpus-columns")
+    warm_page_cache(pages, tessdata)
+    plain = better = 0.0
+    with Scratch() as scratch, Node(settings, 1, tessdata) as node:
+        read(tool, node, list({page.language: page for page in pages}.values()), scratch, "warm", *BETTER)
+        for index, page in enumerate(pages):
+            plain += read(tool, node, [page], scratch, f"plain-{index}")[0]
+            better += read(tool, node, [page], scratch, f"better-{index}", *BETTER)[0]
+    report.rows.append(Row(COLUMNS[0], f"{better:.2f} s", f"{plain:.2f} s", better / plain, COLUMNS[1], COLUMNS[2]))
+
+
 def add_rows(settings: Settings, report: Report) -> None:
     """Adds the ratios, or why they could not be measured."""
+    try:
+        add_column_row(settings, report)
+    except (Unavailable, Failed, OSError, KeyError, ValueError) as error:
+        say(str(error))
+        report.unmeasured(*COLUMNS, str(error))
     try:
         seconds, words = measure(settings)
     except (Unavailable, Failed, OSError, KeyError, ValueError) as error:
