@@ -124,7 +124,8 @@ struct SubmitAgainTests {
             ("de", ["deu"]), ("de-AT", ["deu"]), ("ger", ["deu"]), ("German", ["deu"]), ("allemand", ["deu"]),
             ("français", ["fra"]), ("francais", ["fra"]), ("русский", ["rus"]), ("fraktur", ["Fraktur"]),
             ("zh", ["chi_sim", "chi_tra"]), ("zh-TW", ["chi_tra"]), ("zh-CN", ["chi_sim"]), ("no", ["nor"]),
-            ("xyzzy", []),
+            ("xyzzy", []), ("jpn_vert", ["jpn_vert"]), ("chi_tra", ["chi_tra"]), ("deu_AT", ["deu"]),
+            ("zho_Hant", ["chi_tra"]),
         ] {
             #expect(LanguageWords.models(for: word, installed: installed) == models, "\(word)")
         }

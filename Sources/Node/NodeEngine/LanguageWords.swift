@@ -35,6 +35,12 @@ package enum LanguageWords {
         guard !word.contains(".") else { return [] }
         let parts = plain.split { $0 == "_" || $0 == "-" }.map(String.init)
         guard let first = parts.first else { return [] }
+        // "jpn_vert" and "chi_tra" are models of their own, unlike the locales "deu_AT" and "zho_Hant".
+        if first.count == 3, first != "zho", word.contains("_"), parts.dropFirst().contains(where: { $0.count > 2 }),
+            catalogueCodes[first] ?? LanguageNames.codes[first] != nil
+        {
+            return [plain]
+        }
         if let code = catalogueCodes[first] ?? LanguageNames.codes[first] {
             // "zh" alone may be either; "zh-TW" says which.
             if code == "zho", parts.count > 1 {
