@@ -64,7 +64,7 @@ package struct DamageTally: Sendable {
     package var warnings: [String] {
         let groups: [(Group, String)] = [
             (unread, "not read"), (readInPart, "damaged"), (partlyRead, "much ink gave no words"),
-            (wordless, "ink but no words"),
+            (wordless, "ink but no words"), (remarks, "remark"),
         ]
         return groups.flatMap { group, what in
             group.lines(what).dropFirst().map { "\(what): \($0.drop { $0 == " " })" }
@@ -93,7 +93,7 @@ package struct DamageTally: Sendable {
     package var members: [(String, JSONValue)] {
         [
             ("damaged_pages", JSONValue(unread.count + readInPart.count)), ("unread_pages", JSONValue(unread.count)),
-            ("unread_ink_pages", JSONValue(unreadInkCount)),
+            ("unread_ink_pages", JSONValue(unreadInkCount)), ("remark_pages", JSONValue(remarks.count)),
             ("extracted_pages", JSONValue(extractedCount)), ("kept_pages", JSONValue(keptCount)),
         ]
     }

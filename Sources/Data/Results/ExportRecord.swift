@@ -117,7 +117,7 @@ package struct ExportRecord: Hashable, Sendable {
             care: result.pages.count == 1 ? result.pages[0].notes.care : nil,
             secondReading: result.pages.count == 1 ? result.pages[0].notes.secondReading : nil,
             otherReadings: result.pages.count == 1 ? result.pages[0].notes.otherReadings : [])
-        notes.remark = result.pages.first?.notes.remark
+        for remark in result.pages.compactMap(\.notes.remark) { notes.add(remark: remark) }
         if result.pages.count == 1 {
             (notes.textOrigin, notes.member) = (result.pages[0].notes.textOrigin, result.pages[0].notes.member)
         }

@@ -19,6 +19,7 @@ package struct ExportTally: Codable, Hashable, Sendable {
     private var damaged: Int? = 0
     /// Of those damaged, pages that could not be read at all.
     private var unread: Int? = 0
+    private var remarked: Int?
     /// Of the cancelled jobs, those that count for nothing: withdrawn rejections, and pages of earlier versions.
     private var withdrawn: Int? = 0
     /// Done jobs whose PDF the sink lacks.
@@ -41,6 +42,8 @@ package struct ExportTally: Codable, Hashable, Sendable {
     package init() {}
 
     package var poorPageCount: Int { poor ?? 0 }
+    /// Pages with a remark, such as that something in their file was not read.
+    package var remarkPageCount: Int { remarked ?? 0 }
     package var tableCount: Int { tables ?? 0 }
     package var withdrawnCount: Int { withdrawn ?? 0 }
     package var missingPDFCount: Int { unprinted ?? 0 }
@@ -79,6 +82,9 @@ package struct ExportTally: Codable, Hashable, Sendable {
         blank += result.pages.count { $0.isEmpty }
         damaged = (damaged ?? 0) + result.pages.count { $0.notes.damage != nil }
         unread = (unread ?? 0) + result.unreadPageCount
+        if case let count = result.pages.count(where: { $0.notes.remark != nil }), count > 0 {
+            remarked = remarkPageCount + count
+        }
         poor = (poor ?? 0) + result.poorPages(below: Limits.poorConfidence).count
         let readings = result.pages.flatMap(\.notes.readings)
         if !readings.isEmpty {
@@ -136,6 +142,7 @@ package struct ExportTally: Codable, Hashable, Sendable {
             ("languages", list(languages, "language", "jobs")),
             ("readers", list(readers ?? [:], "reader", "pages")), ("spent", .double(Double(spentMicros ?? 0) / 1e6)),
         ] + (missingPDFCount > 0 ? [("missing_pdfs", JSONValue(missingPDFCount))] : [])
+            + (remarkPageCount > 0 ? [("remark_pages", JSONValue(remarkPageCount))] : [])
     }
 }
 

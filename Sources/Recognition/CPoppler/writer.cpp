@@ -14,6 +14,7 @@ using Object = QPDFObjectHandle;
 namespace {
 
 constexpr int catalogue = 1, page_tree = 2;
+constexpr int field_depth_limit = 32;
 
 std::string reference(int number) { return std::to_string(number) + " 0 R"; }
 
@@ -78,8 +79,13 @@ struct pdf_writer {
         Object page = contents.pages.at(static_cast<size_t>(index));
         // Some programs list the images of all pages in the resources of each.
         QPDFPageObjectHelper(page).removeUnreferencedResources();
+        copy_fields(page, contents.document.getRoot().getKey("/AcroForm"));
+        if (page_count == 0) colour_intents = text_of(contents.document.getRoot().getKey("/OutputIntents"));
         write_page(page);
     }
+
+    // Documents whose form fields were copied. They share the defaults of the first.
+    int form_count = 0;
 
     // The only page of a document that is rendered and thrown away.
     void copy_excerpt(pdf_contents &contents, int index, unsigned removed_text) {
@@ -107,6 +113,9 @@ struct pdf_writer {
             keys += " /OCProperties << /OCGs [" + layers.all + " ] /D << /Name (Default) /Order [" + layers.all + " ] /OFF ["
                     + layers.off + " ]" + (layers.automatic.empty() ? "" : " /AS [" + layers.automatic + " ]") + " >> >>";
         }
+        if (form_count > 0) keys += " /AcroForm << /Fields [" + form.fields + " ]" + form.defaults + (form.is_stale ? " /NeedAppearances true" : "") + " >>";
+        // They would change the colours of other documents' pages.
+        if (source_count == 1 && !is_archival && colour_intents != "null") keys += " /OutputIntents " + colour_intents;
         if (is_archival) {
             const int profile = ++last_number, metadata = ++last_number;
             output.write_stream(QPDFObjGen(profile, 0), " /N 3", srgb_profile());
@@ -128,7 +137,28 @@ struct pdf_writer {
         if (source == contents.document.getUniqueId()) return;
         numbers.clear();
         source = contents.document.getUniqueId();
+        source_count += 1;
         copy_layers(contents.document.getRoot().getKey("/OCProperties"));
+    }
+
+    // A viewer draws a field from its value only if the catalogue has a form.
+    void copy_fields(Object page, Object own_form) {
+        if (!own_form.isDictionary()) return;
+        for (QPDFAnnotationObjectHelper &widget : QPDFPageObjectHelper(page).getAnnotations("/Widget")) {
+            if (form.source != source_count) {
+                for (const char *key : {"/DA", "/DR", "/Q"}) {
+                    if (form_count == 0 && own_form.hasKey(key)) form.defaults += std::string(" ") + key + " " + text_of(own_form.getKey(key));
+                }
+                Object stale = own_form.getKey("/NeedAppearances");
+                form.is_stale = form.is_stale || (stale.isBool() && stale.getBoolValue());
+                form.source = source_count;
+                form_count += 1;
+            }
+            Object field = widget.getObjectHandle();
+            for (int depth = 0; depth < field_depth_limit && field.getKey("/Parent").isDictionary(); depth++) field = field.getKey("/Parent");
+            if (!field.isIndirect()) continue;
+            if (const std::string name = text_of(field); form.names.insert(name).second) form.fields += " " + name;
+        }
     }
 
     // Optional content is switched off by the catalogue. Without it, a viewer would show all of it.
@@ -242,6 +272,15 @@ struct pdf_writer {
     struct {
         std::string all, off, automatic;
     } layers;
+    int source_count = 0;
+    std::string colour_intents = "null";
+    // The entries of the form, and the last document that has added to it.
+    struct {
+        std::string fields, defaults;
+        std::set<std::string> names;
+        bool is_stale = false;
+        int source = 0;
+    } form;
     // Of an excerpt.
     std::string catalogue_keys;
     pdf::Operators replaced;
@@ -255,6 +294,8 @@ pdf_writer *pdf_writer_create(pdf_sink sink, bool is_archival) {
     pdf::attempt([&] { writer = new pdf_writer(sink, is_archival); });
     return writer;
 }
+
+int pdf_writer_form_count(const pdf_writer *writer) { return writer->form_count; }
 
 void pdf_writer_free(pdf_writer *writer) { delete writer; }
 

@@ -34,7 +34,7 @@ extension PDFDocument {
         return remarks
     }
 
-    private var attachments: (count: Int, names: String)? {
+    var attachments: (count: Int, names: String)? {
         guard let contents else { return nil }
         var names = [CChar](repeating: 0, count: Self.namesByteLimit)
         let count = Int(pdf_contents_attachments(contents, &names, names.count))

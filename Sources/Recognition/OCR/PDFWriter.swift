@@ -43,6 +43,9 @@ final class PDFWriter {
         (self.handle, self.output) = (handle, output)
     }
 
+    /// Documents whose form fields were copied. They share the defaults of the first.
+    var formCount: Int { Int(pdf_writer_form_count(handle)) }
+
     deinit { pdf_writer_free(handle) }
 
     /// Adds a page that is an image, or an empty one.

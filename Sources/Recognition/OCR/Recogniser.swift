@@ -128,6 +128,8 @@ package final class Recogniser {
             ? LanguageCandidates.digest(
                 ofModels: candidateModels(language, in: directory) + (lines.map { "," + $0 } ?? "")) : nil
         var firstFailure: Failure?
+        // What the notes of unread pages say of the file, for a failure that takes their place.
+        var unnamed: [String] = []
         for number in decoder.pageNumbers {
             pageBegins(number)
             let job = PageJob(
@@ -150,13 +152,18 @@ package final class Recogniser {
                 // A handle that was interrupted is not trusted again; loading another costs less than a doubt.
                 if let engine { forget(engine) }
                 let own = Failure(error.code, (member.map { "\($0): " } ?? "") + error.detail)
-                guard decoder.pageNumbers.count > 1 else { throw own }
+                let source: (ImageDecoder, Int)? = try? decoder.source(ofPage: number)
+                let parts: [String] = source?.1 == 1 ? source?.0.document?.unreadParts ?? [] : []
+                unnamed += parts + (number == 1 ? [decoder.archive?.index.remark].compactMap(\.self) : [])
+                if number == decoder.pageCount, let damage = decoder.archive?.index.damage { unnamed.append(damage) }
+                guard decoder.pageNumbers.count > 1 else { throw own.adding(unnamed) }
                 let failure = Failure(error.code, "page \(number): \(own.detail)")
                 // What is wrong with a member's file costs only that member.
                 let isOfMember: Bool = member != nil && [.emptyFile, .tooManyBytes, .tooManyPages].contains(error.code)
                 guard isOfMember || tolerance.allows(error, of: number), !decoder.isCutOff else { throw failure }
                 firstFailure = firstFailure ?? failure
                 page = Self.unread(own, job)
+                for part in parts { page.result.notes.add(remark: part) }
             }
             page.result.notes.member = member
             if number == 1, let remark = decoder.archive?.index.remark { page.result.notes.add(remark: remark) }
@@ -168,7 +175,7 @@ package final class Recogniser {
         }
         // The first part of a long file must succeed, for the others to become jobs.
         let leadsOthers: Bool = pages == .all && decoder.pageNumbers.count < decoder.pageCount && decoder.archive != nil
-        if let firstFailure, results.allSatisfy(\.notes.isUnread), !leadsOthers { throw firstFailure }
+        if let firstFailure, results.allSatisfy(\.notes.isUnread), !leadsOthers { throw firstFailure.adding(unnamed) }
         let bodies: [OutputBody] = try outputs.finish { [layers = outputs.layers] byteLimit throws(Failure) in
             let (bytes, remarks) = try SearchablePDF.selfContained(
                 image, pages: decoder.pageNumbers, layers, index: decoder.archive?.index, limits: limits,
@@ -282,4 +289,8 @@ package final class Recogniser {
         candidateDigests[name] = digests
         return digests
     }
+}
+
+extension Failure {
+    fileprivate func adding(_ notes: [String]) -> Failure { Failure(code, ([detail] + notes).joined(separator: "; ")) }
 }

@@ -2,7 +2,7 @@
 //
 // Invariant: the document has a page for every layer, in order, whether that page was read or not.
 
-import CTesseract
+import CImages
 import ClusterModel
 
 /// Puts one document together. Parses the originals: use it inside the sandbox only.
@@ -23,8 +23,8 @@ package final class SearchablePDF {
     /// Whether an update has given out bytes, which cannot be taken back.
     private var hasWritten: Bool = false
     private var rendersPages: Bool = false
-    /// Those of `warnings` about pages that keep hidden text which their layer was to replace.
-    private var keptWarnings: [String] = []
+    /// Pages that keep hidden text which their layer was to replace.
+    private var keptCount: Int = 0
     /// What the user should know about the document.
     package private(set) var warnings: [String] = []
 
@@ -102,7 +102,7 @@ package final class SearchablePDF {
                     try writer.finish()
                 }
                 let reduced: [String] = ["pictures in the output pdf were reduced to fit; pdf-layer keeps them"]
-                if !isFull { return (bytes, (way == .reduce ? reduced : []) + document.keptWarnings) }
+                if !isFull { return (bytes, (way == .reduce ? reduced : []) + document.warnings) }
             } catch {
                 failure = error
             }
@@ -126,11 +126,9 @@ package final class SearchablePDF {
 
     private func add(_ layer: PageLayer, toPage number: Int, of document: PDFDocument) throws(Failure) {
         guard try document.add(layer, toPage: number, straightens: straightens, limits: limits) else { return }
-        guard keptWarnings.count <= Self.namedPageLimit else { return }
-        let pages: String =
-            keptWarnings.count < Self.namedPageLimit ? "page \(number) keeps its" : "further pages keep their"
-        keptWarnings.append("\(pages) hidden text, because removing it would change what is shown")
-        warn(keptWarnings[keptWarnings.count - 1])
+        keptCount += 1
+        let pages: String = keptCount <= Self.namedPageLimit ? "page \(number) keeps its" : "further pages keep their"
+        warn("\(pages) hidden text, because removing it would change what is shown")
     }
 
     private func update(_ document: PDFDocument, _ layers: [PageLayer]) throws(Failure) {
@@ -159,12 +157,19 @@ package final class SearchablePDF {
             let (decoder, number) = try file.source(ofPage: page)
             if let document = decoder.document {
                 if document.isSigned { warn("a PDF is signed: pages that are copied from it lose the signature") }
+                if number == 1, let names = document.attachments?.names {
+                    warn("a PDF's attachments are not copied with its pages: \(names)")
+                }
                 // A file that qpdf cannot read is rendered.
                 if !rendersPages, try fits(page: number, of: document, in: byteLimit),
                     (try? add(layer, toPage: number, of: document)) != nil
                 {
                     warnUnlessArchival(document, layer)
-                    return try writer.copy(page: number, of: document)
+                    try writer.copy(page: number, of: document)
+                    if writer.formCount > 1 {
+                        warn("the fields of several PDF forms were joined, and may look different")
+                    }
+                    return
                 }
                 let (pixels, rendering) = try document.picture(ofPage: number, limits: limits)
                 (layer.width, layer.height) = (72 * rendering.inches.width, 72 * rendering.inches.height)

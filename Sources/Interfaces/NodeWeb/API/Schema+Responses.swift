@@ -108,6 +108,7 @@ extension Schema {
             .required("line", .integer()), .required("block", .integer()),
             .optional("table", .integer(), "Of a word in a table: its table on the page, from 1."),
             .optional("row", .integer(), "From 1."), .optional("column", .integer(), "From 1."),
+            .optional("region", .integer(), "On a page in columns: its region in reading order, from 1."),
         ]))
 
     private static let documentPage: Schema = .named(
@@ -116,6 +117,7 @@ extension Schema {
             ["page", "width", "height", "dpi", "rotation"].map { .required($0, .integer()) } + [
                 .required("text", .text()), .required("language", .text()), .required("confidence", .nullable(.number)),
                 .required("damage", .nullable(.text())), .required("unread_ink", .flag, "Much ink gave no words."),
+                .required("remark", .nullable(.text()), "What else was not read, or was left out."),
                 .required("words", .nullable(.array(word)), "Null in a batch without the output `words`."),
             ]))
 

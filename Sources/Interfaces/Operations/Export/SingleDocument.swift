@@ -92,7 +92,7 @@ package final class SingleDocument {
                 ("confidence", page.confidence.map(JSONValue.float) ?? .null), ("width", JSONValue(page.width)),
                 ("height", JSONValue(page.height)), ("dpi", JSONValue(page.dpi)),
                 ("rotation", JSONValue(page.rotationDegrees)), ("damage", JSONValue(page.notes.damage)),
-                ("unread_ink", .bool(page.notes.hasUnreadInk)),
+                ("unread_ink", .bool(page.notes.hasUnreadInk)), ("remark", JSONValue(page.notes.remark)),
             ]).write(to: &pages)
             // The worker has written the words as JSON already.
             pages.removeLast()

@@ -169,6 +169,10 @@ package struct ExportCommand: AsyncParsableCommand {
         if let counts = tally.damageCounts {
             Output.message(counts + (batch.map { ": \(DamagedJobs.command(batch: $0))" } ?? ""))
         }
+        if tally.remarkPageCount > 0 {
+            let count: String = HumanText.count(UInt64(tally.remarkPageCount))
+            Output.message("pages with a remark on what was not read: \(count); see `remark` in --format jsonl")
+        }
         if tally.missingPDFCount > 0 {
             let count: String = HumanText.count(UInt64(tally.missingPDFCount))
             Output.message("the sink has no PDF for \(count) of the jobs; the export lists them among its failures")

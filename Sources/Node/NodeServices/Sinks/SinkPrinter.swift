@@ -138,19 +138,25 @@ package struct SinkPrinter: Sendable {
                 language: job.language, attempts: 0, result: result)
         }
         let cancellation = SourceCancellation()
-        let document: OpenFile = try await withTaskCancellationHandler {
+        let (document, warnings): (OpenFile, [String]) = try await withTaskCancellationHandler {
             try await BlockingQueue("sink-pdf").run { try assemble(rows, key, job, cancellation) }
         } onCancel: {
             cancellation.cancel()
         }
+        // First, so that no PDF is without them. The node's log ends with its machine.
+        if !warnings.isEmpty {
+            let text: [UInt8] = Array(warnings.map { "\(job.source.text): \($0)\n" }.joined().utf8)
+            let file: OpenFile = try text.withUnsafeBytes { try OpenFile.holding($0) }
+            try await place.write([Array("pdf-warnings".utf8), Array("\(key).txt".utf8)], from: file)
+        }
         try await place.write([Array("pdf".utf8)] + job.source.pdfPath(job: key.description), from: document)
     }
 
-    /// The document in a file that has no name any more. Blocks.
+    /// The document in a file that has no name any more, and the warnings about it. Blocks.
     private func assemble(
         _ rows: [ExportRecord], _ key: JobKey, _ job: JobSpecification, _ cancellation: SourceCancellation
     )
-        throws -> OpenFile
+        throws -> (OpenFile, [String])
     {
         let held = HeldRecords()
         for row in rows { try held.add(row) }
@@ -165,6 +171,6 @@ package struct SinkPrinter: Sendable {
             try original.file.verified(as: source)
         }
         for warning in report.warnings { logger.warning("\(job.source.text): \(warning)") }
-        return try FileSource.openFile(SourceReference(bytes: path), maximumBytes: .max).get()
+        return (try FileSource.openFile(SourceReference(bytes: path), maximumBytes: .max).get(), report.warnings)
     }
 }

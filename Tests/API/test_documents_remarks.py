@@ -1,0 +1,62 @@
+"""What was not read or not copied is named on every path by which a result reaches the user."""
+
+from __future__ import annotations
+
+import json
+
+from api_nodes import until
+from documents import DocumentTest, archive, image, pdf, pixels, scanned, stream, tool, typeset
+
+ATTACHMENT = "/Names<</EmbeddedFiles<</Names[(a)<</F(deed.pdf)/EF<</F 6 0 R>>>>]>>>>"
+HIDDEN = "BT /F 14 Tf 12 40 Td 3 Tr (barrel ) Tj 0 Tr (The anchor is here) Tj ET"
+
+
+def form(value: str) -> bytes:
+    """A PDF with a field that the viewer draws, in the font of its form."""
+    fonts = "/DA(/Helv 12 Tf 0 g)/DR<</Font<</Helv<</Subtype/Type1/BaseFont/Helvetica>>>>>>"
+    field = f"<</Subtype/Widget/FT/Tx/T(a)/V({value})/Rect[12 20 200 40]/F 4>>".encode()
+    catalog = f"/AcroForm<</NeedAppearances true/Fields[5 0 R]{fonts}>>"
+    return pdf("BT /F 12 Tf 12 50 Td (Account) Tj ET", field, page="/Annots[5 0 R]", catalog=catalog)
+
+
+class RemarkTests(DocumentTest):
+    def test_the_api_names_attachments_in_every_format(self) -> None:
+        content = scanned("anchor", stream("", b"x"), catalog=ATTACHMENT)
+        for name in ("text", "pdf", "json"):
+            response = self.node.call("POST", f"/v1/ocr?format={name}", data=content)
+            self.assertIn("deed.pdf", response.headers.get("OCR-Warning", ""), name)
+        self.assertIn("deed.pdf", response.json()["pages"][0]["remark"])
+
+    def test_an_export_counts_remarks_and_a_row_has_those_of_all_its_pages(self) -> None:
+        members = {"1.png": image("anchor"), "2.pdf": scanned("barrel", stream("", b"x"), catalog=ATTACHMENT)}
+        (row,) = self.rows(self.write("in.zip", archive(members)))
+        self.assertIn("deed.pdf", row.get("remark", ""))
+        self.assertIn("remark", self.ocr("export", *self.batch, "--format", "text", "-o", "out/").stderr)
+        self.assertEqual(json.loads((self.folder / "out/manifest.json").read_text())["remark_pages"], 1)
+
+    def test_a_page_that_cannot_be_read_hides_nothing_else(self) -> None:
+        huge = self.write("huge.pdf", pdf("", b"null", stream("", b"x"), catalog=ATTACHMENT, size="14000 14000"))
+        book = tool("qpdf", huge, "--pages", ".", self.write("small.pdf", typeset("anchor")), "--", "-")
+        (row,) = self.rows(self.write("in.pdf", book), status=1)
+        self.assertEqual((row["unread_pages"], "deed.pdf" in row.get("remark", "")), (1, True))
+
+    def test_a_copied_page_shows_the_values_of_its_form(self) -> None:
+        source = self.write("in.pdf", form("anchor"))
+        self.ocr("run", self.write("one.zip", archive({"1.pdf": source.read_bytes()})), "-o", "one.pdf")
+        self.assertTrue(pixels(self.folder / "one.pdf") == pixels(source))
+        tool("qpdf", "--check", self.folder / "one.pdf")
+        two = self.write("two.zip", archive({"1.pdf": form("anchor"), "2.pdf": form("barrel")}))
+        self.assertIn("several PDF forms", self.ocr("run", two, "-o", "two.pdf").stderr)
+
+    def test_attachments_that_are_not_copied_are_named(self) -> None:
+        members = {"1.pdf": typeset("anchor"), "2.pdf": scanned("barrel", stream("", b"x"), catalog=ATTACHMENT)}
+        (row,) = self.rows(self.write("in.zip", archive(members)), "--outputs", "pdf")
+        self.assertRegex(row["remark"], "not copied.*deed.pdf")
+
+    def test_the_sink_has_the_warnings_about_its_pdfs(self) -> None:
+        sink = self.folder / "sink"
+        sink.mkdir()
+        self.rows(self.write("in.pdf", pdf(HIDDEN)), "--outputs", "pdf-layer", "--sink", sink)
+        until("the sink has the PDF", lambda: any(sink.rglob("*.pdf")))
+        (warnings,) = sink.rglob("pdf-warnings/*.txt")
+        self.assertRegex(warnings.read_text(), "in.pdf: page 1 keeps its hidden text")
