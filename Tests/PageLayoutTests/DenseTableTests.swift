@@ -10,7 +10,7 @@ import Testing
             Int.random(in: 6...25, using: &page.random), Int.random(in: 10...40, using: &page.random)
         )
         let (gap, slant) = (
-            Double.random(in: 8...20, using: &page.random), Double.random(in: -0.01...0.01, using: &page.random)
+            Double.random(in: 8...40, using: &page.random), Double.random(in: -0.01...0.01, using: &page.random)
         )
         let width = 60.0
         for row in 0..<rowCount {
@@ -23,8 +23,9 @@ import Testing
                 page.ink.marks.append(PageBox(left: x + 14.5, top: y - 4, right: x + 18.5, bottom: y))
             }
         }
-        let rules = DenseTable.rules(in: page.ink).sorted { $0.atBegin < $1.atBegin }
+        let rules = DenseTable.rules(in: page.ink).all.sorted { $0.atBegin < $1.atBegin }
         #expect(rules.count == columnCount - 1)
+        #expect(DenseTable.rules(in: page.ink).dense.count == (gap < 1.1 * DrawnPage.size ? rules.count : 0))
         for (column, rule) in rules.enumerated() {
             let middle = 100 + Double(column + 1) * (width + gap) - gap / 2
             #expect(abs(rule.atBegin - slant * rule.begin - middle) < gap / 2)
@@ -36,6 +37,6 @@ import Testing
 
     @Test(.bothTiers, arguments: PageRegionsTests.seeds)
     func `prose and lists imply no rules`(seed: UInt64) {
-        #expect(DenseTable.rules(in: DrawnPage.newspaper(seed: seed).ink).isEmpty)
+        #expect(DenseTable.rules(in: DrawnPage.newspaper(seed: seed).ink).all.isEmpty)
     }
 }

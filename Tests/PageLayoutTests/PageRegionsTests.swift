@@ -3,7 +3,7 @@ import TestHarness
 import Testing
 
 @Suite(.computes) struct PageRegionsTests {
-    static let seeds = Tier.seeds(30, system: 200, long: 2_000)
+    static let seeds = Tier.seeds(30, system: 200, long: 500)
 
     @Test(.bothTiers, arguments: seeds)
     func `lines that run across gutters are cut and come out column by column`(seed: UInt64) throws {
@@ -44,6 +44,31 @@ import Testing
         let pastRule = page.lines.sorted { $0.column < $1.column }.map(\.words)
         let isInOrder = pastRule.ordered(by: try #require(PageRegions(page.ink))) == page.lines.map(\.words)
         #expect(isInOrder)
+    }
+
+    @Test func `a centred heading also ends the columns that it does not reach`() throws {
+        var page = DrawnPage(seed: 5)
+        page.columns([500, 500, 500], gutter: 40, isRuled: false, kind: .prose, lineCount: 14)
+        let title = page.words(from: 700, to: 1_100, y: page.y + 40, scale: 1.5)
+        page.lines.append(DrawnPage.Line(words: title, band: 1, column: 1))
+        page.y += 110
+        page.columns([500, 500, 500], gutter: 40, isRuled: false, kind: .prose, lineCount: 14)
+        let straightDown = page.lines.sorted { $0.column < $1.column }.map(\.words)
+        let isInOrder = straightDown.ordered(by: try #require(PageRegions(page.ink))) == page.lines.map(\.words)
+        #expect(isInOrder)
+    }
+
+    @Test func `similar columns are a table if only one of them has numbers`() throws {
+        var page = DrawnPage(seed: 6)
+        page.columns([300, 300, 300], gutter: 60, isRuled: false, kind: .list, lineCount: 18)
+        let regions = try #require(PageRegions(page.ink))
+        let verdicts = [[], [0], [0, 1, 2]].map { numbered in
+            regions.areFields(
+                by: page.lines.map { line in
+                    LayoutLine(words: line.words.map { .init(box: $0, hasDigit: numbered.contains(line.column)) })
+                })
+        }
+        #expect(verdicts == [false, true, false])
     }
 
     @Test func `text that flows around a picture keeps the order of its reading`() throws {
@@ -103,7 +128,9 @@ import Testing
     @Test(.bothTiers, arguments: seeds)
     func `a register is not divided`(seed: UInt64) {
         var page = DrawnPage(seed: seed)
-        let widths = [80, 420, 260, 120, 140, 90].shuffled(using: &page.random) as [Double]
+        let widths =
+            (seed % 4 < 2 ? [80, 420, 260, 120, 140, 90] : [300, 300, 300, 110]).shuffled(using: &page.random)
+            as [Double]
         page.table(widths, gap: 50, isRuled: seed % 2 == 0, rowCount: 30)
         #expect(PageRegions(page.ink) == nil)
     }

@@ -16,6 +16,8 @@ constexpr int least_letter_count = 80;
 constexpr double least_share = 0.3;
 // Handwriting counts from this share of the print's edges, and from edges twice as long as the page: more than a signature.
 constexpr double least_written_share = 0.35, least_written_length = 2;
+// Fewer pieces are the curves of a chart.
+constexpr int least_written_count = 8;
 // Handwriting, and text that lies the wrong way, are read as words of less confidence.
 constexpr float legible_confidence = 45;
 // Only every so many rows are looked at for edges.
@@ -98,9 +100,15 @@ bool ocr::has_unread_letters(Pix *black, const PageText &text) {
     const int height = static_cast<int>(quantile(std::move(heights), 0.5));
     std::vector<Rectangle> pieces = components(rest.get());
     double written = 0;
-    for (const Rectangle &piece : pieces) written += written_edges(rest.get(), piece, height);
+    int written_count = 0;
+    for (const Rectangle &piece : pieces) {
+        const double edges = written_edges(rest.get(), piece, height);
+        written += edges;
+        written_count += edges > 0 ? 1 : 0;
+    }
     const double printed = row_step * (static_cast<double>(all_edges) - unread_edges);
-    if (written >= std::max(least_written_share * printed, least_written_length * std::max(pixGetWidth(black), pixGetHeight(black)))) return true;
+    const double least_written = std::max(least_written_share * printed, least_written_length * std::max(pixGetWidth(black), pixGetHeight(black)));
+    if (written >= least_written && written_count >= least_written_count) return true;
     int count = letter_count(pieces, height);
     // The body of a page may be sideways beside an upright running head.
     for (Rectangle &piece : pieces) piece = {piece.top, piece.left, piece.bottom, piece.right};

@@ -11,6 +11,8 @@ final class PageSurvey {
     let handle: OpaquePointer
     /// Nil for a page that is not set in columns, or where they are not sought.
     private(set) var regions: PageRegions?
+    /// Whether a page that lies sideways was seen to be set in columns.
+    var hasColumnsWhenTurned: Bool = false
     private let seeksColumns: Bool
 
     private static let noMemory: Failure = Failure(.outOfMemory, "no memory for a copy of the page")
@@ -25,12 +27,12 @@ final class PageSurvey {
         (self.handle, self.seeksColumns) = (handle, seeksColumns)
         guard !facts.is_sideways else { return }
         var ink: PageInk = self.ink
-        let implied: [PageInk.Rule] = DenseTable.rules(in: ink)
-        let rules: [ocr_rule] = implied.map {
+        let implied = DenseTable.rules(in: ink)
+        let rules: [ocr_rule] = implied.dense.map {
             ocr_rule(begin: $0.begin, end: $0.end, at_begin: $0.atBegin, at_end: $0.atEnd)
         }
         guard ocr_survey_add_rules(handle, rules, rules.count) else { throw Self.noMemory }
-        ink.verticalRules += implied
+        ink.verticalRules += implied.all
         guard seeksColumns, let found = PageRegions(ink) else { return }
         let (frame, labels) = (found.frame, found.labels)
         let isSet: Bool = labels.values.withUnsafeBufferPointer {
@@ -87,7 +89,8 @@ final class PageSurvey {
             LayoutLine(
                 words: line.words.map {
                     LayoutLine.Word(
-                        box: $0.box.mapped(level), isSubstantial: $0.text.count { $0.isLetter || $0.isNumber } > 1)
+                        box: $0.box.mapped(level), isSubstantial: $0.text.count { $0.isLetter || $0.isNumber } > 1,
+                        hasDigit: $0.text.contains(where: \.isNumber))
                 }, isLevel: line.quarterTurns == 0, table: line.table)
         }
     }

@@ -42,7 +42,7 @@ private struct BestReading {
     func isBeaten(by other: PageReading, margin: Double) -> Bool {
         let torn = Double(max(other.page.torn_character_count - reading.page.torn_character_count, 0))
         let score: Double = reading.page.score
-        return other.page.score - torn > (margin > 1 ? margin * max(score, 0) : score)
+        return other.page.score - torn > (margin != 1 ? margin * max(score, 0) : score)
     }
 }
 
@@ -67,6 +67,8 @@ extension Recogniser {
         static let resolutions = 100...600
         /// By how much a reading with local thresholds must be surer.
         static let margin = 1.1
+        /// An upright reading that shows the columns may be a little less sure.
+        static let columnMargin: Double = 0.9
         /// Page segmentation modes in which tables are sought, and those in which missed lines are.
         static let tableModes: Set<Int> = [1, 3, 4, 6]
         static let pageModes: Set<Int> = [1, 3, 4, 6, 11, 12]
@@ -81,9 +83,11 @@ extension Recogniser {
             let care = PageCare(scale: look.scale ?? 1, readings: 1, droppedLines: 0)
             return (try read(page, look, looks), care, nil, nil)
         }
-        let survey: PageSurvey = try self.survey(&page, looks)
-        let first: Look = shrunk(Look(survey: survey, usesTables: survey.facts.table_count > 0), page, looks)
-        var best = BestReading(reading: try read(page, first, looks), look: first, survey: survey)
+        var best: BestReading = try firstReading(&page, looks, seeksColumns: true)
+        if let regions = best.survey.regions, regions.areFields(by: best.survey.layout(of: try best.reading.lines())) {
+            best = try firstReading(&page, looks, seeksColumns: false)
+            best.count += 1
+        }
         var omission: Failure?
         do throws(Failure) { try lookAgain(&page, looks, best: &best) } catch { omission = error }
         do throws(Failure) { try rereadCrossedColumns(best, page, looks) } catch { omission = omission ?? error }
@@ -102,13 +106,23 @@ extension Recogniser {
         )
     }
 
+    private func firstReading(_ page: inout DecodedPage, _ looks: PageLooks, seeksColumns: Bool) throws(Failure)
+        -> BestReading
+    {
+        let survey: PageSurvey = try self.survey(&page, looks, seeksColumns: seeksColumns)
+        let look: Look = shrunk(Look(survey: survey, usesTables: survey.facts.table_count > 0), page, looks)
+        return BestReading(reading: try read(page, look, looks), look: look, survey: survey)
+    }
+
     /// Flattens a page, finds its columns, and reads its tables in whichever way they lie, which may turn it.
-    private func survey(_ page: inout DecodedPage, _ looks: PageLooks) throws(Failure) -> PageSurvey {
+    private func survey(_ page: inout DecodedPage, _ looks: PageLooks, seeksColumns: Bool) throws(Failure) -> PageSurvey
+    {
         let (survey, turns): (PageSurvey, Int) = try withEngine(looks) { engine throws(Failure) in
-            let own = try PageSurvey(page, seeksColumns: engine.seeksColumns(looks.profile))
+            let own = try PageSurvey(page, seeksColumns: seeksColumns && engine.seeksColumns(looks.profile))
             guard Rules.tableModes.contains(engine.mode(of: looks.profile)) else { return (own, 0) }
             let levelling: Int = own.facts.is_sideways ? 1 : 0
             let level: PageSurvey = levelling == 0 ? own : try own.turned(quarterTurns: levelling)
+            own.hasColumnsWhenTurned = levelling != 0 && level.regions != nil
             guard level.proposesTables, let more = try engine.sampleTables(level, of: page, looks) else {
                 return (own, 0)
             }
@@ -145,9 +159,13 @@ extension Recogniser {
         }
         if best.look.usesTables, facts.table_share >= Rules.tablePage { return }
         if facts.has_light_letters { try tryLook(page, shrunk(Look(scale: 1), page, looks), looks, best: &best) }
+        let mayTurn: Bool = !best.look.usesTables && !looks.profile.rotatesPages
+        // Tesseract reads a page that lies on its left side, but its columns are only found upright.
+        let hasTurnedColumns: Bool = mayTurn && best.survey.hasColumnsWhenTurned
+        if hasTurnedColumns { try tryUpright(&page, looks, margin: Rules.columnMargin, best: &best) }
         let isUnread: Bool = best.reading.page.has_ink
         guard best.reading.page.is_doubtful || isUnread else { return }
-        if best.confidence < Rules.turned || facts.is_sideways, !best.look.usesTables, !looks.profile.rotatesPages {
+        if best.confidence < Rules.turned || facts.is_sideways, mayTurn, !hasTurnedColumns {
             try tryUpright(&page, looks, best: &best)
         }
         let letters = Int(ocr_image_letter_height(best.survey.image(withoutTables: false)))
@@ -167,12 +185,14 @@ extension Recogniser {
     }
 
     /// Turns a page that lies the wrong way, and turns it back where it reads no better then.
-    private func tryUpright(_ page: inout DecodedPage, _ looks: PageLooks, best: inout BestReading) throws(Failure) {
+    private func tryUpright(_ page: inout DecodedPage, _ looks: PageLooks, margin: Double = 1, best: inout BestReading)
+        throws(Failure)
+    {
         let turns: Int = try turnUpright(&page, reader: looks.language, in: looks.directory, deadline: looks.deadline)
         guard turns != 0 else { return }
         do throws(Failure) {
             let survey: PageSurvey = try best.survey.turned(quarterTurns: turns)
-            if try tryLook(page, shrunk(Look(survey: survey), page, looks), looks, best: &best) {
+            if try tryLook(page, shrunk(Look(survey: survey), page, looks), looks, margin: margin, best: &best) {
                 best.survey = survey
                 return
             }

@@ -2,6 +2,7 @@
 
 import CTesseract
 import ClusterModel
+import PageLayout
 
 /// What holds for the reading of one page.
 struct PageJob {
@@ -158,7 +159,10 @@ extension Recogniser {
         let overlay: WordOverlay = existing.overlay(on: try reading.lines(), of: page, isUncovered: true)
         try reading.replace(overlay.lines, of: page, job, judgesInk: existing.hasKeptWords, isLayerOnly: false)
         guard !reading.page.has_ink else { return nil }
-        if let survey { try reading.arrange(by: survey, of: page, number: job.number, profile: job.profile) }
+        if let survey, let regions = survey.regions {
+            guard !regions.areFields(by: survey.layout(of: try reading.lines())) else { return nil }
+            try reading.arrange(by: survey, of: page, number: job.number, profile: job.profile)
+        }
         var result: PageResult = reading.result(of: page, job.profile.coordinates)
         result.notes.textOrigin = result.isBlank ? nil : existing.origin
         if LanguageSpecification.isAutomatic(job.language) {

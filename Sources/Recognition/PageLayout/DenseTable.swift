@@ -14,7 +14,7 @@ package enum DenseTable {
         /// Narrower pieces are the remains of a rule.
         static let narrowestPiece: Double = 0.17
         static let leastRows: Int = 8
-        static let leastTightChannels: Int = 4
+        static let leastChannels: Int = 4
     }
 
     /// Gaps below each other.
@@ -37,11 +37,18 @@ package enum DenseTable {
         }
     }
 
-    /// The column rules that such tables imply.
-    package static func rules(in ink: PageInk) -> [PageInk.Rule] {
-        guard ink.size > 0 else { return [] }
-        let channels: [Channel] = channels(of: gaps(in: ink), size: ink.size)
-        return groups(of: channels, size: ink.size).flatMap { rules(of: $0, size: ink.size) }
+    /// The column rules that the narrow columns of tables imply.
+    ///
+    /// - Returns: those of all such tables, and those of the dense ones. Wider gaps need no rule to separate cells.
+    package static func rules(in ink: PageInk) -> (all: [PageInk.Rule], dense: [PageInk.Rule]) {
+        guard ink.size > 0 else { return ([], []) }
+        let tables: [(rules: [PageInk.Rule], tightCount: Int)] = groups(
+            of: channels(of: gaps(in: ink), size: ink.size), size: ink.size
+        ).map { rules(of: $0, size: ink.size) }
+        return (
+            tables.filter { $0.rules.count >= Rules.leastChannels }.flatMap(\.rules),
+            tables.filter { $0.tightCount >= Rules.leastChannels }.flatMap(\.rules)
+        )
     }
 
     /// Between each piece and the next in its row, from top to bottom.
@@ -138,9 +145,15 @@ package enum DenseTable {
         return groups
     }
 
-    /// One rule for each position, as high as the whole table; none if too few of its gaps are tight.
-    private static func rules(of group: [Channel], size: Double) -> [PageInk.Rule] {
-        guard let top = group.map(\.top).min(), let bottom = group.map(\.bottom).max() else { return [] }
+    /// One rule for each position, as high as the whole table, and how many of them lie in tight gaps.
+    private static func rules(of group: [Channel], size: Double) -> (rules: [PageInk.Rule], tightCount: Int) {
+        // Some channels run on by chance into the text above and below.
+        let depths: [(y: Double, count: Int)] = group.flatMap(\.gaps).map { gap in
+            (gap.middle.y, group.count { ($0.top...$0.bottom).contains(gap.middle.y) })
+        }
+        let most: Int = depths.map(\.count).max() ?? 0
+        let rows: [Double] = depths.filter { 3 * $0.count > 2 * most }.map(\.y)
+        let (top, bottom) = ((rows.min() ?? 0) - size / 2, (rows.max() ?? 0) + size / 2)
         let longest: [Channel] = group.sorted { $0.gaps.count > $1.gaps.count }
         let slopes: [Double] = longest.prefix(5).map { $0.line.position(at: 1) - $0.line.position(at: 0) }.sorted()
         var (rules, tightCount): ([PageInk.Rule], Int) = ([], 0)
@@ -154,6 +167,6 @@ package enum DenseTable {
                 PageInk.Rule(begin: top, end: bottom, atBegin: x + slope * (top - y), atEnd: x + slope * (bottom - y)))
             tightCount += channel.gaps.map(\.width).sorted()[channel.gaps.count / 2] < Rules.tightGap * size ? 1 : 0
         }
-        return tightCount >= Rules.leastTightChannels ? rules : []
+        return (rules, tightCount)
     }
 }

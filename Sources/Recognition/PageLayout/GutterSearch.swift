@@ -48,6 +48,9 @@ struct GutterSearch {
         /// A heading is higher than a line, or has so much white above or below it.
         static let headingHeight: Int = 2 * unit
         static let headingSpace: Int = 3 * unit / 2
+        /// Of the columns beside a centred heading, and of its lines.
+        static let pause: Int = 3 * unit
+        static let highestTitle: Int = 6 * unit
         /// A running head or a page number is at most so high, and so far from the columns.
         static let margin: (height: Int, distance: Int) = (5 * unit / 2, 2 * unit)
     }
@@ -65,7 +68,7 @@ struct GutterSearch {
         static let least: Float = Float(7 * InkMasks.unit)
     }
 
-    private let masks: InkMasks
+    let masks: InkMasks
     /// What a path gains in each cell if it has text on both sides.
     private var gains: Grid<Float>
 
@@ -112,39 +115,90 @@ struct GutterSearch {
 
     /// Nil where no path gains enough.
     func best(in zone: Zone) -> Gutter? {
-        let inner: [Range<Int>?] = zone.rows.map { row in
+        let inner: [Range<Int>?] = extents(in: zone, ofRunsFrom: Lengths.run)
+        guard let whole = bestPath(in: zone, inner: inner), let path = betweenHeadings(whole, titles(in: zone)) else {
+            return nil
+        }
+        let filled: [Int] = path.rows.filter { inner[$0 - zone.top] != nil }
+        let top: Int = Self.pastMargin(filled) ?? path.rows.lowerBound
+        let bottom: Int = Self.pastMargin(filled.reversed()) ?? path.rows.upperBound
+        guard bottom - top > 4 * InkMasks.unit else { return path }
+        let rows: Range<Int> =
+            clearRow(near: top, outward: -1, in: zone)..<clearRow(near: bottom - 1, outward: 1, in: zone) + 1
+        let columns: [Int] = rows.map { row in
+            let x: Int = path[min(max(row, top), bottom - 1)]
+            return min(max(x, zone[row].lowerBound), zone[row].upperBound)
+        }
+        return Gutter(top: rows.lowerBound, columns: columns)
+    }
+
+    /// Where to cut a zone across at a gutter's end: in the nearest row that runs between lines.
+    private func clearRow(near row: Int, outward: Int, in zone: Zone) -> Int {
+        let rows: [Int] = (0...InkMasks.unit + 2).flatMap { [row + $0 * outward, row - $0 * outward] }
+            .filter(zone.rows.contains)
+        let inks: [Int] = rows.map { row in zone[row].count { masks.letters[$0, row] } }
+        let (least, most) = (inks.min() ?? 0, inks.max() ?? 0)
+        return zip(rows, inks).first { 8 * ($1 - least) <= most - least }?.0 ?? row
+    }
+
+    /// For each row, from the first of its runs of at least some length to the last.
+    private func extents(in zone: Zone, ofRunsFrom length: Int) -> [Range<Int>?] {
+        zone.rows.map { row in
             let long: [Range<Int>] = masks.runs(in: zone[row], row: row, gap: Lengths.space).filter {
-                $0.count >= Lengths.run
+                $0.count >= length
             }
             guard let first = long.first, let last = long.last else { return nil }
             return first.lowerBound..<last.upperBound
         }
-        guard let path = bestPath(in: zone, inner: inner).flatMap(betweenHeadings) else { return nil }
-        let filled: [Int] = path.rows.filter { inner[$0 - zone.top] != nil }
-        let top: Int = Self.pastMargin(filled) ?? path.rows.lowerBound
-        let bottom: Int = Self.pastMargin(filled.reversed()) ?? path.rows.upperBound
-        return top < bottom ? path.part(top..<bottom) : path
+    }
+
+    /// The rows of each centred heading beside which all columns pause. It ends also those that it does not reach.
+    func titles(in zone: Zone) -> [Range<Int>] {
+        let extents: [Range<Int>?] = extents(in: zone, ofRunsFrom: 2 * InkMasks.unit)
+        let (lefts, rights) = (extents.compactMap(\.?.lowerBound).sorted(), extents.compactMap(\.?.upperBound).sorted())
+        guard !lefts.isEmpty else { return [] }
+        let (left, right) = (lefts[lefts.count / 4], rights[rights.count * 3 / 4])
+        let pauses: [Range<Int>] = extents.indices.split { index in
+            extents[index].map { $0.lowerBound < left + Lengths.run || $0.upperBound > right - Lengths.run } ?? false
+        }
+        return pauses.filter { $0.count >= Lengths.pause }.compactMap { whole in
+            // Its first and last rows have the descenders and ascenders of the columns.
+            let pause: Range<Int> = whole.dropFirst(Lengths.space + 1).dropLast(Lengths.space + 1)
+            let rows: [Int] = pause.filter { extents[$0] != nil }
+            let title: Range<Int> = extents[pause].joinedBounds
+            guard let first = rows.first, let last = rows.last, last - first < Lengths.highestTitle,
+                10 * abs(title.lowerBound + title.upperBound - left - right) < right - left
+            else { return nil }
+            return zone.top + first..<zone.top + last + 1
+        }
     }
 
     /// The longest part of a path that no heading crosses.
-    private func betweenHeadings(_ path: Gutter) -> Gutter? {
+    private func betweenHeadings(_ path: Gutter, _ titles: [Range<Int>]) -> Gutter? {
         let widths: [Int] = path.rows.map { whiteWidth(at: path[$0], $0) }
-        let usual: Int = widths.sorted()[widths.count / 3]
+        let usual: Int = widths.sorted()[widths.count / 5]
         func cutsWord(_ row: Int) -> Bool { gains[path[row], row] == Gains.crossing }
         // A path finds its way through the spaces of a heading.
         func isInSpace(_ row: Int) -> Bool {
-            usual > 2 * Lengths.wideGutter && widths[row - path.top] < Lengths.wideGutter
+            usual >= Lengths.wideGutter && widths[row - path.top] <= min(usual / 2, Lengths.wideGutter)
                 && !masks.vertical[path[row], row]
         }
-        let open: [Range<Int>] = path.rows.split { cutsWord($0) || isInSpace($0) }
+        let open: [Range<Int>] = path.rows.split { row in
+            cutsWord(row) || isInSpace(row) || titles.contains { $0.contains(row) }
+        }
         guard var parts = open.first.map({ [$0] }) else { return nil }
         for (above, below) in zip(open, open.dropFirst()) {
             let (line, x) = (above.upperBound..<below.lowerBound, path[above.upperBound])
-            let isSetApart: Bool = [above.suffix(2 * Lengths.headingSpace), below.prefix(2 * Lengths.headingSpace)]
-                .flatMap { $0.split { whiteWidth(at: x, $0) < 2 * Lengths.crossing } }
-                .contains { $0.count >= Lengths.headingSpace }
-            let isAccident: Bool = !line.contains(where: cutsWord) || usual < Lengths.wideGutter || isRuled(path, line)
-            if isSetApart || !isAccident || line.count(where: cutsWord) >= Lengths.headingHeight {
+            let spaces: [Int] = [above.suffix(2 * Lengths.headingSpace), below.prefix(2 * Lengths.headingSpace)].map {
+                $0.split { whiteWidth(at: x, $0) < 2 * Lengths.crossing }.map(\.count).max() ?? 0
+            }
+            let cutCount: Int = line.count(where: cutsWord)
+            let isHeading: Bool =
+                cutCount == 0
+                ? spaces.allSatisfy { $0 >= InkMasks.unit } && spaces.contains { $0 >= Lengths.headingSpace }
+                : cutCount >= Lengths.headingHeight || spaces.contains { $0 >= Lengths.headingSpace }
+                    || usual >= Lengths.wideGutter && !isRuled(path, line)
+            if isHeading || titles.contains(where: line.overlaps) {
                 parts.append(below)
             } else {
                 parts[parts.count - 1] = parts[parts.count - 1].lowerBound..<below.upperBound

@@ -50,18 +50,30 @@ struct GutterTest {
         }.map(\.0)
     }
 
+    /// Whether some gutter has running text beside it.
+    var hasProse: Bool { pairs.joined().contains { $0.evidence == .certain } }
+
     var accepted: [Gutter] {
         let evident: Set<Int> = Set(
             pairs.joined().filter { [.certain, .alike].contains($0.evidence) }.flatMap(\.sides))
         func isVouchedFor(_ pair: Pair) -> Bool {
-            pair.evidence == .possible && pair.sides.contains(where: evident.contains)
-                && evident.count { shapes[$0].rows.overlaps(pair.rows) } >= Self.rowOfColumns
+            let row: [Int] = evident.filter { shapes[$0].rows.overlaps(pair.rows) }
+            guard row.count >= Self.rowOfColumns, pair.sides.contains(where: row.contains) else { return false }
+            // A fold divides a column that is as wide as the others.
+            let joint: Int = pair.sides.reduce(0) { $0 + shapes[$1].width }
+            return pair.evidence == .possible
+                || pair.evidence == .paired && row.allSatisfy { 6 * abs(shapes[$0].width - joint) > joint }
         }
+        let tableRows: [Range<Int>] = pairs.joined().filter { pair in
+            let (left, right) = (shapes[pair.sides[0]], shapes[pair.sides[1]])
+            return left.hasCells(beside: right) || right.hasCells(beside: left)
+        }.map(\.rows)
         let columns: Set<Int> = evident.union(pairs.joined().filter(isVouchedFor).flatMap(\.sides))
         func showsColumns(_ pair: Pair) -> Bool {
-            pair.evidence == .certain
-                || (pair.evidence == .alike || isVouchedFor(pair))
-                    && share(of: columns, in: pair.rows) >= Self.alikeShare
+            guard pair.evidence != .certain else { return true }
+            let isInTable: Bool = tableRows.contains { 2 * $0.clamped(to: pair.rows).count > pair.rows.count }
+            return (pair.evidence == .alike || isVouchedFor(pair)) && !isInTable
+                && share(of: columns, in: pair.rows) >= Self.alikeShare
         }
         func height(_ pairs: [Pair]) -> Double { Double(pairs.reduce(0) { $0 + $1.rows.count }) }
         return zip(gutters, pairs).filter { _, pairs in

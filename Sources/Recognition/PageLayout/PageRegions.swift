@@ -7,8 +7,8 @@
 indirect enum Division: Sendable {
     /// With its number, from 0.
     case region(Int)
-    /// - Parameter isRuled: a rule runs between them, so no text continues from the lower part into the upper.
-    case stack(upper: Division, lower: Division, isRuled: Bool)
+    /// - Parameter isClosed: a rule or a title runs between them, so no text continues from the lower part into the upper.
+    case stack(upper: Division, lower: Division, isClosed: Bool)
     case columns(left: Division, right: Division)
 
     /// The numbers of its regions, which are consecutive.
@@ -30,8 +30,8 @@ package struct PageRegions: Sendable {
     package let frame: GridFrame
     /// For each region the box around its lines, without the edge of the book; nil for one without text.
     package let bodies: [PageBox?]
-    /// For each region whether it has one line in each of its rows.
-    let areColumns: [Bool]
+    let shapes: [TextShape]
+    private let hasProse: Bool
     let division: Division
     private let grid: Grid<UInt8>
 
@@ -39,23 +39,23 @@ package struct PageRegions: Sendable {
     package init?(_ ink: PageInk) {
         guard let masks = InkMasks(ink) else { return nil }
         let search = GutterSearch(masks)
-        var trial = Divider(masks: masks, choose: search.best)
+        var trial = Divider(search, choose: search.best)
         _ = trial.divide(trial.page)
         var test = GutterTest(trial.gutters, between: trial.zones, in: masks)
         if case let fewer = test.withoutChannels(in: masks), fewer.count < trial.gutters.count {
-            trial = Divider(masks: masks) { zone in Self.longest(of: fewer, in: zone) }
+            trial = Divider(search) { zone in Self.longest(of: fewer, in: zone) }
             _ = trial.divide(trial.page)
             test = GutterTest(trial.gutters, between: trial.zones, in: masks)
         }
         let gutters: [Gutter] = test.accepted
         guard !gutters.isEmpty else { return nil }
-        var divider = Divider(masks: masks) { zone in Self.longest(of: gutters, in: zone) }
+        var divider = Divider(search) { zone in Self.longest(of: gutters, in: zone) }
         division = divider.divide(divider.page)
         var grid = Grid<UInt8>(width: masks.text.width, height: masks.text.height, repeating: 0)
         for (number, zone) in divider.zones.enumerated() {
             for row in zone.rows { grid.fill(zone[row], row..<row + 1, with: UInt8(number)) }
         }
-        areColumns = divider.zones.map { TextShape($0, in: masks).isColumn }
+        (shapes, hasProse) = (divider.zones.map { TextShape($0, in: masks) }, test.hasProse)
         bodies = divider.zones.map { TextShape.box(of: $0, in: masks) }
         (self.frame, self.grid) = (masks.frame, grid)
     }
@@ -67,6 +67,22 @@ package struct PageRegions: Sendable {
     /// The region of a point in level coordinates. Those at the edge extend over the margins.
     package func region(x: Double, y: Double) -> Int {
         Int(grid[min(max(frame.column(x), 0), grid.width - 1), min(max(frame.row(y), 0), grid.height - 1)])
+    }
+
+    /// Whether a reading shows that the columns are those of a table after all. The columns of a list have entries of one
+    /// kind, whereas a table may have a number in each line of one column and none in another.
+    package func areFields(by lines: [LayoutLine]) -> Bool {
+        guard !hasProse else { return false }
+        var numbers = [Double](repeating: 0, count: count)
+        for word in lines.flatMap(\.words) where word.hasDigit {
+            numbers[region(x: word.box.middle.x, y: word.box.middle.y)] += 1
+        }
+        func columns(withNumbersPerLine range: ClosedRange<Double>) -> [TextShape] {
+            zip(shapes, numbers).filter { $0.isTall && range.contains($1 / Double($0.lineCount)) }.map(\.0)
+        }
+        return columns(withNumbersPerLine: 0.8 ... .infinity).contains { numbered in
+            columns(withNumbersPerLine: 0...0.15).contains { $0.pairsOff(with: numbered) }
+        }
     }
 
     private static func longest(of gutters: [Gutter], in zone: Zone) -> Gutter? {
@@ -83,13 +99,15 @@ private struct Divider {
     /// A rule along so much of the text's width separates what is above it from what is below.
     private static let ruledShare: Double = 0.7
 
-    let masks: InkMasks
+    let search: GutterSearch
     let choose: (Zone) -> Gutter?
     /// By the numbers of their regions.
     private(set) var zones: [Zone] = []
     private(set) var gutters: [Gutter] = []
 
-    init(masks: InkMasks, choose: @escaping (Zone) -> Gutter?) { (self.masks, self.choose) = (masks, choose) }
+    init(_ search: GutterSearch, choose: @escaping (Zone) -> Gutter?) { (self.search, self.choose) = (search, choose) }
+
+    private var masks: InkMasks { search.masks }
 
     var page: Zone { Zone(top: 0, spans: Array(repeating: 0..<masks.text.width, count: masks.text.height)) }
 
@@ -107,13 +125,14 @@ private struct Divider {
         var division: Division = .columns(left: left, right: right)
         if bottom < zone.rows.upperBound {
             let lower: Division = divide(zone.part(bottom..<zone.rows.upperBound))
-            division = .stack(upper: division, lower: lower, isRuled: isRuled(zone, at: bottom))
+            division = .stack(upper: division, lower: lower, isClosed: isClosed(zone, at: bottom))
         }
-        return upper.map { .stack(upper: $0, lower: division, isRuled: isRuled(zone, at: top)) } ?? division
+        return upper.map { .stack(upper: $0, lower: division, isClosed: isClosed(zone, at: top)) } ?? division
     }
 
-    private func isRuled(_ zone: Zone, at row: Int) -> Bool {
-        let near: Range<Int> = (row - 2 * InkMasks.unit..<row + 2 * InkMasks.unit).clamped(to: zone.rows)
+    private func isClosed(_ zone: Zone, at row: Int) -> Bool {
+        let near: Range<Int> = (row - 3 * InkMasks.unit..<row + 3 * InkMasks.unit).clamped(to: zone.rows)
+        if search.titles(in: zone).contains(where: { $0.overlaps(near) }) { return true }
         let ruled: Int = zone[row].count { x in near.contains { masks.horizontal[x, $0] } }
         let inked: Int = zone[row].count { x in zone.rows.count { masks.text[x, $0] } > zone.rows.count / 10 }
         return Double(ruled) >= Self.ruledShare * Double(max(inked, 1))

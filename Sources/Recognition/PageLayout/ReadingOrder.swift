@@ -11,8 +11,11 @@ package struct LayoutLine: Sendable {
         package var box: PageBox
         /// Whether it has several letters or digits. The remains of a rule are read as one sign.
         package var isSubstantial: Bool
+        package var hasDigit: Bool
 
-        package init(box: PageBox, isSubstantial: Bool = true) { (self.box, self.isSubstantial) = (box, isSubstantial) }
+        package init(box: PageBox, isSubstantial: Bool = true, hasDigit: Bool = false) {
+            (self.box, self.isSubstantial, self.hasDigit) = (box, isSubstantial, hasDigit)
+        }
     }
 
     /// In reading order; at least one.
@@ -50,7 +53,8 @@ extension PageRegions {
     /// With fewer crossing lines, or a smaller share of its lines, a region only has them cut.
     private static let leastCrossings: Int = 3
     private static let crossingShare: Double = 0.1
-    /// In heights of a line.
+    /// In heights of a line. Two wider pieces are lines of columns that were too short to be found.
+    private static let widestPiece: Double = 8
     private static let widestSpace: Double = 2
     private static let spanningShare: Double = 0.7
     /// Where the page contradicts the order of so many lines, none of it is trusted.
@@ -109,7 +113,7 @@ extension PageRegions {
     private func joiningRows(_ items: [Item], _ lines: [LayoutLine], _ isRightToLeft: Bool) -> [Item] {
         let joinable: [Int] = items.indices.filter {
             let line: LayoutLine = lines[items[$0].parts[0].line]
-            return areColumns[items[$0].region] && line.isLevel && line.table == nil
+            return shapes[items[$0].region].isColumn && line.isLevel && line.table == nil
         }
         var joined: [Item?] = items
         for group in Dictionary(grouping: joinable, by: { items[$0].region }).values {
@@ -121,6 +125,7 @@ extension PageRegions {
                 let head: Int? = heads.first { head in
                     guard let other = joined[head]?.box else { return false }
                     let (gap, height) = (-box.intersection(other).width, min(box.height, other.height))
+                    guard min(box.width, other.width) < Self.widestPiece * height else { return false }
                     return gap > -height / 2 && gap < Self.widestSpace * height
                         && abs(box.middle.y - other.middle.y) < height / 2
                 }
@@ -157,8 +162,8 @@ extension PageRegions {
         let (first, second, isBinding): (Division, Division, Bool)
         switch division {
         case .region: return (downward(items), 0)
-        case .stack(let upper, let lower, let isRuled):
-            (first, second, isBinding) = (upper, lower, isRuled || hasSpanningLine(items))
+        case .stack(let upper, let lower, let isClosed):
+            (first, second, isBinding) = (upper, lower, isClosed || hasSpanningLine(items))
         case .columns(let left, let right):
             (first, second, isBinding) = isRightToLeft ? (right, left, true) : (left, right, true)
         }
@@ -167,12 +172,10 @@ extension PageRegions {
         let one = order(items.filter { regions.contains($0.region) }, in: first, isRightToLeft: isRightToLeft)
         let other = order(items.filter { !regions.contains($0.region) }, in: second, isRightToLeft: isRightToLeft)
         let moved: Int = one.moved + other.moved
-        if isBinding || Double(moved) > distrustedShare * Double(items.count) {
-            return (one.items + other.items, moved + misplacedCount(areFirst))
-        }
+        let misplaced: Int = misplacedCount(areFirst)
         // Text that flows around a picture passes between the parts of a stack more than once.
-        var (ones, others) = (one.items[...], other.items[...])
-        return (areFirst.map { $0 ? ones.removeFirst() : others.removeFirst() }, moved)
+        let flows: Bool = !isBinding && misplaced > 0 && Double(moved) <= distrustedShare * Double(items.count)
+        return flows ? (items, moved) : (one.items + other.items, moved + misplaced)
     }
 
     /// Whether a heading or a paragraph runs across the columns, and so ends them as a rule does.

@@ -37,6 +37,7 @@ struct TextShape {
         static let shortfall: Int = 2 * unit
         static let independentShare: Double = 0.06
         static let widestScratch: Int = 2
+        static let cellShare: Double = 0.75
         static let baselineOffset: Int = 2
     }
 
@@ -117,7 +118,7 @@ struct TextShape {
 
     /// Whether it has one column of wide entries: prose, verse or names.
     var isColumn: Bool {
-        lines.count >= Rules.leastLines && !isNarrow && brokenShare < Rules.brokenShare
+        isTall && !isNarrow && brokenShare < Rules.brokenShare
     }
 
     /// Of the lines, those with a gap that a neighbour has too. The wide spaces of justified text do not line up.
@@ -139,7 +140,7 @@ struct TextShape {
 
     private var isJustified: Bool {
         isProse && lines.count >= Rules.justifiedLines
-            && share { abs($0.extent.count - body.count) <= InkMasks.unit } >= Rules.proseShare
+            && share { abs($0.extent.count - body.count) <= min(InkMasks.unit, body.count / 30) } >= Rules.proseShare
     }
 
     /// Why two neighbours may be columns of the page.
@@ -150,13 +151,15 @@ struct TextShape {
         case alike
         /// One may be a column with dirt at its edge, or with a table in it, if the other belongs to a row of columns.
         case possible
+        /// Their lines pair off as if they were one column, which only a row of columns can disprove.
+        case paired
         case none
     }
 
     /// - Parameter other: the neighbour on the right.
     func evidence(beside other: TextShape, in masks: InkMasks) -> Evidence {
-        if runsOn(into: other, in: masks) { return .none }
-        if isProse && other.isProse { return .certain }
+        if runsOn(into: other, in: masks) { return isProse && other.isProse ? .paired : .none }
+        if isProse && other.isProse { return isJustified || other.isJustified ? .certain : .alike }
         let pairs: [(TextShape, TextShape)] = [(self, other), (other, self)]
         let ratio = Double(min(body.count, other.body.count)) / Double(max(body.count, other.body.count, 1))
         guard rows.clamped(to: other.rows).count >= Rules.lowestList, ratio >= Rules.unequalWidth else { return .none }
@@ -165,6 +168,28 @@ struct TextShape {
         let areIndependent: Bool = pairs.allSatisfy { $0.alignedShare(with: $1) < Rules.alignedShare }
         return ratio >= Rules.twinWidth || areIndependent ? .alike : .possible
     }
+
+    /// Whether it has short or divided entries on the baselines of most of a neighbour's lines, as only a table does.
+    func hasCells(beside other: TextShape) -> Bool {
+        let beside: [Line] = other.lines.filter { rows.contains($0.row) }
+        // In tight lines, anything is near some baseline.
+        let offset: Int = min(other.rows.count / max(other.lines.count - 1, 1) / 4, Rules.baselineOffset)
+        let filled: Int = beside.count { line in lines.contains { abs($0.row - line.row) <= offset } }
+        return !isColumn && filled >= Rules.leastLines
+            && Double(filled) >= Rules.cellShare
+                * Double(max(beside.count, lines.count { other.rows.contains($0.row) }))
+    }
+
+    var isTall: Bool { lines.count >= Rules.leastLines }
+
+    /// Whether nearly all lines of both stand on common baselines.
+    func pairsOff(with other: TextShape) -> Bool {
+        let count: Int = lines.count { other.partner(of: $0) != nil }
+        return Double(count) >= Rules.cellShare * Double(max(lines.count, other.lines.count))
+    }
+
+    var width: Int { body.count }
+    var lineCount: Int { lines.count }
 
     private func partner(of line: Line) -> Line? { lines.first { abs($0.row - line.row) <= Rules.baselineOffset } }
 

@@ -65,14 +65,18 @@ bool ocr::reread_column(PageText &text, ocr_survey &survey, int region, const Ar
     };
     std::vector<Piece> pieces, tall_pieces;
     for (const Piece &piece : ink.pieces) {
-        if (!is_inside(piece.box.middle())) continue;
+        // A region may end within a line, which belongs to the one that has its middle.
+        const Point middle = piece.box.middle();
+        if (!is_inside({middle.x, middle.y - ink.size}) && !is_inside(middle) && !is_inside({middle.x, middle.y + ink.size})) continue;
         pieces.push_back(piece);
         if (piece.height() > (ascent + descent) * ink.size && piece.width() > ink.size / 3) tall_pieces.push_back(piece);
     }
     std::vector<Line> lines;
     std::vector<Band> bands;
     Sureness fresh, replaced;
-    const std::vector<Row> rows = rows_of(pieces, ink);
+    std::vector<Row> rows = rows_of(pieces, ink);
+    const auto is_outside = [&](const Row &row) { return !is_inside(ink.on_page({row.phrases[0].middle().x, row.middle})); };
+    rows.erase(std::remove_if(rows.begin(), rows.end(), is_outside), rows.end());
     const double size = quantile(rows, 0.5, [](const Row &row) { return row.phrases[0].letter_height(); });
     for (auto row = rows.begin(); row != rows.end();) {
         std::vector<Snippet> snippets;
@@ -90,26 +94,31 @@ bool ocr::reread_column(PageText &text, ocr_survey &survey, int region, const Ar
     }
     // Headlines are too large for rows, and lines that gave no words now may have had some.
     const auto is_reread = [&](const Word &word) {
-        const Point middle = word.box.middle();
-        return is_inside(middle) && std::any_of(bands.begin(), bands.end(), [&](const Band &band) {
-            const double below = ink.level(middle).y - ink.level(band.origin).y;
-            return below >= 0 && below <= band.height;
+        const Point middle = ink.level(word.box.middle());
+        return std::any_of(bands.begin(), bands.end(), [&](const Band &band) {
+            const double top = ink.level(band.origin).y;
+            return middle.y >= top && middle.y <= top + band.height && is_inside(ink.on_page({middle.x, top + band.height / 2}));
         });
     };
     PageText rest = text;
     std::string language;
+    // The block that loses the most words gives its place.
+    std::pair<long, long> most{0, 0};
     for (Block &block : rest.blocks) {
+        long lost = 0;
         for (Paragraph &paragraph : block.paragraphs) {
             for (Line &line : paragraph.lines) {
                 const auto first = std::stable_partition(line.words.begin(), line.words.end(), std::not_fn(is_reread));
                 if (first != line.words.end()) language = paragraph.language;
                 replaced.add({first, line.words.end()});
+                lost += line.words.end() - first;
                 line.words.erase(first, line.words.end());
             }
         }
+        most = std::max(most, {lost, &block - rest.blocks.data() + 1});
     }
     if (lines.empty() || fresh.score() < replaced.score()) return false;
-    rest.blocks.push_back(paragraphs_of(std::move(lines), language));
+    rest.blocks.insert(rest.blocks.begin() + most.second, paragraphs_of(std::move(lines), language));
     rest.tidy();
     text = std::move(rest);
     return true;

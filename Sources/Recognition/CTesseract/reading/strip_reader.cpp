@@ -95,7 +95,7 @@ std::vector<Line> StripReader::read_apart(Pix *grey, const std::vector<Snippet> 
 
 void ocr::drop_remains(std::vector<Word> &words) {
     for (Word &word : words) {
-        const size_t begin = word.text.find_first_not_of("|_"), end = word.text.find_last_not_of("|_");
+        const size_t begin = word.text.find_first_not_of("|_ "), end = word.text.find_last_not_of("|_ ");
         word.text = begin == std::string::npos ? "" : word.text.substr(begin, end + 1 - begin);
     }
     const auto is_remainder = [](const Word &word) { return word.text.empty() || (letter_count(word.text) == 0 && word.confidence < 50); };
