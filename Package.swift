@@ -251,7 +251,7 @@ let package = Package(
             uses:
                 """
                 CloudMetadata ClusterModel Coordination GRPCCore ImageSources Ledger Logging Membership NodeCluster
-                NodeCore NodeEngine NodeSupport ObjectStorage Reports Results ServiceLifecycle Submission
+                NodeCore NodeEngine NodeSupport ObjectStorage Reports Results SearchWords ServiceLifecycle Submission
                 SystemPackage SystemSupport Transport Wire WorkerMain WorkerPool
                 """),
         library(
@@ -278,7 +278,7 @@ let package = Package(
                 """
                 AsyncHTTPClient CloudMetadata ClusterConfiguration ClusterModel Dashboard GRPCCore GRPCNIOTransportHTTP2
                 ImageSources NIOCore NIOHTTP1 NIOSSL NodeCluster NodeEngine NodeServices NodeSupport OCR ObjectStorage
-                Readers Reports Results Submission SystemPackage SystemSupport Transport Wire WorkerPool
+                Readers Reports Results SearchWords Submission SystemPackage SystemSupport Transport Wire WorkerPool
                 """),
         library(
             "Sources/Interfaces/NodeWeb",
@@ -352,7 +352,8 @@ let package = Package(
         tests("Tests/ExternalTests", uses: "node"),
         tests("Tests/ImageSourcesTests", uses: "CShims ClusterModel ImageSources"),
         tests(
-            "Tests/LedgerTests", uses: "CSQLite ClusterModel Ledger LedgerWorkload MemoryLedger SQLite ledger-crasher"),
+            "Tests/LedgerTests",
+            uses: "CSQLite ClusterModel Ledger LedgerWorkload MemoryLedger SQLite SearchWords ledger-crasher"),
         tests("Tests/MembershipTests", uses: "ClusterModel Membership"),
         tests(
             "Tests/NodeTests",
@@ -376,7 +377,7 @@ let package = Package(
         tests("Tests/PageLayoutTests", uses: "ClusterModel PageLayout"),
         tests("Tests/ReadersTests", uses: "ClusterModel MetadataFixture ObjectStorage Readers"),
         tests("Tests/ResultsTests", uses: "ClusterModel Reports Results SQLite Terminal Wire"),
-        tests("Tests/SearchWordsTests", uses: "CSQLite SearchWords"),
+        tests("Tests/SearchWordsTests", uses: "CSQLite ClusterModel SearchWords"),
         tests(
             "Tests/SimulatorTests", uses: "ClusterModel Coordination Membership NodeCore Simulator simulate",
             exclude: ["Scenarios"]),

@@ -3,8 +3,8 @@
 
 Starts a cluster of OLD on loopback, keeps submitting pages through all nodes, and replaces one node at a time with
 NEW, as docs/operating/upgrades.md describes. After each step, every node must create, await and export a batch,
-whichever version it runs. At the end, every export must have every submitted page exactly once, with the text that
-OLD recognised.
+whichever version it runs, and a near search must find every page or say that it may not have. At the end, every export
+must have every submitted page exactly once, with the text that OLD recognised.
 
 Exits with status 1 at the first difference, and then keeps the nodes' data and logs.
 """
@@ -171,6 +171,15 @@ class Upgrade:
         node.run("wait", "--batch", batch)
         return self.check_export(node.name, batch, node.run("export", "--batch", batch))
 
+    def check_near_search(self, node: Node) -> None:
+        word = max(filter(str.isalpha, self.text.split()), key=len)
+        result = execute(node.binary, "search", f"q{word[1:]}~", "--batch", "before", "--json", *node.flags)
+        found = sorted(json.loads(line)["source"] for line in result.stdout.splitlines())
+        is_whole = (result.returncode, found) == (0, sorted(self.submitted["before"]))
+        is_mixed = any(other.binary == self.old for other in self.nodes)
+        require(is_whole or (is_mixed and result.returncode == 2 and "older version" in result.stderr),
+                f"{node.name}: a near search found {len(found)} pages, status {result.returncode}: {result.stderr}")
+
     def await_membership(self) -> None:
         wanted = {node.name: ("alive", self.versions[node.binary]) for node in self.nodes}
         for node in self.nodes:
@@ -222,6 +231,7 @@ class Upgrade:
         for creator, reader in zip(self.nodes, self.nodes[1:] + self.nodes[:1], strict=True):
             self.check_batch(reader, f"{node.name}-by-{creator.name}")
             self.check_batch(reader, "before")
+            self.check_near_search(reader)
         print(f"{node.name} runs {self.versions[self.new]}; {sum(map(len, self.submitted.values()))} pages so far")
 
     def run(self) -> None:

@@ -1,6 +1,7 @@
 import ClusterModel
 import Glibc
 import LedgerWorkload
+import SearchWords
 import TestHarness
 import Testing
 
@@ -12,7 +13,7 @@ struct SearchTests {
     let directory = TemporaryDirectory()
 
     /// Stores a result whose pages are separated by form feeds.
-    private func store(
+    func store(
         _ ledger: SQLiteLedger, _ batch: Int, _ number: Int, _ text: String, epoch: UInt32 = 0,
         pages: PageRange = .all
     ) throws {
@@ -29,18 +30,18 @@ struct SearchTests {
         try ledger.commit()
     }
 
-    private func open(_ ledger: SQLiteLedger) throws -> SearchIndex {
+    func open(_ ledger: SQLiteLedger) throws -> SearchIndex {
         try SearchIndex(reader: LedgerReader(directory: directory.path), node: ledger.nodeID) { body in
             body.isEmpty ? nil : IndexedText(formFed: body)
         }
     }
 
-    private func catchUp(_ index: SearchIndex) throws {
+    func catchUp(_ index: SearchIndex) throws {
         while try index.update(limit: 2) > 0 {}
     }
 
-    private func numbers(_ index: SearchIndex, _ query: String, batch: BatchID? = nil) throws -> [String] {
-        try index.search(query, batch: batch, limit: 10).map(\.record.specification.source.text).sorted()
+    func numbers(_ index: SearchIndex, _ query: String, batch: BatchID? = nil) throws -> [String] {
+        try index.search(query, batch: batch, limit: 10).hits.map(\.record.specification.source.text).sorted()
     }
 
     @Test("finds words without regard to case and accents, with a snippet, in one batch or all")
@@ -51,15 +52,17 @@ struct SearchTests {
         try store(ledger, 0, 3, "")
         try store(ledger, 0, 4, "quick brown fox")
         let index = try open(ledger)
-        #expect(try index.search("fox", batch: nil, limit: 10) == [])
+        #expect(try index.search("fox", batch: nil, limit: 10).hits == [])
         try catchUp(index)
         #expect(try numbers(index, "BURGERMEISTER") == ["/1", "/2"])
         #expect(try numbers(index, "bürgermeister", batch: Workload.batchIDs[1]) == ["/2"])
         #expect(try numbers(index, "quick NOT brown") == [])
         #expect(try numbers(index, "bürger* OR fox") == ["/1", "/2", "/4"])
         #expect(
-            try index.search("köln", batch: nil, limit: 10).map(\.snippet) == ["Der Bürgermeister von \u{2}Köln\u{3}"])
-        #expect(try index.search("der", batch: nil, limit: 1).count == 1)
+            try index.search("köln", batch: nil, limit: 10).hits.map(\.snippet) == [
+                "Der Bürgermeister von \u{2}Köln\u{3}"
+            ])
+        #expect(try index.search("der", batch: nil, limit: 1).hits.count == 1)
     }
 
     @Test("puts the text in which a word weighs more before a newer one")
@@ -70,7 +73,7 @@ struct SearchTests {
         try store(ledger, 0, 3, "no animal")
         let index = try open(ledger)
         try catchUp(index)
-        let found = try index.search("fox", batch: nil, limit: 10).map(\.record.specification.source.text)
+        let found = try index.search("fox", batch: nil, limit: 10).hits.map(\.record.specification.source.text)
         #expect(found == ["/1", "/2"])
     }
 
@@ -82,11 +85,11 @@ struct SearchTests {
         let index = try open(ledger)
         try catchUp(index)
         func hit(_ query: String) throws -> [String] {
-            try index.search(query, batch: nil, limit: 10).map { "\($0.page)/\($0.pageCount) \($0.snippet)" }
+            try index.search(query, batch: nil, limit: 10).hits.map { "\($0.page)/\($0.pageCount) \($0.snippet)" }
         }
         #expect(try hit("beta") == ["3/4 the \u{2}beta\u{3} fox"])
         #expect(try hit("alpha beta fox") == ["3/4 the \u{2}beta\u{3} \u{2}fox\u{3}"])
-        #expect(try index.search("delta", batch: nil, limit: 10).map(\.page) == [6])
+        #expect(try index.search("delta", batch: nil, limit: 10).hits.map(\.page) == [6])
     }
 
     @Test("finds every matching page of a job, up to the limit, whatever the job's other pages exclude")
@@ -96,7 +99,7 @@ struct SearchTests {
         let index = try open(ledger)
         try catchUp(index)
         func pages(_ query: String, limit: Int = 10) throws -> [Int] {
-            try index.search(query, batch: nil, limit: limit).map(\.page)
+            try index.search(query, batch: nil, limit: limit).hits.map(\.page)
         }
         #expect(try pages("fox") == [5, 6, 8])
         #expect(try pages("fox", limit: 2) == [5, 6])
@@ -157,16 +160,18 @@ struct SearchTests {
         #expect(try reader.resultsAfter(id: 0, limit: 10, byteLimit: 8).count == 2)
     }
 
-    /// Makes the index that the program had before words of every script were found.
-    private func makeFormerIndex(_ ledger: SQLiteLedger) throws {
-        let connection = try SQLConnection(path: directory.path + "/search.sqlite")
+    /// Makes an index as earlier programs did.
+    func makeFormerIndex(_ ledger: SQLiteLedger, _ version: SearchFile.Version = .spaced, name: String = "search")
+        throws
+    {
+        let connection = try SearchFile.connect("\(directory.path)/\(name).sqlite")
         try connection.execute(
             """
             PRAGMA journal_mode = WAL;
             CREATE TABLE source(node BLOB NOT NULL, last_result INTEGER NOT NULL) STRICT;
             CREATE TABLE documents(id INTEGER PRIMARY KEY, batch INTEGER NOT NULL, range INTEGER NOT NULL) STRICT;
-            CREATE VIRTUAL TABLE words USING fts5(text, content = '', tokenize = 'unicode61 remove_diacritics 2');
-            PRAGMA user_version = 2;
+            CREATE VIRTUAL TABLE words USING fts5(text, content = '', tokenize = '\(version.tokenizer)');
+            PRAGMA user_version = \(version.rawValue);
             """)
         let source = try connection.prepare("INSERT INTO source VALUES (?, ?)")
         let results = try LedgerReader(directory: directory.path).resultsAfter(id: 0, limit: 100)
@@ -220,7 +225,7 @@ struct SearchTests {
             try index.search("a*", batch: nil, limit: 10, patience: .zero)
         }
         #expect(error.kind == .invalid && error.hint.contains("*"))
-        #expect(try index.search("a*", batch: nil, limit: 10).count == 10)
+        #expect(try index.search("a*", batch: nil, limit: 10).hits.count == 10)
     }
 
     @Test("does not show texts of a removed batch, nor lets them take the place of others")

@@ -210,11 +210,11 @@ struct ShardReaderTests {
             IndexedText(formFed: $0)
         }
         while try index.update(limit: 100) > 0 {}
-        let hits = try parts.map { part in try index.search("alpha", batch: nil, limit: 100, shards: part) }
+        let hits = try parts.map { part in try index.search("alpha", batch: nil, limit: 100, shards: part).hits }
         for (hits, part) in zip(hits, parts) {
             #expect(!hits.isEmpty && hits.allSatisfy { part.contains(layout.shard(of: $0.record.key)) })
         }
         #expect(Set(hits.flatMap { $0 }.map(\.record.key)).count == 20 && hits[0].count + hits[1].count == 20)
-        #expect(try index.search("alpha", batch: nil, limit: 3, shards: parts[1]).count == 3)
+        #expect(try index.search("alpha", batch: nil, limit: 3, shards: parts[1]).hits.count == 3)
     }
 }

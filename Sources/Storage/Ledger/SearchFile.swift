@@ -7,19 +7,21 @@ import SQLite
 import SearchWords
 
 /// The writing connection of a file of the index.
-struct SearchFile {
+final class SearchFile {
     /// How words are found in a text; `PRAGMA user_version`. Files of another version than these are of no use.
     enum Version: Int64 {
         /// Words between spaces: an index of the past, which answers until the present one is complete.
         case spaced = 2
-        /// Words of every script, also over the end of a line.
+        /// Words of every script, also over the end of a line: of the past, too.
         case words = 3
+        /// The same, with the table `vocabulary` for near matches.
+        case current = 4
 
         /// For FTS5's `tokenize`.
         var tokenizer: String {
             switch self {
             case .spaced: "unicode61 remove_diacritics 2"
-            case .words: WordTokenizer.name
+            case .words, .current: WordTokenizer.name
             }
         }
     }
@@ -27,6 +29,8 @@ struct SearchFile {
     let path: String
     let version: Version
     private let connection: SQLConnection
+    /// Words that `vocabulary` has.
+    private var recent = RecentWords()
 
     /// Words without a result that are worth nothing to get rid of.
     private static let tolerableWasteCount = 10_000
@@ -40,7 +44,7 @@ struct SearchFile {
         connection = try Self.connect(path)
         try connection.execute("PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA cache_size = -8192;")
         if try connection.integer("SELECT count(*) FROM sqlite_schema") == 0 {
-            version = .words
+            version = .current
             try Self.fill(connection, node)
             return
         }
@@ -74,8 +78,10 @@ struct SearchFile {
                 CREATE TABLE source(node BLOB NOT NULL, last_result INTEGER NOT NULL) STRICT;
                 -- The row of a result, that of its batch in the ledger, and the 16 leading bits of its job's key.
                 CREATE TABLE documents(id INTEGER PRIMARY KEY, batch INTEGER NOT NULL, range INTEGER NOT NULL) STRICT;
-                CREATE VIRTUAL TABLE words USING fts5(text, content = '', tokenize = '\(Version.words.tokenizer)');
-                PRAGMA user_version = \(Version.words.rawValue);
+                CREATE VIRTUAL TABLE words USING fts5(text, content = '', tokenize = '\(Version.current.tokenizer)');
+                -- Each word of `words` once. FTS5 has them too, but looks one up in every segment, which is far slower.
+                CREATE TABLE vocabulary(word BLOB PRIMARY KEY) STRICT, WITHOUT ROWID;
+                PRAGMA user_version = \(Version.current.rawValue);
                 """)
             let insert = try connection.prepare("INSERT INTO source(node, last_result) VALUES (?, 0)")
             insert.bind(1, node.bits)
@@ -99,14 +105,18 @@ struct SearchFile {
     /// - Parameter pages: the text in a result's body; nil where it is none.
     func add(_ results: [ReadResult], pages: ([UInt8]) -> [String]?) throws(LedgerError) {
         guard let end = results.last else { return }
+        var isCommitted: Bool = false
+        defer { if !isCommitted { recent = RecentWords() } }
         try connection.transaction { () throws(LedgerError) in
             let addWords = try connection.prepare("INSERT INTO words(rowid, text) VALUES (?, ?)")
             let addDocument = try connection.prepare("INSERT INTO documents(id, batch, range) VALUES (?, ?, ?)")
             for result in results {
                 guard let pages = pages(result.result.body), pages.contains(where: { !$0.isEmpty }) else { continue }
+                let text: String = pages.joined(separator: "\u{0C}")
                 addWords.bind(1, result.id)
-                addWords.bind(2, pages.joined(separator: "\u{0C}"))
+                addWords.bind(2, text)
                 try addWords.run()
+                if version == .current { try addToVocabulary(text) }
                 addDocument.bind(1, result.id)
                 addDocument.bind(2, result.batchRow)
                 addDocument.bind(3, Self.range(of: result.record.key))
@@ -115,6 +125,15 @@ struct SearchFile {
             let note = try connection.prepare("UPDATE source SET last_result = ?")
             note.bind(1, end.id)
             try note.run()
+        }
+        isCommitted = true
+    }
+
+    private func addToVocabulary(_ text: String) throws(LedgerError) {
+        let insert = try connection.cached("INSERT OR IGNORE INTO vocabulary VALUES (?)")
+        for word in recent.newWords(in: text) {
+            insert.bind(1, word)
+            try insert.run()
         }
     }
 

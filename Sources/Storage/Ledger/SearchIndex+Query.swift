@@ -2,6 +2,9 @@
 //
 // A word that is in half of all texts has more matches than can be ranked while somebody waits. So the newest
 // `candidateCount` matches (of the wanted batch and shards) are ranked, and no more are looked at.
+//
+// A query with `~` is run once for each distance, exact matches first, until there are enough hits. So no number of near
+// matches can displace an exact one.
 
 import ClusterModel
 import SQLite
@@ -16,16 +19,28 @@ package struct SearchHit: Hashable, Sendable {
     package let pageCount: Int
     /// A few words around the first match, on one page; matches between U+0002 and U+0003.
     package let snippet: String
+    /// 0: it matches without any `~`; 1: with confusions; 2 and 3: with one and two edits of a word.
+    package var distance: Int = 0
+    /// The first matches on the page that only a `~` has found, as they are written there.
+    package var nearWords: [String] = []
+}
+
+/// The answer of one index.
+package struct SearchFindings: Hashable, Sendable {
+    package var hits: [SearchHit] = []
+    /// Why other pages may match too, a sentence for each reason.
+    package var gaps: [String] = []
 }
 
 /// The connection of searches, with tables of its own for what is asked and what is shown.
 struct SearchQuestions {
     let connection: SQLConnection
+    let version: SearchFile.Version
 
     init(_ path: String) throws(LedgerError) {
         connection = try SearchFile.connect(path)
         // Questions are read as the texts of this file were.
-        let version = SearchFile.Version(rawValue: try connection.integer("PRAGMA user_version") ?? 0) ?? .words
+        version = SearchFile.Version(rawValue: try connection.integer("PRAGMA user_version") ?? 0) ?? .current
         try connection.execute(
             """
             PRAGMA cache_size = -16384; PRAGMA temp_store = MEMORY;
@@ -44,11 +59,23 @@ extension SearchIndex {
     package static let longestSearch = Duration.seconds(10)
     /// Hits that are read from the ledger at once.
     private static let readCount = 50
+    /// Of one page.
+    private static let nearWordCount: Int = 8
 
-    /// Pages whose text matches: the jobs best first among the newest, the pages of each job in order.
+    /// The hits of one search so far.
+    private struct Collection {
+        var hits: [SearchHit] = []
+        /// By the row of a result, the pages that are hits, from 0.
+        var pages: [Int64: Set<Int>] = [:]
+        /// Results of which every page is one: a more distant pattern need not read them again.
+        var exhausted: Set<Int64> = []
+    }
+
+    /// Pages whose text matches: the nearest matches first, then the jobs best first among the newest, and the
+    /// pages of each job in order.
     ///
     /// - Parameters:
-    ///   - query: FTS5's syntax (`fox AND "brown dog" NOT cat*`); what is none is taken as words that all must occur.
+    ///   - query: FTS5's syntax (`fox AND "brown dog" NOT cat*`) with `name~`; what is none is taken as words that all must occur.
     ///   - batch: nil for all batches but second passes.
     ///   - shards: only jobs of these; nil for all that are here.
     ///   - patience: for the index's part of the answer.
@@ -56,39 +83,46 @@ extension SearchIndex {
     /// Throws `invalid` when that takes longer.
     package func search(
         _ query: String, batch: BatchID?, limit: Int, shards: ShardSet? = nil, patience: Duration = longestSearch
-    ) throws(LedgerError) -> [SearchHit] {
+    ) throws(LedgerError) -> SearchFindings {
         let batches = try reader.liveBatchRows(batch)
         return try ask { questions throws(LedgerError) in
             let connection = questions.connection
-            guard let pattern = try Self.pattern(query, connection) else { return [] }
-            let deadline = ContinuousClock.now + patience
-            let candidates: [Int64]
-            do throws(LedgerError) {
-                candidates = try connection.until(deadline) { () throws(LedgerError) in
-                    let whole = try Self.candidates(connection, pattern, batches, shards, limit)
-                    // The index knows jobs, not pages: a word behind NOT may be on another page than the others.
-                    guard let wider = QueryText.withoutExclusions(pattern) else { return whole }
-                    let known = Set(whole)
-                    return try whole
-                        + Self.candidates(connection, wider, batches, shards, limit)
-                        .filter { !known.contains($0) }
+            guard let text = try Self.pattern(NearQuery(query).text, connection) else { return SearchFindings() }
+            let near = NearQuery(text)
+            var patterns = NearPatterns(near, questions)
+            var found = Collection()
+            var (pattern, timeLeft): (String, Duration) = ("", patience)
+            for distance in patterns.distances where found.hits.count < limit {
+                let deadline = ContinuousClock.now + timeLeft
+                let candidates: [Int64]
+                do throws(LedgerError) {
+                    candidates = try connection.until(deadline) { () throws(LedgerError) in
+                        let last: String = pattern
+                        pattern = try patterns.pattern(distance: distance)
+                        return pattern == last
+                            ? [] : try Self.pageCandidates(connection, pattern, batches, shards, limit)
+                    }
+                } catch {
+                    guard error.kind == .other, .now >= deadline else { throw error }
+                    throw LedgerError(
+                        .invalid,
+                        "the search timed out after \(Int(patience / .seconds(1))) s: too many words match",
+                        hint: near.hasMarks
+                            ? "use fewer ~, or more letters before each *" : "use more letters before each *")
                 }
-            } catch {
-                guard error.kind == .other, .now >= deadline else { throw error }
-                throw LedgerError(
-                    .invalid,
-                    "the search timed out after \(Int(patience / .seconds(1))) s: too many words match",
-                    hint: "use more letters before each *")
+                timeLeft = deadline - .now
+                try collect(connection, pattern, candidates, limit, of: near, at: distance, into: &found)
             }
-            return try hits(connection, pattern, candidates, limit)
+            return SearchFindings(hits: Array(found.hits.prefix(limit)), gaps: patterns.gaps)
         }
     }
 
-    /// The pages of a text that match, from 0, as `search` finds them. For results that are not in this node's ledger.
+    /// The pages of a text that match, from 0, as `search` finds them without any `~`. For results that are not in this
+    /// node's ledger.
     package func matches(of query: String, in pages: [String]) throws(LedgerError) -> [(page: Int, snippet: String)] {
         try ask { questions throws(LedgerError) in
-            guard let pattern = try Self.pattern(query, questions.connection) else { return [] }
-            return try Self.matches(questions.connection, pages, pattern)
+            guard let pattern = try Self.pattern(NearQuery(query).exact, questions.connection) else { return [] }
+            return try Self.matches(questions.connection, pages, pattern).map { ($0.page, $0.snippet) }
         }
     }
 
@@ -106,6 +140,17 @@ extension SearchIndex {
             guard error.kind == .other else { throw error }
             return words.map { "\"\($0.split(separator: "\"").joined(separator: " "))\"" }.joined(separator: " ")
         }
+    }
+
+    /// Rows of results of which a page may match, best first.
+    private static func pageCandidates(
+        _ connection: SQLConnection, _ pattern: String, _ batches: [Int64], _ shards: ShardSet?, _ limit: Int
+    ) throws(LedgerError) -> [Int64] {
+        let whole = try candidates(connection, pattern, batches, shards, limit)
+        // The index knows jobs, not pages: a word behind NOT may be on another page than the others.
+        guard let wider = QueryText.withoutExclusions(pattern) else { return whole }
+        let known = Set(whole)
+        return try whole + candidates(connection, wider, batches, shards, limit).filter { !known.contains($0) }
     }
 
     /// Rows of results that match, best first.
@@ -153,33 +198,39 @@ extension SearchIndex {
         return candidates
     }
 
-    /// The first candidates that the ledger still has, with what is shown of them.
-    private func hits(
-        _ connection: SQLConnection, _ pattern: String, _ candidates: [Int64], _ limit: Int
-    ) throws(LedgerError) -> [SearchHit] {
-        var hits: [SearchHit] = []
-        var rest = candidates[...]
-        while hits.count < limit, !rest.isEmpty {
-            let rows = rest.prefix(min(Self.readCount, limit - hits.count))
+    /// Adds the pages of the first candidates that the ledger still has, with what is shown of them.
+    private func collect(
+        _ connection: SQLConnection, _ pattern: String, _ candidates: [Int64], _ limit: Int, of query: NearQuery,
+        at distance: Int, into found: inout Collection
+    ) throws(LedgerError) {
+        var rest: ArraySlice<Int64> = candidates.filter { !found.exhausted.contains($0) }[...]
+        while found.hits.count < limit, !rest.isEmpty {
+            let rows = rest.prefix(min(Self.readCount, limit - found.hits.count))
             rest = rest.dropFirst(rows.count)
-            for found in try reader.results(ids: Array(rows)) {
-                guard let text = text(found.result.body) else { continue }
-                let first = if case .pages(let first, _) = found.record.specification.pages { first } else { 1 }
-                hits += try Self.matches(connection, text.pages, pattern).map { index, snippet in
-                    SearchHit(
-                        record: found.record, page: first + index, pageCount: text.filePageCount ?? text.pages.count,
-                        snippet: snippet)
+            for job in try reader.results(ids: Array(rows)) {
+                guard let text = text(job.result.body) else { continue }
+                let first = if case .pages(let first, _) = job.record.specification.pages { first } else { 1 }
+                for match in try Self.matches(connection, text.pages, pattern, marksPages: distance > 0)
+                where found.pages[job.id, default: []].insert(match.page).inserted {
+                    found.hits.append(
+                        SearchHit(
+                            record: job.record, page: first + match.page,
+                            pageCount: text.filePageCount ?? text.pages.count, snippet: match.snippet,
+                            distance: distance,
+                            nearWords: query.nearMatches(in: match.marked, limit: Self.nearWordCount)))
                 }
+                if found.pages[job.id]?.count == text.pages.count { found.exhausted.insert(job.id) }
             }
         }
-        return Array(hits.prefix(limit))
     }
 
     /// Each page that matches, from 0, with its words around the match, or its matching rows. If only the pages together
     /// match, the one with most of the words.
+    ///
+    /// - Parameter marksPages: whether `marked` is wanted, the whole text with its matches marked; else it is empty.
     private static func matches(
-        _ connection: SQLConnection, _ pages: [String], _ pattern: String
-    ) throws(LedgerError) -> [(page: Int, snippet: String)] {
+        _ connection: SQLConnection, _ pages: [String], _ pattern: String, marksPages: Bool = false
+    ) throws(LedgerError) -> [(page: Int, snippet: String, marked: String)] {
         // Undoing is cheaper than deleting.
         try connection.execute("BEGIN")
         defer { try? connection.execute("ROLLBACK") }
@@ -192,14 +243,17 @@ extension SearchIndex {
         let each = try connection.prepare(
             """
             SELECT rowid, replace(snippet(hit, 0, char(2), char(3), '…', ?), char(9), ' '),
-                CASE WHEN instr(text, char(9)) THEN highlight(hit, 0, char(2), char(3)) ELSE '' END
+                CASE WHEN ? OR instr(text, char(9)) THEN highlight(hit, 0, char(2), char(3)) ELSE '' END
             FROM temp.hit WHERE hit MATCH ? ORDER BY rowid
             """)
         each.bind(1, Script.isUnspaced(pages) ? snippetCharacterCount : snippetWordCount)
-        each.bind(2, pattern)
-        var matches: [(page: Int, snippet: String)] = []
+        each.bind(2, marksPages ? 1 : 0)
+        each.bind(3, pattern)
+        var matches: [(page: Int, snippet: String, marked: String)] = []
         while try each.step() {
-            matches.append((Int(each.integer(0)), RowSnippet.rows(of: each.text(2)) ?? each.text(1)))
+            let (page, marked): (Int, String) = (Int(each.integer(0)), each.text(2))
+            let rows: String? = pages[page].utf8.contains(9) ? RowSnippet.rows(of: marked) : nil
+            matches.append((page, rows ?? each.text(1), marksPages ? marked : ""))
         }
         guard matches.isEmpty, pages.count > 1 else { return matches }
         // The words are on several pages: that with most of them is named.
@@ -210,10 +264,11 @@ extension SearchIndex {
         all.bind(1, pattern)
         guard try all.step() else { return [] }
         defer { all.reset() }
-        let marked = all.text(0).split(separator: "\u{0C}", omittingEmptySubsequences: false)
+        let whole: String = all.text(0)
+        let marked = whole.split(separator: "\u{0C}", omittingEmptySubsequences: false)
         let counts = marked.map { page in page.utf8.count { $0 == 2 } }
         guard let most = counts.max(), most > 0, let page = counts.firstIndex(of: most) else { return [] }
-        return [(page, RowSnippet.rows(of: marked[page]) ?? wordsAroundMark(marked[page]))]
+        return [(page, RowSnippet.rows(of: marked[page]) ?? wordsAroundMark(marked[page]), marksPages ? whole : "")]
     }
 
     /// A piece of a text around its first marked word.

@@ -67,10 +67,12 @@ package final class SearchIndex: Sendable {
         let done = try reader.totals().batches.reduce(0) { $0 + $1.counts.done }
         let answering = try open(DataDirectory.searchPath(in: reader.directory), node, resultCount: done)
         let nextPath = DataDirectory.nextSearchPath(in: reader.directory)
-        guard answering.version != .words else {
+        guard answering.version != .current else {
             SearchFile.remove(nextPath)
             return Files(answering: answering)
         }
+        // An earlier program may have begun a replacement in its own version.
+        if try open(nextPath, node, resultCount: done).version != .current { SearchFile.remove(nextPath) }
         return Files(answering: answering, next: try open(nextPath, node, resultCount: done))
     }
 
@@ -146,7 +148,15 @@ package final class SearchIndex: Sendable {
     package func newestResult() throws(LedgerError) -> Int64 { try reader.lastResultID() }
 
     /// About how many results the index lacks of those up to `newest`; 0 exactly when it has all of them.
-    package func missingCount(upTo newest: Int64) throws(LedgerError) -> Int {
+    ///
+    /// - Parameter forNearMatches: an index of an earlier program cannot find these, so its replacement counts.
+    package func missingCount(upTo newest: Int64, forNearMatches: Bool = false) throws(LedgerError) -> Int {
+        if forNearMatches {
+            let renewed = writing.withLock { files in
+                Result { () throws(LedgerError) in try files.next?.lastResult() }
+            }
+            if let last = try renewed.get() { return max(1, Int(newest - last)) }
+        }
         let last = try ask { questions throws(LedgerError) in
             try questions.connection.integer("SELECT last_result FROM source") ?? 0
         }

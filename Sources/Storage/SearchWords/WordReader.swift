@@ -18,6 +18,23 @@ struct FoundWord {
     /// Its bytes in the text.
     var place = 0..<0
 
+    /// Gives its forms, none of them empty; `isFirst` for the folded one.
+    ///
+    /// - Parameter withParts: also the parts between line ends. Whether a hyphen there was the printer's or the author's
+    ///   is not known, so "well-known" is found by its parts as well.
+    func forEachForm(withParts: Bool, _ take: (_ form: ArraySlice<UInt8>, _ isFirst: Bool) -> Void) {
+        func give(_ form: ArraySlice<UInt8>, isFirst: Bool = false) { if !form.isEmpty { take(form, isFirst) } }
+        give(folded[...], isFirst: true)
+        give(spelledOut[...])
+        guard withParts, !lineEnds.isEmpty else { return }
+        var start: (folded: Int, spelledOut: Int) = (0, 0)
+        for end in lineEnds + [(folded.count, spelledOut.count)] {
+            give(folded[start.folded..<end.folded])
+            if !spelledOut.isEmpty { give(spelledOut[start.spelledOut..<end.spelledOut]) }
+            start = end
+        }
+    }
+
     fileprivate mutating func begin() {
         folded.removeAll(keepingCapacity: true)
         spelledOut.removeAll(keepingCapacity: true)

@@ -10,6 +10,14 @@ package enum WordTokenizer {
     /// In `CREATE VIRTUAL TABLE … USING fts5(…, tokenize = 'page_words')`.
     package static let name = "page_words"
 
+    /// Begins and ends a list of synonyms: ASCII's unit separator, which `NearQuery` removes from what users type.
+    static let synonymMark: UInt8 = 0x1F
+
+    /// What stands behind a word in a quoted string of a question so that these words of an index match in its place, too.
+    static func synonyms(_ words: [[UInt8]]) -> [UInt8] {
+        words.isEmpty ? [] : [synonymMark] + words.joined(separator: [UInt8(ascii: " ")]) + [synonymMark]
+    }
+
     /// Makes the tokenizer known to a connection. Returns SQLite's code.
     package static func register(on connection: OpaquePointer) -> Int32 {
         let (interface, code) = FullTextInterface.of(connection)
@@ -27,7 +35,9 @@ package enum WordTokenizer {
                 var tokens = WordTokens(
                     output: TokenOutput(context, taker), isQuestion: flags & FTS5_TOKENIZE_QUERY != 0)
                 UnsafeRawBufferPointer(start: text, count: text == nil ? 0 : Int(count))
-                    .withMemoryRebound(to: UInt8.self) { WordReader.read($0, &tokens) }
+                    .withMemoryRebound(to: UInt8.self) {
+                        if tokens.isQuestion { tokens.read(question: $0) } else { WordReader.read($0, &tokens) }
+                    }
                 tokens.endCharacters()
                 return tokens.output.code
             })
@@ -50,18 +60,21 @@ private struct WordTokens: WordTaker {
 
     mutating func take(_ word: FoundWord) {
         endCharacters()
-        let place = word.place
-        output.send(word.folded[...], place)
-        output.send(word.spelledOut[...], place, isColocated: true)
-        guard !isQuestion, !word.lineEnds.isEmpty else { return }
-        // Whether the hyphen was the printer's or the author's is not known: "well-known" is found by its parts as well.
-        var (folded, spelledOut) = (0, 0)
-        for end in word.lineEnds + [(word.folded.count, word.spelledOut.count)] {
-            output.send(word.folded[folded..<end.folded], place, isColocated: true)
-            if !word.spelledOut.isEmpty {
-                output.send(word.spelledOut[spelledOut..<end.spelledOut], place, isColocated: true)
+        word.forEachForm(withParts: !isQuestion) { output.send($0, word.place, isColocated: !$1) }
+    }
+
+    /// Reads a question, in which lists of `WordTokenizer.synonyms` may follow words.
+    mutating func read(question text: UnsafeBufferPointer<UInt8>) {
+        let pieces = text.split(separator: WordTokenizer.synonymMark, omittingEmptySubsequences: false)
+        for (index, piece) in pieces.enumerated() {
+            if index.isMultiple(of: 2) {
+                WordReader.read(UnsafeBufferPointer(rebasing: piece), &self)
+                endCharacters()
+            } else {
+                for word in Array(piece).split(separator: UInt8(ascii: " ")) {
+                    output.send(word, 0..<0, isColocated: true)
+                }
             }
-            (folded, spelledOut) = end
         }
     }
 

@@ -21,8 +21,9 @@ struct Paging {
         cursor = call.text("cursor").flatMap(HexText.bytes).flatMap { $0.isEmpty ? nil : $0 }
     }
 
-    func response(_ items: [JSONValue], next: [UInt8]?) -> Response {
-        JSONValue.object([("items", .array(items)), ("next", JSONValue(next.map(HexText.text)))]).response()
+    /// - Parameter more: further members of the object.
+    func response(_ items: [JSONValue], next: [UInt8]?, more: [(String, JSONValue)] = []) -> Response {
+        JSONValue.object([("items", .array(items)), ("next", JSONValue(next.map(HexText.text)))] + more).response()
     }
 }
 
@@ -119,22 +120,29 @@ extension API {
                 "too-many-hits", "search returns the best \(NodeAnswers.searchHitCeiling) pages",
                 hint: "narrow the query")
         }
-        func best(_ count: Int) async throws -> [Ocr_V1_SearchHit] {
+        func best(_ count: Int) async throws -> SearchResult {
             let result: SearchResult = try await admin.search(
                 call.text("q") ?? "", in: call.text("batch"), limit: count)
             try call.accept(result.gap)
-            return result.hits
+            return result
         }
         // Hits are grouped by file, so a longer list has the same hits as a shorter one, but not in the same places.
-        let earlier = Set(offset == 0 ? [] : try await best(offset).map { "\($0.job) \($0.page)" })
-        let hits: [Ocr_V1_SearchHit] = try await best(end)
-        let items: [JSONValue] = hits.filter { !earlier.contains("\($0.job) \($0.page)") }.map { hit in
+        let earlier = Set(offset == 0 ? [] : try await best(offset).hits.map { "\($0.job) \($0.page)" })
+        let result: SearchResult = try await best(end)
+        let items: [JSONValue] = result.hits.filter { !earlier.contains("\($0.job) \($0.page)") }.map { hit in
             .object([
                 ("job", .text(hit.job)), ("batch", .text(hit.batch)), ("source", .text(SourceText.text(hit.source))),
                 ("page", hit.hasPage ? .unsigned(UInt64(hit.page)) : .null),
                 ("snippet", .text(hit.snippet.replacing("\u{2}", with: "[").replacing("\u{3}", with: "]"))),
+                ("exact", .bool(hit.distance == 0)),
             ])
         }
-        return paging.response(items, next: hits.last?.more == true ? [UInt8(end >> 8), UInt8(end & 0xFF)] : nil)
+        return paging.response(
+            items, next: result.hasMore ? [UInt8(end >> 8), UInt8(end & 0xFF)] : nil,
+            more: [
+                ("suggestions", .array(result.suggestions.map(JSONValue.text))),
+                ("suggested_query", JSONValue(result.suggestedQuery)),
+            ]
+        ).warning(result.gap.map { [$0.message] } ?? [])
     }
 }

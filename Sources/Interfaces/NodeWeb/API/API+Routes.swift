@@ -88,12 +88,15 @@ extension API {
                     + Parameter.options.filter { $0.name != "outputs" && $0.name != "reader" },
                 body: .files, reply: .media(Self.documentTypes), handle: { try await recognise($0) }),
             Route(
-                method: .get, path: "/v1/search", name: "search", summary: "Find pages, best file first.",
+                method: .get, path: "/v1/search", name: "search",
+                summary: "Find pages, exact matches and best file first.",
                 role: .reading,
                 parameters: [
-                    .required("q", .text(1...1_000), "Words, \"phrases\", prefix*, AND, OR and NOT."),
+                    .required(
+                        "q", .text(1...1_000),
+                        "Words, \"phrases\", prefix*, AND, OR and NOT. name~ also finds the name with OCR errors."),
                     .optional("batch", Parameter.batchName, "The default is all batches."), Parameter.partial,
-                ] + Parameter.paging, reply: .json(.page(of: .hit)), handle: { try await search($0) }),
+                ] + Parameter.paging, reply: .json(.hits), handle: { try await search($0) }),
         ]
     }
 

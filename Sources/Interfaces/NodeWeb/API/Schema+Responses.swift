@@ -6,15 +6,18 @@ import Operations
 
 extension Schema {
     /// One page of a list.
-    static func page(of item: Schema) -> Schema {
+    ///
+    /// - Parameter more: further members.
+    static func page(of item: Schema, more: [Field] = []) -> Schema {
         var name: String = "Page"
         if case .named(let itemName, _) = item { name = itemName + "Page" }
         return .named(
             name,
-            .object([
-                .required("items", .array(item)),
-                .required("next", .nullable(.text()), "The `cursor` of the next page; null on the last."),
-            ]))
+            .object(
+                [
+                    .required("items", .array(item)),
+                    .required("next", .nullable(.text()), "The `cursor` of the next page; null on the last."),
+                ] + more))
     }
 
     static let problem: Schema = .named(
@@ -90,7 +93,14 @@ extension Schema {
             .required("error", .nullable(.object([.required("code", .text()), .required("detail", .text())]))),
         ]))
 
-    static let hit: Schema = .named(
+    static let hits: Schema = .page(
+        of: hit,
+        more: [
+            .required("suggestions", .array(.text()), "If nothing matches: near words on the searched pages."),
+            .required("suggested_query", .nullable(.text()), "The `q` that finds the pages with the suggestions."),
+        ])
+
+    private static let hit: Schema = .named(
         "Hit",
         .object([
             .required("job", .text()), .required("batch", .text()), .required("source", .text()),
@@ -98,6 +108,7 @@ extension Schema {
             .required(
                 "snippet", .text(),
                 "Matches are in square brackets. In a table, whole rows with tabs between their cells."),
+            .required("exact", .flag, "False if the page matches only because of a ~."),
         ]))
 
     private static let word: Schema = .named(

@@ -13,12 +13,14 @@ package struct SearchCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "search", abstract: "Search the recognised text.",
         discussion:
-            "Prints one line for each matching page. Exits with status 1 if nothing is found.\n\nExample: node search 'invoice AND 2019'"
+            "Prints one line for each matching page. A ~ behind a word also finds it with OCR errors; exact matches come first. "
+            + "Exits with status 1 if nothing is found, and suggests near words.\n\nExample: node search 'Isaac~ AND 1900'"
     )
 
     @OptionGroup package var client: ClientOptions
 
-    @Argument(help: ArgumentHelp("Search terms; supports AND, OR, NOT, \"a phrase\" and prefix*.", valueName: "query"))
+    @Argument(
+        help: ArgumentHelp("Search terms; supports AND, OR, NOT, \"a phrase\", prefix* and name~.", valueName: "query"))
     package var query: [String]
 
     @Option(help: ArgumentHelp("Search only this batch.", valueName: "name"))
@@ -51,6 +53,11 @@ package struct SearchCommand: AsyncParsableCommand {
             if result.hasMore {
                 let advice = count < limit ? "narrow the query" : "raise --limit to see them"
                 Output.message("more than \(count) \(count == 1 ? "page matches" : "pages match"): \(advice)")
+            }
+            if let query = result.suggestedQuery {
+                let words: String = result.suggestions.joined(separator: ", ")
+                Output.message(
+                    HumanText.printable("no page matches; did you mean \(words)? To find them, search for: \(query)"))
             }
             if let gap = result.gap { throw gap }
             return count > 0 ? 0 : 1
@@ -86,6 +93,7 @@ package struct SearchCommand: AsyncParsableCommand {
             ("job", .text(hit.job)), ("source", .text(SourceText.text(hit.source))), ("batch", .text(hit.batch)),
             ("page", .known(hit.hasPage, UInt64(hit.page))), ("pages", .known(hit.hasPages, UInt64(hit.pages))),
             ("snippet", .text(marked(hit.snippet, begin: "[", end: "]", cell: "\t", row: "\n"))),
+            ("exact", .bool(hit.distance == 0)),
         ])
     }
 }

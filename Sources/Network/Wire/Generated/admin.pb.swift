@@ -2777,6 +2777,9 @@ package nonisolated struct Ocr_V1_FileQuery: Sendable {
   /// Between nodes: every job of the files at these positions, instead of one job for each of the first files.
   package var positions: [Data] = []
 
+  /// Sort 1, 2, 10 instead of 1, 10, 2. While a node before 0.3 holds some of the files, the list is in byte order.
+  package var natural: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2997,6 +3000,12 @@ package nonisolated struct Ocr_V1_JobLine: @unchecked Sendable {
   package var hasNextFiles: Bool {_storage._nextFiles != nil}
   /// Clears the value of `nextFiles`. Subsequent reads from it will return its default value.
   package mutating func clearNextFiles() {_uniqueStorage()._nextFiles = nil}
+
+  /// Between nodes, instead of all others: this node has sorted its files as FileQuery.natural asks.
+  package var sortsNaturally: Bool {
+    get {_storage._sortsNaturally}
+    set {_uniqueStorage()._sortsNaturally = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -4033,7 +4042,7 @@ package nonisolated struct Ocr_V1_SearchRequest: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// FTS5 query syntax; a query that is none is searched as plain words.
+  /// FTS5 query syntax with `name~`; a query that is none is searched as plain words.
   package var query: String = String()
 
   package var batch: String {
@@ -4047,6 +4056,9 @@ package nonisolated struct Ocr_V1_SearchRequest: Sendable {
 
   /// 0: the node's default.
   package var limit: UInt32 = 0
+
+  /// End with a `summary`. A node before 0.3 sends none, and ignores `~`.
+  package var wantsSummary: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -4104,6 +4116,22 @@ package nonisolated struct Ocr_V1_SearchHit: Sendable {
   /// On the last hit: more pages match than the limit allows.
   package var more: Bool = false
 
+  /// 0: the page matches without any `~`; 1: with confusions; 2 and 3: with one and two edits of a word.
+  package var distance: UInt32 = 0
+
+  /// The first matches on the page that only a `~` has found.
+  package var nearWords: [String] = []
+
+  /// No hit, and nothing else is set. Comes last, and only if the request asks for it.
+  package var summary: Ocr_V1_SearchSummary {
+    get {_summary ?? Ocr_V1_SearchSummary()}
+    set {_summary = newValue}
+  }
+  /// Returns true if `summary` has been explicitly set.
+  package var hasSummary: Bool {self._summary != nil}
+  /// Clears the value of `summary`. Subsequent reads from it will return its default value.
+  package mutating func clearSummary() {self._summary = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -4111,6 +4139,34 @@ package nonisolated struct Ocr_V1_SearchHit: Sendable {
   fileprivate var _page: UInt32? = nil
   fileprivate var _pages: UInt32? = nil
   fileprivate var _indexing: UInt64? = nil
+  fileprivate var _summary: Ocr_V1_SearchSummary? = nil
+}
+
+package nonisolated struct Ocr_V1_SearchSummary: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Between nodes: why other pages may match too, a sentence for each reason.
+  package var gaps: [String] = []
+
+  /// Of a search without hits: words on the searched pages that are near its own, and the query that finds those pages.
+  package var suggestions: [String] = []
+
+  package var suggestedQuery: String {
+    get {_suggestedQuery ?? String()}
+    set {_suggestedQuery = newValue}
+  }
+  /// Returns true if `suggestedQuery` has been explicitly set.
+  package var hasSuggestedQuery: Bool {self._suggestedQuery != nil}
+  /// Clears the value of `suggestedQuery`. Subsequent reads from it will return its default value.
+  package mutating func clearSuggestedQuery() {self._suggestedQuery = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _suggestedQuery: String? = nil
 }
 
 package nonisolated struct Ocr_V1_VerifyRequest: Sendable {
@@ -8294,7 +8350,7 @@ nonisolated extension Ocr_V1_JobsRequest: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_FileQuery: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".FileQuery"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}contains\0\u{1}after\0\u{1}limit\0\u{1}positions\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}contains\0\u{1}after\0\u{1}limit\0\u{1}positions\0\u{1}natural\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -8306,6 +8362,7 @@ nonisolated extension Ocr_V1_FileQuery: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 2: try { try decoder.decodeSingularBytesField(value: &self.after) }()
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self.limit) }()
       case 4: try { try decoder.decodeRepeatedBytesField(value: &self.positions) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.natural) }()
       default: break
       }
     }
@@ -8324,6 +8381,9 @@ nonisolated extension Ocr_V1_FileQuery: SwiftProtobuf.Message, SwiftProtobuf._Me
     if !self.positions.isEmpty {
       try visitor.visitRepeatedBytesField(value: self.positions, fieldNumber: 4)
     }
+    if self.natural != false {
+      try visitor.visitSingularBoolField(value: self.natural, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -8332,6 +8392,7 @@ nonisolated extension Ocr_V1_FileQuery: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.after != rhs.after {return false}
     if lhs.limit != rhs.limit {return false}
     if lhs.positions != rhs.positions {return false}
+    if lhs.natural != rhs.natural {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -8408,7 +8469,7 @@ nonisolated extension Ocr_V1_PrintedJobs: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobLine"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}first_page\0\u{3}last_page\0\u{1}outcome\0\u{1}running\0\u{1}language\0\u{1}priority\0\u{1}attempts\0\u{1}epoch\0\u{1}failure\0\u{1}damage\0\u{1}version\0\u{2}\u{1a}confidence\0\u{3}poor_pages\0\u{3}unread_ink_pages\0\u{1}quality\0\u{2}\u{7}printed\0\u{2}L\u{2}distribution\0\u{2}\u{a}file\0\u{3}file_pages\0\u{3}next_files\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{3}first_page\0\u{3}last_page\0\u{1}outcome\0\u{1}running\0\u{1}language\0\u{1}priority\0\u{1}attempts\0\u{1}epoch\0\u{1}failure\0\u{1}damage\0\u{1}version\0\u{2}\u{1a}confidence\0\u{3}poor_pages\0\u{3}unread_ink_pages\0\u{1}quality\0\u{2}\u{7}printed\0\u{2}L\u{2}distribution\0\u{2}\u{a}file\0\u{3}file_pages\0\u{3}next_files\0\u{3}sorts_naturally\0")
 
   fileprivate class _StorageClass {
     var _job: String = String()
@@ -8434,6 +8495,7 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _file: Ocr_V1_FileSummary? = nil
     var _filePages: UInt32? = nil
     var _nextFiles: Data? = nil
+    var _sortsNaturally: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -8467,6 +8529,7 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _file = source._file
       _filePages = source._filePages
       _nextFiles = source._nextFiles
+      _sortsNaturally = source._sortsNaturally
     }
   }
 
@@ -8508,6 +8571,7 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 200: try { try decoder.decodeSingularMessageField(value: &_storage._file) }()
         case 201: try { try decoder.decodeSingularUInt32Field(value: &_storage._filePages) }()
         case 202: try { try decoder.decodeSingularBytesField(value: &_storage._nextFiles) }()
+        case 203: try { try decoder.decodeSingularBoolField(value: &_storage._sortsNaturally) }()
         default: break
         }
       }
@@ -8589,6 +8653,9 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
       try { if let v = _storage._nextFiles {
         try visitor.visitSingularBytesField(value: v, fieldNumber: 202)
       } }()
+      if _storage._sortsNaturally != false {
+        try visitor.visitSingularBoolField(value: _storage._sortsNaturally, fieldNumber: 203)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -8621,6 +8688,7 @@ nonisolated extension Ocr_V1_JobLine: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._file != rhs_storage._file {return false}
         if _storage._filePages != rhs_storage._filePages {return false}
         if _storage._nextFiles != rhs_storage._nextFiles {return false}
+        if _storage._sortsNaturally != rhs_storage._sortsNaturally {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -10126,7 +10194,7 @@ nonisolated extension Ocr_V1_ExportSummary: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Ocr_V1_SearchRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SearchRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}query\0\u{1}batch\0\u{1}limit\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}query\0\u{1}batch\0\u{1}limit\0\u{3}wants_summary\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -10137,6 +10205,7 @@ nonisolated extension Ocr_V1_SearchRequest: SwiftProtobuf.Message, SwiftProtobuf
       case 1: try { try decoder.decodeSingularStringField(value: &self.query) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self._batch) }()
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self.limit) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.wantsSummary) }()
       default: break
       }
     }
@@ -10156,6 +10225,9 @@ nonisolated extension Ocr_V1_SearchRequest: SwiftProtobuf.Message, SwiftProtobuf
     if self.limit != 0 {
       try visitor.visitSingularUInt32Field(value: self.limit, fieldNumber: 3)
     }
+    if self.wantsSummary != false {
+      try visitor.visitSingularBoolField(value: self.wantsSummary, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -10163,6 +10235,7 @@ nonisolated extension Ocr_V1_SearchRequest: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.query != rhs.query {return false}
     if lhs._batch != rhs._batch {return false}
     if lhs.limit != rhs.limit {return false}
+    if lhs.wantsSummary != rhs.wantsSummary {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -10170,7 +10243,7 @@ nonisolated extension Ocr_V1_SearchRequest: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Ocr_V1_SearchHit: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SearchHit"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{1}page\0\u{1}snippet\0\u{1}pages\0\u{1}indexing\0\u{3}every_page\0\u{1}more\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}source\0\u{1}batch\0\u{1}page\0\u{1}snippet\0\u{1}pages\0\u{1}indexing\0\u{3}every_page\0\u{1}more\0\u{1}distance\0\u{3}near_words\0\u{1}summary\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -10187,6 +10260,9 @@ nonisolated extension Ocr_V1_SearchHit: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 7: try { try decoder.decodeSingularUInt64Field(value: &self._indexing) }()
       case 8: try { try decoder.decodeSingularBoolField(value: &self.everyPage) }()
       case 9: try { try decoder.decodeSingularBoolField(value: &self.more) }()
+      case 10: try { try decoder.decodeSingularUInt32Field(value: &self.distance) }()
+      case 11: try { try decoder.decodeRepeatedStringField(value: &self.nearWords) }()
+      case 12: try { try decoder.decodeSingularMessageField(value: &self._summary) }()
       default: break
       }
     }
@@ -10224,6 +10300,15 @@ nonisolated extension Ocr_V1_SearchHit: SwiftProtobuf.Message, SwiftProtobuf._Me
     if self.more != false {
       try visitor.visitSingularBoolField(value: self.more, fieldNumber: 9)
     }
+    if self.distance != 0 {
+      try visitor.visitSingularUInt32Field(value: self.distance, fieldNumber: 10)
+    }
+    if !self.nearWords.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.nearWords, fieldNumber: 11)
+    }
+    try { if let v = self._summary {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -10237,6 +10322,53 @@ nonisolated extension Ocr_V1_SearchHit: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs._indexing != rhs._indexing {return false}
     if lhs.everyPage != rhs.everyPage {return false}
     if lhs.more != rhs.more {return false}
+    if lhs.distance != rhs.distance {return false}
+    if lhs.nearWords != rhs.nearWords {return false}
+    if lhs._summary != rhs._summary {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Ocr_V1_SearchSummary: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SearchSummary"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}gaps\0\u{1}suggestions\0\u{3}suggested_query\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.gaps) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.suggestions) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self._suggestedQuery) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.gaps.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.gaps, fieldNumber: 1)
+    }
+    if !self.suggestions.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.suggestions, fieldNumber: 2)
+    }
+    try { if let v = self._suggestedQuery {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Ocr_V1_SearchSummary, rhs: Ocr_V1_SearchSummary) -> Bool {
+    if lhs.gaps != rhs.gaps {return false}
+    if lhs.suggestions != rhs.suggestions {return false}
+    if lhs._suggestedQuery != rhs._suggestedQuery {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -972,6 +972,7 @@ package nonisolated struct Ocr_V1_PeerSearchRequest: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
+  /// Without any `~`, unless a node before 0.3 asks.
   package var query: String = String()
 
   package var batch: String {
@@ -997,12 +998,26 @@ package nonisolated struct Ocr_V1_PeerSearchRequest: Sendable {
 
   package var shards: [UInt64] = []
 
+  /// A query with `~`, to be run instead of `query`. The answer ends with a `summary`, except from a node before 0.3.
+  package var nearQuery: String {
+    get {_nearQuery ?? String()}
+    set {_nearQuery = newValue}
+  }
+  /// Returns true if `nearQuery` has been explicitly set.
+  package var hasNearQuery: Bool {self._nearQuery != nil}
+  /// Clears the value of `nearQuery`. Subsequent reads from it will return its default value.
+  package mutating func clearNearQuery() {self._nearQuery = nil}
+
+  /// The hits only serve as suggestions: do not wait for the index, and give up early.
+  package var forSuggestions: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _batch: String? = nil
   fileprivate var _generation: UInt32? = nil
+  fileprivate var _nearQuery: String? = nil
 }
 
 package nonisolated struct Ocr_V1_PeerLookUpRequest: Sendable {
@@ -2772,7 +2787,7 @@ nonisolated extension Ocr_V1_PeerExportRequest: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Ocr_V1_PeerSearchRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PeerSearchRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}query\0\u{1}batch\0\u{1}generation\0\u{1}limit\0\u{1}shards\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}query\0\u{1}batch\0\u{1}generation\0\u{1}limit\0\u{1}shards\0\u{3}near_query\0\u{3}for_suggestions\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2785,6 +2800,8 @@ nonisolated extension Ocr_V1_PeerSearchRequest: SwiftProtobuf.Message, SwiftProt
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self._generation) }()
       case 4: try { try decoder.decodeSingularUInt32Field(value: &self.limit) }()
       case 5: try { try decoder.decodeRepeatedFixed64Field(value: &self.shards) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self._nearQuery) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.forSuggestions) }()
       default: break
       }
     }
@@ -2810,6 +2827,12 @@ nonisolated extension Ocr_V1_PeerSearchRequest: SwiftProtobuf.Message, SwiftProt
     if !self.shards.isEmpty {
       try visitor.visitPackedFixed64Field(value: self.shards, fieldNumber: 5)
     }
+    try { if let v = self._nearQuery {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 6)
+    } }()
+    if self.forSuggestions != false {
+      try visitor.visitSingularBoolField(value: self.forSuggestions, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2819,6 +2842,8 @@ nonisolated extension Ocr_V1_PeerSearchRequest: SwiftProtobuf.Message, SwiftProt
     if lhs._generation != rhs._generation {return false}
     if lhs.limit != rhs.limit {return false}
     if lhs.shards != rhs.shards {return false}
+    if lhs._nearQuery != rhs._nearQuery {return false}
+    if lhs.forSuggestions != rhs.forSuggestions {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

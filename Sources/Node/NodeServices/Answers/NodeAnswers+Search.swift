@@ -4,6 +4,7 @@ import ClusterModel
 import FoundationEssentials
 import Ledger
 import NodeEngine
+import SearchWords
 import Synchronization
 import SystemSupport
 import Wire
@@ -15,6 +16,8 @@ extension NodeAnswers {
     private static let indexStepCount = 1_000
     /// Between two words about an index that is being completed.
     static let progressInterval = Duration.seconds(1)
+    /// Suggestions may delay the answer that nothing was found by so long.
+    private static let suggestionPatience: Duration = .seconds(2)
 
     static func hitCount(_ wanted: UInt32) -> Int {
         wanted == 0 ? searchHitCount : min(Int(wanted), searchHitCeiling)
@@ -28,18 +31,27 @@ extension NodeAnswers {
         let batch =
             request.hasBatch
             ? try await batchID(request.batch, request.hasGeneration ? request.generation : nil) : nil
-        try await completeIndex(write)
+        // That node would ignore the `~` for its own shards, and present the rest as the whole answer.
+        guard request.hasNearQuery || !NearQuery(request.query).hasMarks else {
+            throw OperationError(
+                "the node that was asked runs an older version, which cannot search with ~",
+                hint: "search through an upgraded node", kind: .incomplete, code: "incomplete")
+        }
+        if !request.forSuggestions { try await completeIndex(forNearMatches: request.hasNearQuery, write) }
         // The asking node wants one more than it shows, to learn whether there are more.
         let limit = request.limit == 0 ? Self.searchHitCount : min(Int(request.limit), Self.searchHitCeiling + 1)
-        let query = request.query
+        let query: String = request.hasNearQuery ? request.nearQuery : request.query
+        let patience: Duration = request.forSuggestions ? Self.suggestionPatience : SearchIndex.longestSearch
         let search = indexes.search
-        let hits: [SearchHit]
+        let findings: SearchFindings
         do {
-            hits = try await searches.run { try search.search(query, batch: batch, limit: limit, shards: shards) }
+            findings = try await searches.run {
+                try search.search(query, batch: batch, limit: limit, shards: shards, patience: patience)
+            }
         } catch let error as LedgerError {
             throw OperationError(error.message, hint: error.hint, code: "search")
         }
-        for hit in hits {
+        for hit in findings.hits {
             var message = Ocr_V1_SearchHit()
             message.job = hit.record.key.description
             message.source = Data(hit.record.specification.source.bytes)
@@ -48,8 +60,13 @@ extension NodeAnswers {
             message.pages = UInt32(clamping: hit.pageCount)
             message.snippet = hit.snippet
             message.everyPage = true
+            (message.distance, message.nearWords) = (UInt32(hit.distance), hit.nearWords)
             try await write(message)
         }
+        guard request.hasNearQuery else { return }
+        var end = Ocr_V1_SearchHit()
+        end.summary.gaps = findings.gaps
+        try await write(end)
     }
 
     /// A hit for each matching page of a job, of which a node before 0.2 has named only the best one.
@@ -70,13 +87,15 @@ extension NodeAnswers {
 
     /// Takes what was stored before this moment into the index, in bounded steps: what `wait` has shown as done is found.
     /// Where it takes long, it tells how much is left.
-    private func completeIndex(_ write: @Sendable (Ocr_V1_SearchHit) async throws -> Void) async throws {
+    private func completeIndex(forNearMatches: Bool, _ write: @Sendable (Ocr_V1_SearchHit) async throws -> Void)
+        async throws
+    {
         let search = indexes.search
         let newest = try await searches.run { try search.newestResult() }
         var told = ContinuousClock.now
         while true {
             let missing = try await searches.run {
-                let missing = try search.missingCount(upTo: newest)
+                let missing = try search.missingCount(upTo: newest, forNearMatches: forNearMatches)
                 if missing == 0 { return 0 }
                 return try search.update(limit: Self.indexStepCount) == 0 ? 0 : missing
             }

@@ -4,17 +4,31 @@ import ClusterModel
 import FoundationEssentials
 import GRPCCore
 import Ledger
+import SearchWords
 import Synchronization
 import Wire
 
 extension ClusterQuestions {
-    /// What comes from one of the nodes that are asked, by its number.
-    private enum SearchNews: Sendable {
-        case indexing(node: Int, missing: UInt64)
-        case hits(node: Int, [Ocr_V1_SearchHit])
+    /// Pages from which suggestions are taken, and how many are made.
+    private static let suggestionPageCount: UInt32 = 20
+    private static let suggestionCount: Int = 5
+    /// Reasons that the error of an incomplete search names.
+    private static let gapCount: Int = 3
+
+    /// What one of the nodes that are asked has answered.
+    private struct SearchPart: Sendable {
+        var hits: [Ocr_V1_SearchHit] = []
+        var summary: Ocr_V1_SearchSummary?
     }
 
-    /// The best hits of all nodes, one for each matching page; those of a file together and in page order.
+    /// What comes from one of them, by its number.
+    private enum SearchNews: Sendable {
+        case indexing(node: Int, missing: UInt64)
+        case end(node: Int, SearchPart)
+    }
+
+    /// The best hits of all nodes, one for each matching page: exact ones first, and at each distance those of a file
+    /// together and in page order.
     package func search(
         _ request: Ocr_V1_SearchRequest, to response: GRPCCore.RPCWriter<Ocr_V1_SearchHit>
     ) async throws {
@@ -22,31 +36,69 @@ extension ClusterQuestions {
         let limit = NodeAnswers.hitCount(request.limit)
         let survey = try await survey()
         let nodes = chosenNodes(survey)
-        var part = Ocr_V1_PeerSearchRequest()
-        part.query = request.query
-        if let batch {
-            part.batch = batch.name
-            part.generation = batch.generation
-        }
+        var part = Ocr_V1_PeerSearchRequest(request.query, in: batch)
         part.limit = UInt32(limit + 1)
-        let lists = try await found(part, nodes) { missing in
+        let parts: [SearchPart] = try await found(part, nodes) { missing in
             var progress = Ocr_V1_SearchHit()
             progress.indexing = missing
             try await response.write(progress)
         }
-        // Each list has its best first; ranks of different nodes cannot be compared.
-        let longest = lists.map(\.count).max() ?? 0
-        let ranked = (0..<longest).flatMap { position in
-            lists.compactMap { position < $0.count ? $0[position] : nil }
-        }
         var pages: [Ocr_V1_SearchHit] = []
-        for hit in try await current(ranked) where pages.count <= limit {
-            pages += try await everyPage(of: hit, query: request.query)
+        for hit in try await current(Self.ranked(parts)) where pages.count <= limit {
+            pages += try await everyPage(of: hit, query: part.query)
         }
         var hits = Self.byFile(pages.prefix(limit))
         if pages.count > limit { hits[hits.count - 1].more = true }
         for hit in hits { try await response.write(hit) }
+        if request.wantsSummary {
+            var end = Ocr_V1_SearchHit()
+            end.summary = hits.isEmpty ? await suggestions(for: request.query, in: batch, nodes) : .init()
+            try await response.write(end)
+        }
         try survey.requireComplete(batch, "the search may have missed pages")
+        if part.hasNearQuery { try Self.requireAllNearMatches(parts, from: nodes.map(\.node)) }
+    }
+
+    /// Each list has its best first. Distances can be compared between nodes, but ranks cannot.
+    private static func ranked(_ parts: [SearchPart]) -> [Ocr_V1_SearchHit] {
+        parts.enumerated().flatMap { node, part in
+            Dictionary(grouping: part.hits, by: \.distance).flatMap { distance, hits in
+                hits.enumerated().map { (order: (distance, $0, node), hit: $1) }
+            }
+        }.sorted { $0.order < $1.order }.map(\.hit)
+    }
+
+    private static func requireAllNearMatches(_ parts: [SearchPart], from nodes: [OtherNode?]) throws(OperationError) {
+        let older: [String] = zip(nodes, parts).compactMap { $1.summary == nil ? $0?.name : nil }
+        var gaps: [String] = Set(parts.flatMap { $0.summary?.gaps ?? [] }).sorted()
+        if !older.isEmpty {
+            gaps.insert(
+                "~ was ignored by the older version on \(older.prefix(gapCount).joined(separator: ", "))", at: 0)
+        }
+        guard !gaps.isEmpty else { return }
+        let rest: [String] = gaps.count > gapCount ? ["and \(gaps.count - gapCount) more"] : []
+        throw OperationError(
+            (gaps.prefix(gapCount) + rest).joined(separator: "; ") + ": the search may have missed pages",
+            hint: older.isEmpty ? "use ~ on fewer whole words, or ~1 for one edit" : "finish the upgrade",
+            kind: .incomplete, code: "incomplete")
+    }
+
+    /// What the same search finds with a `~` behind its words. Being from hits, no suggestion is a word of another batch or
+    /// of a removed one.
+    private func suggestions(for query: String, in batch: BatchID?, _ nodes: [(node: OtherNode?, shards: ShardSet)])
+        async -> Ocr_V1_SearchSummary
+    {
+        var summary = Ocr_V1_SearchSummary()
+        guard let loose = NearQuery.loosened(query) else { return summary }
+        var part = Ocr_V1_PeerSearchRequest(loose, in: batch)
+        (part.limit, part.forSuggestions) = (Self.suggestionPageCount, true)
+        // The answer is complete without suggestions.
+        let hits: [Ocr_V1_SearchHit] = (try? await current(Self.ranked(found(part, nodes) { _ in }))) ?? []
+        var seen: Set<String> = []
+        let words: [String] = hits.flatMap(\.nearWords).filter { seen.insert($0.lowercased()).inserted }
+        summary.suggestions = Array(words.prefix(Self.suggestionCount))
+        if !words.isEmpty { summary.suggestedQuery = loose }
+        return summary
     }
 
     /// The hit itself, or all matching pages of its job if it comes from a node before 0.2.
@@ -61,15 +113,17 @@ extension ClusterQuestions {
         return pages.isEmpty ? [hit] : pages
     }
 
-    /// Moves the hits of each file to the place of its best one.
+    /// Moves the hits of each file to the place of its best one at the same distance.
     private static func byFile(_ hits: ArraySlice<Ocr_V1_SearchHit>) -> [Ocr_V1_SearchHit] {
-        let files = hits.map { FileFilter.position(source: $0.source, batch: $0.batch) }
+        let files = hits.map {
+            [UInt8(clamping: $0.distance)] + FileFilter.position(source: $0.source, batch: $0.batch)
+        }
         let places = Dictionary(zip(files, files.indices), uniquingKeysWith: min)
         return zip(files, hits).map { (place: places[$0] ?? 0, hit: $1) }
             .sorted { ($0.place, $0.hit.page) < ($1.place, $1.hit.page) }.map(\.hit)
     }
 
-    /// The hits of each node, in the order of the nodes.
+    /// The answer of each node, in the order of the nodes.
     ///
     /// - Parameters:
     ///   - request: of each node, without its shards.
@@ -77,8 +131,8 @@ extension ClusterQuestions {
     private func found(
         _ request: Ocr_V1_PeerSearchRequest, _ nodes: [(node: OtherNode?, shards: ShardSet)],
         tell: (UInt64) async throws -> Void
-    ) async throws -> [[Ocr_V1_SearchHit]] {
-        var lists: [[Ocr_V1_SearchHit]] = Array(repeating: [], count: nodes.count)
+    ) async throws -> [SearchPart] {
+        var lists: [SearchPart] = Array(repeating: SearchPart(), count: nodes.count)
         let (news, maker) = AsyncStream.makeStream(of: SearchNews.self)
         try await withThrowingTaskGroup(of: Void.self) { group in
             for (index, (node, shards)) in nodes.enumerated() {
@@ -86,21 +140,27 @@ extension ClusterQuestions {
                 part.shards = shards.words
                 group.addTask { [part] in
                     // However it ends, nobody may wait for news that do not come.
-                    defer { maker.yield(.hits(node: index, [])) }
-                    let list = Mutex<[Ocr_V1_SearchHit]>([])
+                    defer { maker.yield(.end(node: index, SearchPart())) }
+                    let list = Mutex(SearchPart())
                     let receive: @Sendable (Ocr_V1_SearchHit) async throws -> Void = { hit in
                         guard !hit.hasIndexing else {
                             maker.yield(.indexing(node: index, missing: hit.indexing))
                             return
                         }
-                        list.withLock { if $0.count < Int(part.limit) { $0.append(hit) } }
+                        list.withLock { list in
+                            if hit.hasSummary {
+                                list.summary = hit.summary
+                            } else if list.hits.count < Int(part.limit) {
+                                list.hits.append(hit)
+                            }
+                        }
                     }
                     if let node {
                         try await node.follow(PeerMethod.SearchShards.self, part, receive: receive)
                     } else {
                         try await own.searchHere(part, receive)
                     }
-                    maker.yield(.hits(node: index, list.withLock { $0 }))
+                    maker.yield(.end(node: index, list.withLock { $0 }))
                 }
             }
             var missing = Array(repeating: 0 as UInt64, count: nodes.count)
@@ -108,7 +168,7 @@ extension ClusterQuestions {
             var open = Set(nodes.indices)
             for await item in news {
                 switch item {
-                case .hits(let node, let list):
+                case .end(let node, let list):
                     // The first news of an end are those that count.
                     if open.remove(node) != nil { lists[node] = list }
                     missing[node] = 0
@@ -124,5 +184,16 @@ extension ClusterQuestions {
             try await group.waitForAll()
         }
         return lists
+    }
+}
+
+extension Ocr_V1_PeerSearchRequest {
+    /// A node before 0.3 still finds the exact matches of a query with `~`.
+    init(_ text: String, in batch: BatchID?) {
+        self.init()
+        let near = NearQuery(text)
+        query = near.hasMarks ? near.exact : text
+        if near.hasMarks { nearQuery = text }
+        if let batch { (self.batch, generation) = (batch.name, batch.generation) }
     }
 }

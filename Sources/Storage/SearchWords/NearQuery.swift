@@ -1,0 +1,225 @@
+// Reads the `~` in a query, which FTS5 does not know (docs/guides/search.md#near-matches).
+//
+// Each `~` is moved behind its word and into quotes, where FTS5 takes it for punctuation. It is then replaced by the word's
+// near words, as synonyms for `WordTokenizer`. So it works wherever a word can stand: in phrases, in NEAR and behind NOT.
+
+/// A query, and the words in it that ask for near matches.
+package struct NearQuery: Sendable {
+    /// A word with a `~`.
+    package struct Word: Hashable, Sendable {
+        /// As it was typed.
+        package let text: String
+        /// Folded, and with its umlauts spelled out if it has any.
+        package let forms: [[UInt8]]
+        package let editLimit: Int
+        /// Whether it is in the right operand of a NOT.
+        package let isExcluded: Bool
+    }
+
+    /// Words of at least so many letters may have two edits.
+    package static let longWordLetterCount: Int = 8
+    package static let greatestEditLimit: Int = 2
+    /// Words of one query that are matched approximately, and the letters of each.
+    package static let wordLimit: Int = 16
+    package static let letterLimit: Int = 64
+    /// Suggestions for shorter words would be arbitrary.
+    private static let shortestLoosenedWord: Int = 3
+
+    /// The query with each `~` in quotes.
+    package let text: String
+    package private(set) var words: [Word] = []
+    /// For each `~` that is not applied as written, a sentence that says so.
+    package private(set) var gaps: [String] = []
+    /// The bytes of each `~` with its number, and the index of its word if it is applied.
+    private var marks: [(place: Range<Int>, word: Int?)] = []
+
+    package init(_ query: String) {
+        let bytes: [UInt8] = Self.quotingMarks(query.utf8.map { $0 == WordTokenizer.synonymMark ? .space : $0 })
+        text = String(decoding: bytes, as: UTF8.self)
+        let excluded: [Range<Int>] = QueryText.exclusions(in: bytes)
+        for word in QueryWord.all(in: bytes) {
+            guard let mark = word.mark else { continue }
+            let typed = String(decoding: bytes[word.place], as: UTF8.self)
+            if let obstacle = obstacle(to: word) {
+                gaps.append("'\(typed.prefix(Self.letterLimit))' was matched exactly, because \(obstacle)")
+                marks.append((mark.place, nil))
+                continue
+            }
+            let wanted: Int = mark.editCount ?? (word.letterCount < Self.longWordLetterCount ? 1 : 2)
+            if wanted > Self.greatestEditLimit {
+                gaps.append("'\(typed)' was matched within \(Self.greatestEditLimit) edits, the most that ~ allows")
+            }
+            marks.append((mark.place, words.count))
+            words.append(
+                Word(
+                    text: typed, forms: word.forms, editLimit: min(wanted, Self.greatestEditLimit),
+                    isExcluded: excluded.contains { $0.overlaps(word.place) }))
+        }
+    }
+
+    /// Whether the query has a `~`, which a node before 0.3 would ignore.
+    package var hasMarks: Bool { !marks.isEmpty }
+
+    /// The query without any `~`.
+    package var exact: String { pattern(synonyms: []) }
+
+    /// The query for FTS5.
+    ///
+    /// - Parameter synonyms: for each of `words`, the words of an index that may stand for it.
+    package func pattern(synonyms: [[[UInt8]]]) -> String {
+        var bytes: [UInt8] = Array(text.utf8)
+        for (place, word) in marks.reversed() {
+            let others: [[UInt8]] = word.flatMap { synonyms.dropFirst($0).first } ?? []
+            bytes.replaceSubrange(place, with: WordTokenizer.synonyms(others))
+        }
+        return String(decoding: bytes, as: UTF8.self)
+    }
+
+    /// The first different matches in a text that were found only because of a `~`, each on one line.
+    ///
+    /// - Parameter marked: has U+0002 and U+0003 around each match.
+    package func nearMatches(in marked: String, limit: Int) -> [String] {
+        guard !marked.isEmpty else { return [] }
+        var seen = Set(QueryWord.all(in: Array(text.utf8)).flatMap(\.forms))
+        var near: [NearWord] = words.flatMap { word in word.forms.map { NearWord($0, editLimit: word.editLimit) } }
+        var matches: [String] = []
+        for piece in Array(marked.utf8).split(separator: 2, omittingEmptySubsequences: false).dropFirst()
+        where matches.count < limit {
+            let match: [UInt8] = Array(piece.prefix { $0 != 3 })
+            let isNew: Bool = QueryWord.all(in: match).contains { word in
+                defer { seen.formUnion(word.forms) }
+                return seen.isDisjoint(with: word.forms)
+                    && word.forms.contains { form in near.indices.contains { near[$0].matches(form) } }
+            }
+            guard isNew else { continue }
+            // A word that a line end parts is given whole, so that it can be searched for.
+            var whole: [UInt8] = match
+            for word in QueryWord.all(in: match).reversed() where match[word.place].contains(UInt8(ascii: "\n")) {
+                whole.replaceSubrange(word.place, with: word.forms.first ?? [])
+            }
+            matches.append(
+                whole.split { $0 <= .space }.map { String(decoding: $0, as: UTF8.self) }.joined(separator: " "))
+        }
+        return matches
+    }
+
+    /// A query with a `~` behind each word that may have been misread; nil if it has no further such word.
+    package static func loosened(_ query: String) -> String? {
+        var bytes: [UInt8] = Array(query.utf8)
+        let excluded: [Range<Int>] = QueryText.exclusions(in: bytes)
+        let marked = Set(NearQuery(query).words.map(\.text))
+        let loose: [QueryWord] = QueryWord.all(in: bytes).filter { word in
+            let typed = String(decoding: bytes[word.place], as: UTF8.self)
+            let endsTerm: Bool =
+                bytes[word.place.upperBound...].first.map { $0 <= .space || "\"),.".utf8.contains($0) } ?? true
+            return endsTerm && !word.isPrefix && !word.forms.isEmpty && !marked.contains(typed)
+                && (shortestLoosenedWord...letterLimit).contains(word.letterCount) && typed.contains(where: \.isLetter)
+                && !["AND", "NOT", "NEAR"].contains(typed) && !excluded.contains { $0.overlaps(word.place) }
+        }
+        let kept: ArraySlice<QueryWord> = loose.prefix(max(0, wordLimit - NearQuery(query).words.count))
+        for word in kept.reversed() { bytes.insert(.tilde, at: word.place.upperBound) }
+        return kept.isEmpty ? nil : String(decoding: bytes, as: UTF8.self)
+    }
+
+    private func obstacle(to word: QueryWord) -> String? {
+        if word.forms.isEmpty { return "~ does not apply to scripts without spaces" }
+        if word.isPrefix { return "~ does not apply to a prefix" }
+        if word.letterCount > Self.letterLimit { return "~ applies to words of up to \(Self.letterLimit) letters" }
+        return words.count < Self.wordLimit ? nil : "~ applies to \(Self.wordLimit) words of a query"
+    }
+
+    /// Rewrites `name~` as `"name~"`, `"a phrase"~` as `"a~ phrase~"`, and `prefix*~` as `"prefix~"*`.
+    private static func quotingMarks(_ query: [UInt8]) -> [UInt8] {
+        var rest: ArraySlice<ArraySlice<UInt8>> = QueryText.tokens(of: query)[...]
+        var bytes: [UInt8] = []
+        while let token = rest.popFirst() {
+            let isPhrase: Bool = token.count > 1 && token.first == .quote
+            let star: [UInt8] = rest.first?.first == .star ? [.star] : []
+            guard isPhrase || token.allSatisfy(QueryText.isBare), let tilde = rest.dropFirst(star.count).first,
+                let mark = NearMark(at: tilde.startIndex, in: query)
+            else {
+                bytes += token
+                continue
+            }
+            rest = rest.drop { $0.startIndex < mark.place.upperBound }
+            var quoted: [UInt8] = isPhrase ? Array(token) : [.quote] + token + [.quote]
+            let all: [QueryWord] = QueryWord.all(in: quoted)
+            let spaced: [QueryWord] = all.filter { !$0.forms.isEmpty }
+            for word in (spaced.isEmpty ? all.suffix(1) : spaced).reversed() where word.mark == nil {
+                // Between digits, a ~ would be punctuation.
+                let length: Int = quoted[word.place.upperBound - 1].isDigit ? 1 : mark.place.count
+                quoted.insert(contentsOf: query[mark.place].prefix(length), at: word.place.upperBound)
+            }
+            // Two quotes in a row would be one string.
+            let (before, behind): (Bool, Bool) = (!isPhrase && bytes.last == .quote, rest.first?.first == .quote)
+            bytes += (before ? [.space] : []) + quoted + star + (behind ? [.space] : [])
+        }
+        return bytes
+    }
+}
+
+/// `~` at the end of a word, and the number of edits if one follows it. In `10~20` and `a~b` it is punctuation.
+private struct NearMark {
+    let place: Range<Int>
+    let editCount: Int?
+
+    init?(at index: Int, in bytes: [UInt8]) {
+        guard index > 0, bytes[index] == .tilde else { return nil }
+        let behind: ArraySlice<UInt8> = bytes[(index + 1)...].prefix(while: QueryText.isBare)
+        guard behind.isEmpty || behind.allSatisfy(\.isDigit) && !bytes[index - 1].isDigit else { return nil }
+        place = index..<index + 1 + behind.count
+        editCount = behind.isEmpty ? nil : Int(String(decoding: behind, as: UTF8.self)) ?? .max
+    }
+}
+
+/// A word of a query, or one character of a script without spaces.
+private struct QueryWord {
+    let place: Range<Int>
+    /// None for such a character.
+    let forms: [[UInt8]]
+    var mark: NearMark?
+    var isPrefix: Bool = false
+
+    var letterCount: Int { forms.first?.count { $0 & 0xC0 != 0x80 } ?? 0 }
+
+    private struct Collector: WordTaker {
+        var words: [QueryWord] = []
+
+        mutating func take(_ word: FoundWord) {
+            words.append(QueryWord(place: word.place, forms: [word.folded] + [word.spelledOut].filter { !$0.isEmpty }))
+        }
+
+        mutating func take(character: [UInt8], place: Range<Int>, continues: Bool) {
+            words.append(QueryWord(place: place, forms: []))
+        }
+    }
+
+    /// The words of a query, without the numbers of its marks.
+    static func all(in bytes: [UInt8]) -> [QueryWord] {
+        var collector = Collector()
+        bytes.withUnsafeBufferPointer { WordReader.read($0, &collector) }
+        var rest: ArraySlice<QueryWord> = collector.words[...]
+        var words: [QueryWord] = []
+        while var word = rest.popFirst() {
+            func punctuation(from start: Int) -> ArraySlice<UInt8> {
+                bytes[start..<max(start, rest.first?.place.lowerBound ?? bytes.count)].prefix { $0 > .space }
+            }
+            word.mark = punctuation(from: word.place.upperBound).firstIndex(of: .tilde).flatMap {
+                NearMark(at: $0, in: bytes)
+            }
+            if let mark = word.mark { rest = rest.drop { $0.place.lowerBound < mark.place.upperBound } }
+            word.isPrefix = punctuation(from: word.place.upperBound).contains(.star)
+            words.append(word)
+        }
+        return words
+    }
+}
+
+extension UInt8 {
+    fileprivate static let space = UInt8(ascii: " ")
+    fileprivate static let quote = UInt8(ascii: "\"")
+    fileprivate static let star = UInt8(ascii: "*")
+    fileprivate static let tilde = UInt8(ascii: "~")
+
+    fileprivate var isDigit: Bool { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(self) }
+}
