@@ -49,6 +49,13 @@ struct FixedAnswers: Answers {
     func picture(_ question: PageQuestion) async throws(OperationError) -> Picture {
         Picture(format: .png, bytes: [1, 2, 3])
     }
+    func thumbnail(_ question: PageQuestion) async throws(OperationError) -> Picture { try await picture(question) }
+    func words(_ question: PageQuestion) async throws(OperationError) -> PageWords {
+        PageWords(try await page(question), storedText: "")
+    }
+    func uploadOptions() async throws(OperationError) -> UploadOptions {
+        UploadOptions(languages: [], defaultLanguage: "eng", qualities: [], defaultQuality: "plain", outputs: [])
+    }
     func search(_ question: SearchQuestion) async throws(OperationError) -> SearchAnswer { SearchAnswer(hits: []) }
     func node(_ name: String) async throws(OperationError) -> NodeAnswer {
         NodeAnswer(node: NodeRow(name: name, id: "", state: "alive"), facts: [])

@@ -119,7 +119,7 @@ struct BrowserFileTests {
 
 extension Browser {
     /// Waits for the button with this label, and presses it.
-    fileprivate func click(_ label: String) throws {
+    func click(_ label: String) throws {
         let button = "[...document.querySelectorAll('button')].find((each) => each.innerText === \(Self.quoted(label)))"
         try wait(label, button + " !== undefined")
         _ = try value(button + ".click()")

@@ -133,17 +133,21 @@ struct BrowserTests {
         func isPlain(_ word: Substring) -> Bool { word.count > 3 && word.allSatisfy { $0.isASCII && $0.isLetter } }
         let start = try #require(words.indices.dropLast().first { isPlain(words[$0]) && isPlain(words[$0 + 1]) })
         let phrase = words[start...start + 1].joined(separator: " ")
+        try FileManager.default.removeItem(atPath: file)
         let search = "/search?q=%22\(phrase.replacing(" ", with: "%20"))%22"
 
         for address in ["/", "/batch?name=\(batch)", "/review?below=100&batch=\(batch)", "/page?job=\(job)", search] {
             try browser.open(site + address)
             try browser.wait(address, "document.querySelector('main').innerText.includes('<img src=x onerror=')")
-            let hurt = "window.isHurt === true || [...document.images].some((image) => !image.closest('.sheet'))"
+            let hurt =
+                "window.isHurt === true || [...document.images].some((image) => !image.closest('.sheet, .thumbnail'))"
             #expect(try browser.value(hurt) as? Bool == false, "\(address)")
             #expect(try browser.value("document.body.innerText.includes('\\u202e')") as? Bool == false, "\(address)")
         }
         _ = try browser.value("document.querySelector('.hits a').click()")
-        try browser.wait("the mark", "document.querySelector('pre mark') !== null")
+        try browser.wait("the page", "document.querySelector('.sheet') !== null")
+        // Without its scan, the words cannot be located.
+        try browser.wait("the reason", "document.querySelector('.locator').innerText.includes('cannot be located')")
         let marked = try #require(try browser.value("document.querySelector('pre mark').textContent") as? String)
         #expect(marked.split(whereSeparator: \.isWhitespace).joined(separator: " ").lowercased() == phrase.lowercased())
         #expect(browser.complaints.isEmpty, "\(browser.complaints)")

@@ -31,6 +31,13 @@ struct FileListTests {
         let some = node.command("search", word, "--json", "--limit", "10")
         #expect(some.lines.count == 10 && some.errors.contains("more than 10 pages match"), "\(some.errors)")
 
+        // The batch has no word boxes.
+        let last = try #require(hits.lines.first { $0["page"] as? Int == 10 }?["job"] as? String)
+        let located = try await WebPageTests.json(port, "/api/words?job=\(last)&page=10")
+        let texts = (located["words"] as? [[String: Any]])?.compactMap { $0["text"] as? String }
+        #expect(texts?.joined(separator: " ") == PDFBuilder.line(10) && located["has_same_text"] as? Bool == true)
+        #expect(try await WebPageTests.ask(port, "/api/thumbnail?job=\(last)&page=10").body.starts(with: [0xFF, 0xD8]))
+
         var work: [String: Any] = [:]
         try node.wait("the pages are counted") {
             work = node.command("status", "--batch", "b", "--json").json["work"] as? [String: Any] ?? [:]
@@ -64,13 +71,47 @@ struct FileListTests {
         query.contains = "MÜLLER"
         query.after = Data(FileFilter.position(source: "/müller/1".utf8, batch: "b"))
         let filter = FileFilter(query)
-        var first = FirstFiles(limit: 2)
+        var first = FirstFiles(limit: 2, order: .bytes)
         for source in ["/müller/4", "/müller/1", "/müller/3", "/müller/3", "/n", "/müller/2", "/müller/5"] {
             var line = Ocr_V1_JobLine()
             (line.source, line.batch) = (Data(source.utf8), "b")
             if filter.admits(line) { first.add(line) }
         }
         #expect(first.files.map { String(decoding: $0.line.source, as: UTF8.self) } == ["/müller/2", "/müller/3"])
+    }
+
+    @Test(arguments: UInt64(1)...5) func `pages of a natural list have every file once, in the order of its numbers`(
+        seed: UInt64
+    ) {
+        var random = SeededGenerator(seed: seed)
+        let files: [(box: Int, page: Int, batch: String)] = (0..<150).map { _ in
+            (
+                .random(in: 0...12, using: &random), .random(in: 0...1_200, using: &random),
+                random.next() % 2 == 0 ? "a" : "b"
+            )
+        }
+        var seen: Set<String> = []
+        let expected: [String] = files.sorted(by: <).map { "/box\($0.box)/\($0.page).tif \($0.batch)" }
+            .filter { seen.insert($0).inserted }
+        var query = Ocr_V1_FileQuery()
+        query.natural = true
+        var listed: [String] = []
+        for _ in files {
+            let filter = FileFilter(query)
+            var first = FirstFiles(limit: 7, order: filter.order)
+            for file in files {
+                var line = Ocr_V1_JobLine()
+                (line.source, line.batch) = (Data("/box\(file.box)/\(file.page).tif".utf8), file.batch)
+                let bound: [UInt8]? = first.bound
+                if line.source.withUnsafeBytes({ filter.admits($0, batch: file.batch, before: bound) }) {
+                    first.add(line)
+                }
+            }
+            guard let last = first.files.last else { break }
+            listed += first.files.map { "\(String(decoding: $0.line.source, as: UTF8.self)) \($0.line.batch)" }
+            query.after = Data(last.position)
+        }
+        #expect(listed == expected)
     }
 
     @Test func `a count is unknown if one node that has such jobs does not give it`() {

@@ -12,7 +12,7 @@ import Testing
 struct WebPageTests {
     private static let sample = Places.repository + "/Samples/eng_letter.png"
 
-    private static func ask(
+    static func ask(
         _ port: UInt16, _ address: String, host: String = "localhost", headers: HTTPFields = [:], body: String? = nil
     ) async throws -> (status: Int, body: [UInt8]) {
         // The threads of these tests may all wait for programs, and a node closes connections that ask nothing.

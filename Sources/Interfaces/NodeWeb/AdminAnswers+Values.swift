@@ -177,6 +177,7 @@ extension FoundPage {
         self.init(
             job: hit.job, source: SourceText.text(hit.source), batch: hit.batch, page: max(1, Int(hit.page)),
             pages: max(1, Int(hit.pages)), snippet: SnippetPart.parts(of: hit.snippet))
+        exact = hit.distance == 0
     }
 }
 
@@ -194,6 +195,11 @@ extension PageAnswer {
         guard let result = try? ResultCodec.decode(Array(job.result)) else {
             throw OperationError("the result of the job cannot be read", kind: .unavailable)
         }
+        try self.init(line, result, firstPage: first, page: wanted)
+    }
+
+    /// One page of a result.
+    init(_ line: Ocr_V1_JobLine, _ result: JobResult, firstPage first: Int, page wanted: Int?) throws {
         let last = first + result.pages.count - 1
         let number = wanted ?? first
         guard (first...last).contains(number) else {

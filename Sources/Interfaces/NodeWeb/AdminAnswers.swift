@@ -6,6 +6,8 @@ import FoundationEssentials
 import GRPCCore
 import GRPCNIOTransportHTTP2
 import NodeEngine
+import NodeServices
+import NodeSupport
 import Operations
 import Reports
 import Synchronization
@@ -18,6 +20,7 @@ struct AdminAnswers: Answers {
     let client: Client
     let machine: MachineGauges
     let pictures: PictureSource
+    let service: AdminService
     let context: OperationContext
     /// This node alone, without its jobs in the ledger: asks nobody else.
     let own: @Sendable () async throws -> Ocr_V1_NodeStatus
@@ -32,12 +35,13 @@ struct AdminAnswers: Answers {
     private static let timeout = Duration.seconds(60)
 
     init(
-        client: Client, machine: MachineGauges, pictures: PictureSource, context: OperationContext,
-        own: @escaping @Sendable () async throws -> Ocr_V1_NodeStatus
+        client: Client, machine: MachineGauges, pictures: PictureSource, service: AdminService,
+        context: OperationContext, own: @escaping @Sendable () async throws -> Ocr_V1_NodeStatus
     ) {
         self.client = client
         self.machine = machine
         self.pictures = pictures
+        self.service = service
         self.context = context
         self.own = own
     }
@@ -148,7 +152,7 @@ struct AdminAnswers: Answers {
             var request = Ocr_V1_JobsRequest()
             if let batch = question.batch { request.batch = batch }
             if let state = question.state { request.outcome = state.rawValue }
-            request.files.contains = question.text
+            (request.files.contains, request.files.natural) = (question.text, true)
             request.files.after = Data(question.after)
             request.files.limit = UInt32(clamping: question.limit)
             return try await client.jobs(request, options: Self.options) { response in
@@ -258,13 +262,37 @@ struct AdminAnswers: Answers {
         }
     }
 
+    func thumbnail(_ question: PageQuestion) async throws(OperationError) -> Picture {
+        try await Self.asking {
+            try await pictures.thumbnail(of: try await job(question, withResult: false), page: question.page)
+        }
+    }
+
+    func words(_ question: PageQuestion) async throws(OperationError) -> PageWords {
+        try await Self.asking {
+            try await pictures.words(of: try await job(question, withResult: true), page: question.page)
+        }
+    }
+
+    func uploadOptions() async throws(OperationError) -> UploadOptions {
+        try await Self.asking {
+            let (languages, qualities) = try await service.admissions.installedChoices()
+            let facts: NodeFacts = service.facts
+            let outputs: Set<Profile.Output> = Set(facts.defaultProfile.outputs + [.words, .pdfLayer])
+            return UploadOptions(
+                languages: languages, defaultLanguage: facts.defaultLanguage, qualities: qualities.map(\.rawValue),
+                defaultQuality: facts.defaultProfile.quality.rawValue, outputs: outputs.map(\.rawValue).sorted())
+        }
+    }
+
     func search(_ question: SearchQuestion) async throws(OperationError) -> SearchAnswer {
         try await Self.asking {
             let result: SearchResult = try await client.search(
                 question.query, in: question.batch, limit: question.limit, options: Self.options)
-            if let gap = result.gap { throw gap }
+            if let gap = result.gap, !question.isPartial { throw gap }
             var answer = SearchAnswer(hits: result.hits.map(FoundPage.init))
-            answer.hasMore = result.hasMore
+            (answer.hasMore, answer.incompleteReason) = (result.hasMore, result.gap?.description ?? "")
+            (answer.suggestions, answer.suggestedQuery) = (result.suggestions, result.suggestedQuery)
             return answer
         }
     }

@@ -3,7 +3,7 @@
 import ClusterModel
 import Synchronization
 
-/// Answers about batches, each with a count of theirs that tells whether something has changed.
+/// Answers about batches or pages, each with a count of theirs that tells whether something has changed.
 final class AnswerMemory<Value: Sendable>: Sendable {
     private struct Entry {
         let count: UInt64
@@ -13,16 +13,16 @@ final class AnswerMemory<Value: Sendable>: Sendable {
 
     /// While the count moves, an answer may be so old.
     private static var patience: Duration { .seconds(15) }
-    /// Answers at once; with one more all are forgotten.
-    private static var capacity: Int { 100 }
 
+    /// Answers at once; with one more all are forgotten.
+    private let capacity: Int
     /// While the count stays the same, an answer may be so old: as many may have come as went.
     private let age: Duration
     private let entries = Mutex<[String?: Entry]>([:])
 
-    init(lasting age: Duration) { self.age = age }
+    init(lasting age: Duration, capacity: Int = 100) { (self.age, self.capacity) = (age, capacity) }
 
-    /// - Parameter batch: nil: all of them.
+    /// - Parameter batch: its name, or that of a page; nil: all batches.
     func value(of batch: String?, with count: UInt64, at now: ContinuousClock.Instant) -> Value? {
         entries.withLock { entries in
             guard let entry = entries[batch], now - entry.at < (entry.count == count ? age : Self.patience) else {
@@ -34,7 +34,7 @@ final class AnswerMemory<Value: Sendable>: Sendable {
 
     func keep(_ value: Value, of batch: String?, with count: UInt64, at now: ContinuousClock.Instant) {
         entries.withLock { entries in
-            if entries.count >= Self.capacity { entries = [:] }
+            if entries.count >= capacity { entries = [:] }
             entries[batch] = Entry(count: count, at: now, value: value)
         }
     }

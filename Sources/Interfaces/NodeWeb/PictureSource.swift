@@ -1,4 +1,4 @@
-// Images of pages for a browser, made by workers beside those of the queue.
+// Images of pages for a browser, and the places of their words, made by workers beside those of the queue.
 
 import ClusterModel
 import Dashboard
@@ -11,7 +11,19 @@ import WorkerPool
 
 /// Reads images as slots do, from wherever they are. Its workers are there only while somebody looks at pages.
 struct PictureSource: Sendable {
+    /// The longer side of a thumbnail: twice its size on a page, for dense screens.
+    private static let thumbnailSidePixels: Int = 240
+    /// Workers scale a picture to the size that is configured for the reader in its profile. This one only has a size.
+    private static let thumbnailReader: String = "thumbnail"
+    private static let memoryAge: Duration = .seconds(600)
+
     private let workers: VerifyWorkers
+    /// Their own, so that no picture waits for a recognition.
+    private let recognisers: VerifyWorkers
+    /// About 15 kB each: the longest list of hits.
+    private let thumbnails = AnswerMemory<Picture>(lasting: memoryAge, capacity: 500)
+    /// Up to a megabyte each.
+    private let readings = AnswerMemory<PageWords>(lasting: memoryAge, capacity: 20)
     /// The present batch of a name.
     let batch: @Sendable (String) async throws -> Batch
 
@@ -20,27 +32,90 @@ struct PictureSource: Sendable {
         batch: @escaping @Sendable (String) async throws -> Batch
     ) {
         self.batch = batch
-        self.workers = VerifyWorkers(beside: workers, node: node, resolver: resolver, product: .pictures)
+        recognisers = VerifyWorkers(beside: workers, node: node, resolver: resolver)
+        var scaling: WorkerPoolConfiguration = workers
+        scaling.pictureSidePixels = [Self.thumbnailReader: Self.thumbnailSidePixels]
+        self.workers = VerifyWorkers(beside: scaling, node: node, resolver: resolver, product: .pictures)
     }
 
     /// Ends what is being made.
-    func stop() async { await BlockingQueue("stop-pictures").run { [workers] in workers.stop() } }
+    func stop() async {
+        await BlockingQueue("stop-pictures").run { [workers, recognisers] in
+            workers.stop()
+            recognisers.stop()
+        }
+    }
 
     /// - Parameter page: as in the whole file, from 1; nil: the first of the job.
     /// - Throws: `OperationError` where the file is gone or cannot be shown, `OperationError` where nobody makes pictures now.
-    func picture(of job: Ocr_V1_JobDetail, page: Int?) async throws -> Picture {
-        var specification = JobSpecification(job, batch: try await batch(job.line.batch).id)
+    func picture(of job: Ocr_V1_JobDetail, page: Int?, profile: Profile = .standard) async throws -> Picture {
+        let specification = JobSpecification(job, batch: try await batch(job.line.batch).id)
+        let bytes: [UInt8] = try await Self.body(
+            of: specification, page: page, profile, by: workers, otherwise: "the image cannot be shown")
+        guard let format = Picture.Format(firstBytes: bytes) else {
+            throw OperationError("the worker produced no image", kind: .unavailable)
+        }
+        return Picture(format: format, bytes: bytes)
+    }
+
+    /// The same, small.
+    func thumbnail(of job: Ocr_V1_JobDetail, page: Int?) async throws -> Picture {
+        try await Self.remembered(in: thumbnails, job, page: page) {
+            try await picture(of: job, page: page, profile: Profile(reader: Self.thumbnailReader))
+        }
+    }
+
+    /// Recognises a page again with the options of its batch, and with word boxes.
+    ///
+    /// - Parameter job: with its result.
+    func words(of job: Ocr_V1_JobDetail, page: Int?) async throws -> PageWords {
+        let stored = try PageAnswer(job, page: page)
+        guard stored.outcome == Outcome.done.name else {
+            throw OperationError("the page has not been recognised", kind: .notFound)
+        }
+        return try await Self.remembered(in: readings, job, page: stored.page) {
+            let named: Batch = try await batch(job.line.batch)
+            var profile: Profile = named.profile
+            (profile.outputs, profile.reader, profile.coordinates) = ([.text, .words], nil, .upright)
+            // A second pass may have turned the page.
+            if profile.quality == .plain {
+                profile.rotatesPages = profile.rotatesPages || stored.rotation != 0
+                profile.deskews = profile.deskews || stored.skew != 0
+            }
+            let body: [UInt8] = try await Self.body(
+                of: JobSpecification(job, batch: named.id), page: stored.page, profile, by: recognisers,
+                otherwise: "the words cannot be located")
+            let reading = try PageAnswer(job.line, try ResultCodec.decode(body), firstPage: stored.page, page: nil)
+            return PageWords(reading, storedText: stored.text)
+        }
+    }
+
+    private static func remembered<Value>(
+        in memory: AnswerMemory<Value>, _ job: Ocr_V1_JobDetail, page: Int?, make: () async throws -> Value
+    ) async rethrows -> Value {
+        // A changed file or a better result has a higher epoch.
+        let name: String = "\(job.line.job) \(job.line.epoch) \(page ?? 0)"
+        if let known = memory.value(of: name, with: 0, at: .now) { return known }
+        let value: Value = try await make()
+        memory.keep(value, of: name, with: 0, at: .now)
+        return value
+    }
+
+    /// What a worker makes of one page.
+    ///
+    /// - Parameter consequence: begins the message if it fails.
+    private static func body(
+        of job: JobSpecification, page: Int?, _ profile: Profile, by workers: VerifyWorkers,
+        otherwise consequence: String
+    ) async throws -> [UInt8] {
+        var specification: JobSpecification = job
         if let page { specification.pages = .pages(first: page, last: page) }
         // Other nodes give files of jobs, and of parts of them, by this key.
         let key = JobKeys.key(
             batch: specification.batch, source: specification.source, pages: specification.pages)
-        switch try await workers.work(on: specification, as: key, profile: .standard) {
-        case .recognised(let result), .recognisedInPart(let result, _):
-            guard let format = Picture.Format(firstBytes: result.body) else {
-                throw OperationError("the worker produced no image", kind: .unavailable)
-            }
-            return Picture(format: format, bytes: result.body)
-        case .failed(let failure): throw OperationError("the image cannot be shown: \(failure.text)", kind: .notFound)
+        switch try await workers.work(on: specification, as: key, profile: profile) {
+        case .recognised(let result), .recognisedInPart(let result, _): return result.body
+        case .failed(let failure): throw OperationError("\(consequence): \(failure.text)", kind: .notFound)
         case .returned: throw OperationError("the node is stopping", kind: .unavailable)
         }
     }

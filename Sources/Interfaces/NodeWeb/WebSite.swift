@@ -65,7 +65,7 @@ package struct WebSite: FrontEnd {
         let client = GRPCClient(transport: NodeTransport.socket(socket))
         let answers = AdminAnswers(
             client: .init(wrapping: client), machine: engine.gauges, pictures: pictures,
-            context: context, own: { try await own.ownStatus() })
+            service: node.service, context: context, own: { try await own.ownStatus() })
         let api = try await API(node, rules: rules, context: context, client: client, answers: answers)
         let connection = Task { _ = try? await client.runConnections() }
         do {

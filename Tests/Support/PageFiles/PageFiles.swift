@@ -44,6 +44,17 @@ package enum PDFBuilder {
         return document(objects, trailer: trailer)
     }
 
+    /// One page with these lines of ASCII text, without parentheses.
+    package static func page(saying lines: [String]) -> [UInt8] {
+        let content: String = "BT /F1 16 Tf 12 90 Td 22 TL " + lines.map { "(\($0)) Tj T* " }.joined() + "ET"
+        return document([
+            "<< /Type /Catalog /Pages 2 0 R >>", "<< /Type /Pages /Count 1 /Kids [3 0 R] >>",
+            "<< /Type /Page /Parent 2 0 R /MediaBox [0 0 300 120] /Contents 4 0 R /Resources << /Font << /F1 5 0 R >> >> >>",
+            "<< /Length \(content.utf8.count) >>\nstream\n\(content)\nendstream",
+            "<< /Type /Font /Subtype /Type1 /BaseFont /Helvetica >>",
+        ])
+    }
+
     /// What the page of that number says in its first line.
     package static func line(_ number: Int) -> String { "Page number \(number) of the document" }
 

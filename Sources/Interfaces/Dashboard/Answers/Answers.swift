@@ -17,6 +17,11 @@ package protocol Answers: Sendable {
     func review(_ question: ReviewQuestion) async throws(OperationError) -> ReviewAnswer
     func page(_ question: PageQuestion) async throws(OperationError) -> PageAnswer
     func picture(_ question: PageQuestion) async throws(OperationError) -> Picture
+    /// A small picture, for lists.
+    func thumbnail(_ question: PageQuestion) async throws(OperationError) -> Picture
+    /// Recognises a finished page once more to learn where its words are. Its stored result stays as it is.
+    func words(_ question: PageQuestion) async throws(OperationError) -> PageWords
+    func uploadOptions() async throws(OperationError) -> UploadOptions
     func search(_ question: SearchQuestion) async throws(OperationError) -> SearchAnswer
     func node(_ name: String) async throws(OperationError) -> NodeAnswer
     func change(_ change: Change) async throws(OperationError) -> ChangeAnswer
@@ -56,8 +61,11 @@ package struct SearchQuestion: Hashable, Sendable {
     /// All when nil.
     package let batch: String?
     package let limit: Int
+    /// Whether an answer that may lack pages is better than an error.
+    package let isPartial: Bool
 
-    package init(query: String, batch: String?, limit: Int) {
+    package init(query: String, batch: String?, limit: Int, isPartial: Bool = false) {
+        self.isPartial = isPartial
         self.query = query
         self.batch = batch
         self.limit = limit

@@ -26,7 +26,7 @@ package struct FilesQuestion: Hashable, Sendable {
 }
 
 package struct FilesAnswer: Encodable, Hashable, Sendable {
-    /// By source, then batch.
+    /// By source in natural order, then by batch.
     package var files: [FileRow] = []
     /// Where the next page starts, in Base64; nil at the end. A page before the end may have fewer files than its limit.
     @Known package var next: String?

@@ -127,10 +127,16 @@ package struct SearchAnswer: Encodable, Hashable, Sendable {
     package var hits: [FoundPage]
     /// More pages match than the limit allows.
     package var hasMore: Bool
+    /// Why other pages may match too; empty if all were searched.
+    package var incompleteReason: String = ""
+    /// Without hits: words on the searched pages that are near those of the query, and the query that finds them.
+    package var suggestions: [String] = []
+    @Known package var suggestedQuery: String?
 
     package init(hits: [FoundPage], hasMore: Bool = false) {
         self.hits = hits
         self.hasMore = hasMore
+        _suggestedQuery = Known(wrappedValue: nil)
     }
 }
 
@@ -141,6 +147,8 @@ package struct FoundPage: Encodable, Hashable, Sendable {
     package var page: Int
     package var pages: Int
     package var snippet: [SnippetPart]
+    /// False if the page matches only because of a `~`.
+    package var exact: Bool = true
 
     package init(job: String, source: String, batch: String, page: Int, pages: Int, snippet: [SnippetPart]) {
         self.job = job

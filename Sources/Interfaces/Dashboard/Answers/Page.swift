@@ -63,6 +63,25 @@ package struct PageAnswer: Encodable, Hashable, Sendable {
     }
 }
 
+/// The words of a page that was recognised once more. The members replace those of the same names in `PageAnswer`.
+package struct PageWords: Encodable, Hashable, Sendable {
+    package var words: [WordBox]
+    package var width: Int
+    package var height: Int
+    package var rotation: Int
+    package var skew: Float
+    /// False if this reading differs from the stored text, as it can after a second pass.
+    package var hasSameText: Bool
+
+    /// - Parameters:
+    ///   - reading: the page as it was read just now.
+    ///   - storedText: the text of its job's result.
+    package init(_ reading: PageAnswer, storedText: String) {
+        (words, width, height) = (reading.words ?? [], reading.width, reading.height)
+        (rotation, skew, hasSameText) = (reading.rotation, reading.skew, reading.text == storedText)
+    }
+}
+
 /// Where a table is in the text of a page.
 package struct TableLines: Encodable, Hashable, Sendable {
     /// From 0.

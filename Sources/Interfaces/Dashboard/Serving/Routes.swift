@@ -86,10 +86,10 @@ struct Routes: Sendable {
                     offset: call.integer("offset") ?? 0, limit: call.integer("limit") ?? Self.usualLimit)
                 return try Self.json(await answers.review(question))
             },
-            Self.get("/api/search", [.required("q", .text()), batch, limit]) { call in
+            Self.get("/api/search", [.required("q", .text()), batch, limit, .optional("partial", .flag)]) { call in
                 let question = SearchQuestion(
                     query: call.text("q") ?? "", batch: call.text("batch"),
-                    limit: call.integer("limit") ?? Self.usualLimit)
+                    limit: call.integer("limit") ?? Self.usualLimit, isPartial: call.flag("partial"))
                 return try Self.json(await answers.search(question))
             },
             Self.get("/api/page", page) { try Self.json(await answers.page(Self.page(of: $0))) },
@@ -97,6 +97,12 @@ struct Routes: Sendable {
                 let picture: Picture = try await answers.picture(Self.page(of: call))
                 return Response(picture.bytes, type: picture.format.rawValue)
             },
+            Self.get("/api/thumbnail", page) { call in
+                let picture: Picture = try await answers.thumbnail(Self.page(of: call))
+                return Response(picture.bytes, type: picture.format.rawValue)
+            },
+            Self.get("/api/words", page) { try Self.json(await answers.words(Self.page(of: $0))) },
+            Self.get("/api/upload-options") { _ in try Self.json(await answers.uploadOptions()) },
             Route(method: .post, path: Self.changePath, role: .operating) { try await change($0) },
         ]
     }

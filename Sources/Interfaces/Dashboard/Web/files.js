@@ -15,11 +15,15 @@ const STATES = ["pending", "done", "failed", "cancelled"];
 /** Formats of one document, with their file extensions. All but the first two need that output of the batch. */
 const EXTENSIONS = { text: "txt", json: "json", tables: "csv", pdf: "pdf", hocr: "hocr", alto: "xml", tsv: "tsv" };
 
+/** Whether a batch with these outputs gives searchable PDFs. @param {string[]} outputs */
+export const hasPDF = (outputs) => outputs.includes("pdf") || outputs.includes("pdf-layer");
+
 /** @param {HTMLElement} main @param {URLSearchParams} questions */
 export async function files(main, questions) {
   const batch = questions.get("batch");
   document.title = batch === null ? "Files" : `Files · ${printable(batch)}`;
   const mayChange = (await session()).may_change;
+  const { outputs = [] } = batch === null ? {} : await ask("batch", { name: batch }).catch(() => ({}));
   const text = h("input", { type: "search", name: "q", value: questions.get("q"), placeholder: "Filter by name", "aria-label": "Filter by name" });
   const state = h("select", { name: "state", "aria-label": "Filter by state" }, h("option", { value: "" }, "any state"),
     STATES.map((value) => h("option", { value, selected: value === questions.get("state") }, value)));
@@ -39,7 +43,7 @@ export async function files(main, questions) {
       h("button", { type: "button", onclick: () => { starts = others; load(); } }, label);
     show(list,
       answer.incomplete_reason && h("p.damaged", {}, name(answer.incomplete_reason)),
-      answer.files.length > 0 ? table(answer.files, batch === null, mayChange ? load : null)
+      answer.files.length > 0 ? table(answer.files, batch === null, hasPDF(outputs), mayChange ? load : null)
         : h("p.quiet", {}, answer.next === null ? "No matching files." : "No matching files on this page."),
       h("p.tools", {}, starts.length > 0 && go("Previous", starts.slice(0, -1)), answer.next !== null && go("Next", [...starts, answer.next])));
   };
@@ -54,8 +58,11 @@ export async function files(main, questions) {
   keepFresh(() => (took < SLOW ? load() : Promise.resolve()));
 }
 
-/** @param {any[]} rows @param {boolean} showsBatch @param {(() => Promise<void>) | null} reload null: nothing may be changed */
-function table(rows, showsBatch, reload) {
+/**
+ * @param {any[]} rows @param {boolean} showsBatch @param {boolean} offersPDF
+ * @param {(() => Promise<void>) | null} reload null: nothing may be changed
+ */
+function table(rows, showsBatch, offersPDF, reload) {
   const act = (/** @type {string} */ label, /** @type {string} */ kind, /** @type {string} */ file) => reload && button(label, async () => {
     const said = await change({ kind, file });
     await reload();
@@ -71,6 +78,7 @@ function table(rows, showsBatch, reload) {
       h("td", {}, stateOf(jobs), (job.reason ?? damage) && h("div.quiet.folder.optional", {}, name(job.detail ?? damage))),
       h("td.number.optional", {}, count(pages)),
       h("td.actions", {}, jobs.done === jobs.total && button("Download text", () => download(job, "text")),
+        jobs.done === jobs.total && offersPDF && button("Download PDF", () => download(job, "pdf")),
         jobs.pending + jobs.running > 0 && act("Cancel", "cancel", job.job),
         jobs.failed + jobs.cancelled > 0 && act("Retry", "retry", job.job))))));
 }
@@ -101,7 +109,7 @@ function stateOf(jobs) {
  * @param {any} job @param {string} format
  */
 async function download(job, format) {
-  const file = `${baseName(job.source)}.${EXTENSIONS[/** @type {keyof EXTENSIONS} */ (format)]}`;
+  const file = `${baseName(job.source).replace(format === "pdf" ? /\.pdf$/i : "", "")}.${EXTENSIONS[/** @type {keyof EXTENSIONS} */ (format)]}`;
   await save(address(`/v1/jobs/${job.job}/document`, { format, excel: "true" }), file);
   return `Downloaded ${file}.`;
 }

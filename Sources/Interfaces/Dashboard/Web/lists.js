@@ -27,6 +27,15 @@ export function neighbours(job, page) {
 }
 
 /**
+ * A small picture of a page, which is fetched when it comes near the screen.
+ * @param {Place} place
+ */
+export const thumbnail = ({ job, page }) => h("span.thumbnail", {}, h("img", {
+  loading: "lazy", src: address("/api/thumbnail", { job, page }), alt: "",
+  onerror: (/** @type {any} */ event) => event.target.replaceWith(h("span", { "aria-hidden": "true" }, "no image")),
+}));
+
+/**
  * The words around a match, or the matching rows of a table, which alone have tabs.
  * @param {{text: string, is_match: boolean}[]} parts
  */
@@ -49,21 +58,30 @@ function snippet(parts) {
 /** @param {HTMLElement} main @param {URLSearchParams} questions */
 export async function search(main, questions) {
   const q = questions.get("q") ?? "";
-  if (q === "") return show(main, h("p.quiet", {}, "Search for words, or for a \"phrase\"."));
+  if (q === "") return show(main, h("p.quiet", {}, "Search for words, or for a \"phrase\". A ~ behind a word also finds it with OCR errors: Isaac~"));
   document.title = `${printable(q)} · search`;
   show(main, h("p.quiet", {}, "Searching…"));
   const batch = questions.get("batch");
   const limit = Number(questions.get("limit") ?? 100);
-  const { hits, has_more: isCut } = await ask("search", { q, batch, limit });
+  const answer = await ask("search", { q, batch, limit, partial: "true" });
+  const { hits, has_more: isCut, incomplete_reason: doubt, suggestions } = answer;
+  const near = hits.filter((/** @type {any} */ hit) => !hit.exact).length;
+  const link = (/** @type {string} */ query, /** @type {string} */ label) => h("a", { href: address("/search", { q: query, batch }) }, name(label));
   const wordOf = (/** @type {any} */ hit) => hit.snippet.find((/** @type {any} */ part) => part.is_match)?.text;
   keep("hit", hits.map((/** @type {any} */ hit) => ({ job: hit.job, page: hit.page, word: wordOf(hit) })));
   const sum = hits.length === 0 ? "no matches" : `${isCut ? "the first " : ""}${count(hits.length)} ${hits.length === 1 ? "page" : "pages"}`;
-  show(main, section("Search results", sum,
+  show(main, section("Search results", [sum, near > 0 && ` (${count(near)} near ${near === 1 ? "match" : "matches"})`, doubt !== "" && ", incomplete"],
+    doubt !== "" && h("p.damaged", { role: "alert" }, code(doubt)),
+    suggestions.length > 0 && h("p.suggestions", {}, "Did you mean ",
+      suggestions.map((/** @type {string} */ word, /** @type {number} */ index) => [index > 0 && ", ", link(`"${word.replaceAll("\"", " ")}"`, word)]),
+      "? To find all near matches, search for ", link(answer.suggested_query, answer.suggested_query), "."),
     h("ol.hits", {}, hits.map((/** @type {any} */ hit) => h("li", {},
-      h("a", { href: address("/page", { job: hit.job, page: hit.page, word: wordOf(hit) }) }, name(hit.source)),
+      h("a", { href: address("/page", { job: hit.job, page: hit.page, word: wordOf(hit) }) }, thumbnail(hit), name(hit.source)),
       hit.pages > 1 && h("span.quiet", {}, ` page ${hit.page} of ${hit.pages}`),
+      !hit.exact && h("span.quiet.near", {}, " · near match"),
       snippet(hit.snippet)))),
     isCut && h("p", {}, limit < MOST ? h("a", { href: address("/search", { q, batch, limit: MOST }) }, "Show more")
       : code("More pages match. Narrow the search, or use `node search --limit 10000`.")),
-    h("p.quiet", {}, "This searches the text. ", h("a", { href: address("/files", { q, batch }) }, "Search file names instead"))));
+    h("p.quiet", {}, "This searches the text. A ~ behind a word also finds it with OCR errors. ",
+      h("a", { href: address("/files", { q, batch }) }, "Search file names instead"))));
 }

@@ -10,6 +10,10 @@ import { again, findGoodEnough, isGoodEnough } from "./review.js";
 import { listControls, listenToKeys, pageControls, zoomControls } from "./viewer.js";
 
 const LIMIT = "unsure-below";
+/** Occurrences of a hit that are outlined on the scan. */
+const OUTLINED = 200;
+/** Counts the presentations, so that words which arrive late do not replace a newer one. */
+let turn = 0;
 
 /** @typedef {{text: string, confidence: number, box: number[], line: number, block: number}} Word */
 /** @typedef {{start: number, end: number, index: number}} Place in a text, of the word with that index; -1: of a hit */
@@ -26,10 +30,12 @@ export async function page(main, questions) {
 
 /**
  * Shows a page, and shows it anew when a recognition that is awaited has changed it.
- * @param {HTMLElement} main @param {any} answer @param {string[]} wanted words to mark @param {boolean} mayChange
+ * @param {HTMLElement} main @param {any} stored @param {string[]} wanted words to mark @param {boolean} mayChange
+ * @param {any} [located] the words of a page whose batch stores none
  */
-export function present(main, answer, wanted, mayChange) {
-  const watch = () => void awaitOther(() => ask("page", { job: answer.job.job, page: answer.page }), answer, (other) => {
+export function present(main, stored, wanted, mayChange, located) {
+  const [answer, mine] = [{ ...stored, ...located }, ++turn];
+  const watch = () => void awaitOther(() => ask("page", { job: answer.job.job, page: answer.page }), stored, (other) => {
     /** @type {HTMLElement} */ (document.getElementById("notice")).hidden = true;
     present(main, other, wanted, mayChange);
   });
@@ -39,11 +45,14 @@ export function present(main, answer, wanted, mayChange) {
   /** @type {Word[]} */
   const words = answer.words ?? [];
   const mark = h("mark", { hidden: true });
+  const share = (/** @type {number[]} */ [left, top, right, bottom]) => ({
+    left: `${(100 * left) / answer.width}%`, top: `${(100 * top) / answer.height}%`,
+    width: `${(100 * (right - left)) / answer.width}%`, height: `${(100 * (bottom - top)) / answer.height}%`,
+  });
+  const hits = wordsOfHits(words, wanted);
   const sheet = h("div.sheet", { style: { aspectRatio: `${answer.width || 3} / ${answer.height || 4}` } },
-    picture(answer), mark);
-  // A phrase is marked by its first word.
-  const found = wanted.length === 0 ? -1 : words.findIndex((_, index) =>
-    wanted.every((part, step) => words[index + step]?.text.toLowerCase().includes(part)));
+    picture(answer), hits.map((index) => h("span.hit", { style: share(words[index].box) })), mark);
+  const found = hits[0] ?? -1;
   const text = h("div.text", {}, blocks(answer, places(answer, words, wanted, found), words));
   /** @type {Element[]} */
   const marked = [...text.querySelectorAll("[data-word]")];
@@ -60,11 +69,7 @@ export function present(main, answer, wanted, mayChange) {
     mark.hidden = index < 0;
     if (index < 0) return;
     stand(keys, words, index);
-    const [left, top, right, bottom] = words[index].box;
-    Object.assign(mark.style, {
-      left: `${(100 * left) / answer.width}%`, top: `${(100 * top) / answer.height}%`,
-      width: `${(100 * (right - left)) / answer.width}%`, height: `${(100 * (bottom - top)) / answer.height}%`,
-    });
+    Object.assign(mark.style, share(words[index].box));
   };
   // A finger points by touching. What is marked on the other side comes into sight there.
   text.onpointermove = text.onpointerdown = (/** @type {PointerEvent} */ event) => {
@@ -86,7 +91,10 @@ export function present(main, answer, wanted, mayChange) {
   show(main);
   main.append(h("div.scan", {}, controls, pane), h("article", {}, h("h2", {}, name(answer.job.source)),
     tools(answer, words, marked, mayChange ? (what) => change(what).finally(watch) : null),
-    notes(answer), words.length > 0 && keys, text));
+    notes(answer), located && wanted.length > 0 && found < 0 && h("p.quiet", {}, "The hit was not found on the scan."),
+    answer.words === null && answer.outcome === "done" && !answer.is_elsewhere
+      && locator(answer, wanted.length > 0, (other) => mine === turn && present(main, stored, wanted, mayChange, other)),
+    words.length > 0 && keys, text));
   new ResizeObserver(() => fit(text)).observe(text.parentElement);
   if (found >= 0) {
     point(found);
@@ -94,6 +102,25 @@ export function present(main, answer, wanted, mayChange) {
   }
   text.querySelector(".here")?.scrollIntoView({ block: "center", inline: "nearest" });
 }
+
+/**
+ * Has the node find the words of a page whose batch stores none, and says how that goes.
+ * @param {any} answer @param {boolean} isWanted at once; else there is a button @param {(located: any) => void} onFound
+ */
+function locator(answer, isWanted, onFound) {
+  const status = h("p.quiet.locator", { role: "status" });
+  const offer = () => h("button", { type: "button", onclick: locate }, "Locate words");
+  const locate = async () => {
+    show(status, "Locating the words on the scan…");
+    const located = await ask("words", { job: answer.job.job, page: answer.page }).catch((error) => error);
+    if (located instanceof Error) show(status, name(located.message), " ", offer()); else onFound(located);
+  };
+  if (isWanted) locate(); else show(status, "This batch stores no word coordinates. ", offer());
+  return status;
+}
+
+/** Whether the words are those of the text, and not of another reading. @param {any} answer */
+const hasOwnWords = (answer) => answer.reader === null && answer.has_same_text !== false;
 
 /** @param {any} answer */
 const isAwaited = (answer) => answer.outcome === "pending" || answer.outcome === "running";
@@ -121,14 +148,27 @@ function stand(keys, words, index) {
 }
 
 /**
- * Where the words that were searched for first stand in a text.
+ * Where the words that were searched for stand in a text: as whole words, or else anywhere, as in scripts without spaces.
  * @param {string} text @param {string[]} wanted
- * @returns {Place | null}
+ * @returns {Place[]}
  */
-function hitIn(text, wanted) {
-  const pattern = wanted.map((part) => part.replace(/[$()*+.?[\\\]^{|}]/g, "\\$&")).join("\\s+");
-  const hit = pattern === "" ? null : new RegExp(pattern, "iu").exec(text);
-  return hit && { start: hit.index, end: hit.index + hit[0].length, index: -1 };
+function hitsIn(text, wanted) {
+  if (wanted.length === 0) return [];
+  const escaped = (/** @type {string} */ part) => part.replace(/[$()*+.?[\\\]^{|}]/g, "\\$&");
+  const whole = `(?<![\\p{L}\\p{N}])${wanted.map(escaped).join("\\s+")}(?![\\p{L}\\p{N}])`;
+  const matches = [whole, [...wanted.join("")].map(escaped).join("\\s*")].map((pattern) => [...text.matchAll(new RegExp(pattern, "giu"))]);
+  return (matches.find((some) => some.length > 0) ?? []).slice(0, OUTLINED)
+    .map((hit) => ({ start: hit.index, end: hit.index + hit[0].length, index: -1 }));
+}
+
+/**
+ * The indices of the words that belong to a hit.
+ * @param {Word[]} words @param {string[]} wanted
+ */
+function wordsOfHits(words, wanted) {
+  const text = words.map((word) => word.text).join(" ");
+  const hits = hitsIn(text, wanted);
+  return ownPlaces(text, words).filter(({ start, end }) => hits.some((hit) => start < hit.end && end > hit.start)).map(({ index }) => index);
 }
 
 /**
@@ -201,9 +241,9 @@ function sharedPlaces(text, words) {
  * @param {any} answer @param {Word[]} words @param {string[]} wanted @param {number} found index of the word; -1: none
  * @returns {Place[]}
  */
-function places({ text, reader }, words, wanted, found) {
-  let all = (reader === null ? ownPlaces : sharedPlaces)(text, words);
-  const hit = all.some((place) => place.index === found) ? null : hitIn(text, wanted);
+function places(answer, words, wanted, found) {
+  let all = (hasOwnWords(answer) ? ownPlaces : sharedPlaces)(answer.text, words);
+  const hit = all.some((place) => place.index === found) ? null : hitsIn(answer.text, wanted)[0];
   if (hit) all = [hit, ...all.filter(({ start, end }) => end <= hit.start || start >= hit.end)];
   return all.sort((one, other) => one.start - other.start);
 }
@@ -212,7 +252,8 @@ function places({ text, reader }, words, wanted, found) {
  * The text as its tables and the lines between them, with its words in elements of their own.
  * @param {any} answer @param {Place[]} all @param {Word[]} words
  */
-function blocks({ text, reader, tables }, all, words) {
+function blocks(answer, all, words) {
+  const { text, tables } = answer;
   let [shown, next] = [0, 0];
   /** The next characters of the text, without the tab or line break behind them. @param {string} piece */
   const take = (piece) => {
@@ -222,7 +263,7 @@ function blocks({ text, reader, tables }, all, words) {
       const { start, end, index } = all[next];
       const word = text.slice(Math.max(start, shown), Math.min(end, limit));
       parts.push(text.slice(shown, start), index < 0 ? h("mark.here", {}, word)
-        : h("span", { "data-word": index, title: reader === null && `${Math.round(words[index].confidence)} %` }, word));
+        : h("span", { "data-word": index, title: hasOwnWords(answer) && `${Math.round(words[index].confidence)} %` }, word));
       shown = Math.min(end, limit);
       // A phrase can continue in the next cell.
       if (end > limit) break;
@@ -263,7 +304,7 @@ function tools(answer, words, marked, send) {
     oninput: () => color(Number(slider.value)),
   });
   // Tesseract's doubts say nothing about a reader's text.
-  const hasDoubts = words.length > 0 && answer.reader === null;
+  const hasDoubts = words.length > 0 && hasOwnWords(answer);
   if (hasDoubts) color(limit);
   const sure = answer.confidence === null ? "" : ` · confidence ${Math.round(answer.confidence)} %`;
   return h("div.tools", {}, h("span", {}, answer.language, answer.reader !== null && [" · read by ", name(answer.reader)], sure),
@@ -299,8 +340,8 @@ function notes(answer) {
     answer.outcome === "cancelled" && "Cancelled.",
     answer.has_unread_ink && "Much of the ink on this page gave no words. Reprocess it at a higher quality, or try a fallback engine.",
     answer.reader !== null && answer.words !== null && "Only words that Tesseract also found can be highlighted on the image.",
-    answer.words === null && answer.outcome === "done" && !answer.is_elsewhere
-      && "No word coordinates: submit with --outputs text,words, or run with --format text,tsv, to highlight words on the image.",
+    answer.reader === null && answer.has_same_text === false
+      && "The page was read again to locate its words. Only words that were read alike can be highlighted on the image.",
   ];
   return lines.filter(Boolean).map((line) => h("p.quiet", {}, line));
 }

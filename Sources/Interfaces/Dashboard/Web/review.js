@@ -5,7 +5,7 @@ import { address, count, h, name, printable, section, show } from "./dom.js";
 import { ask, change, session } from "./ask.js";
 import { button } from "./batch.js";
 import { chart } from "./chart.js";
-import { keep } from "./lists.js";
+import { keep, thumbnail } from "./lists.js";
 
 /** What somebody has found good enough, in this browser. */
 const ENOUGH = "good-enough";
@@ -99,7 +99,7 @@ function table(rows) {
     h("thead", {}, h("tr", {}, h("th.number.narrow", { title: "Confidence" }, "Conf."), h("th", {}, "Page"), h("th.optional", {}, "Batch"))),
     h("tbody", {}, rows.map((row) => h("tr", {},
       h("td.number", {}, row.confidence === null || row.hasUnread ? "–" : `${Math.round(row.confidence)} %`),
-      h("td", {}, h("a", { href: address("/page", { job: row.job, page: row.page }) }, name(row.source)),
+      h("td", {}, h("a", { href: address("/page", { job: row.job, page: row.page }) }, thumbnail(row), name(row.source)),
         row.page > 1 && h("span.quiet", {}, ` page ${row.page}`),
         row.isUnread && h("span.damaged", {}, " · much ink gave no words"),
         row.advice && h("span.quiet", {}, " · try ", h("code", {}, row.advice))),

@@ -1,8 +1,9 @@
 // @ts-check
 // Submitting files from the browser: dropped on the page, or chosen in a dialog.
 
-import { address, count, h, name, section, show } from "./dom.js";
-import { Complaint, session, upload } from "./ask.js";
+import { address, count, h, name, printable, section, show } from "./dom.js";
+import { Complaint, ask, session, upload } from "./ask.js";
+import { hasPDF } from "./files.js";
 
 /** Files that are sent at once; a browser has six connections to a node. */
 const LANES = 3;
@@ -13,32 +14,66 @@ const LONGEST_WAIT = 60;
 const FILE_LIMIT = 100_000;
 const LISTED = 200;
 
+const LEVELS = { plain: "fastest", better: "for poor scans, columns and tables", best: "slowest" };
+
 /** @typedef {{name: string, read: () => Promise<File>}} Item */
+/** @typedef {Promise<Record<string, string>>} Settings the batch of an upload, and its options */
 
 /** @param {HTMLElement} main @param {URLSearchParams} questions */
 export async function uploadPage(main, questions) {
   document.title = "Upload";
   const mayChange = (await session()).may_change;
+  const options = mayChange && await ask("upload-options");
   show(main);
-  main.append(mayChange ? section("Upload", null, uploader(questions.get("batch")))
+  main.append(mayChange ? section("Upload", null, uploader(questions.get("batch"), options))
     : h("p.quiet", {}, "Uploading requires the operator's token."));
+}
+
+/** "German (deu)" for a model that is named by its language. @param {string} model */
+function languageName(model) {
+  const known = /^[a-z]{3}$/.test(model) && new Intl.DisplayNames("en", { type: "language", fallback: "none" }).of(model);
+  return model === "auto" ? "Detect (auto)" : known ? `${known} (${printable(model)})` : printable(model);
+}
+
+/**
+ * Menus of the installed languages. Choosing one adds a menu for a further language of the same pages.
+ * @param {string[]} models @param {string} usual the label of the default
+ */
+function languageMenus(models, usual) {
+  const menus = h("span.languages");
+  const sorted = models.map((model) => [model, languageName(model)]).sort((one, other) => one[1].localeCompare(other[1], "en"));
+  const chosen = () => [...menus.children].map((/** @type {any} */ menu) => menu.value).filter(Boolean);
+  const add = (/** @type {boolean} */ isFirst) => menus.append(h("select", {
+    name: isFirst ? "language" : "further", "aria-label": isFirst ? "Language" : "Further language",
+    onchange: () => {
+      for (const menu of [...menus.children].slice(1)) if (menu.value === "" || menus.firstChild.value === "") menu.remove();
+      if (chosen().length > 0) add(false);
+    },
+  }, h("option", { value: "" }, isFirst ? usual : "and…"),
+  sorted.map(([value, label]) => (isFirst || value !== "auto") && h("option", { value }, label))));
+  add(true);
+  return { menus, language: () => [...new Set(chosen())].join("+") };
 }
 
 /**
  * A form that submits the files dropped anywhere on the page, and accounts for each of them.
  * @param {string | null} wanted the batch; null for a new one
+ * @param {any} options what the cluster has installed
  */
-function uploader(wanted) {
+function uploader(wanted, options) {
   const now = new Date(Date.now() - 60_000 * new Date().getTimezoneOffset()).toISOString();
   const batch = h("input", { name: "batch", value: wanted ?? `upload-${now.slice(0, 19).replace(/\D/g, "")}`, size: 24, spellcheck: "false" });
-  const language = h("input", { name: "language", placeholder: "default", size: 10, autocomplete: "off", spellcheck: "false" });
+  const usual = (/** @type {string} */ label) => (wanted === null ? `Default: ${label}` : "As in the batch");
+  const { menus, language } = languageMenus(options.languages, usual(languageName(options.default_language)));
+  const quality = h("select", { name: "quality" }, h("option", { value: "" }, usual(options.default_quality)),
+    options.qualities.map((/** @type {keyof LEVELS} */ value) => h("option", { value }, `${value}: ${LEVELS[value]}`)));
   const report = h("div.uploads", { role: "status" });
-  /** @type {{item: Item, batch: string, language: string}[]} */
+  /** @type {{item: Item, settings: Settings}[]} */
   const queue = [];
   /** @type {{item: Item, reason: string}[]} */
   let failed = [];
-  /** @type {Set<string>} */
-  const batches = new Set();
+  /** @type {Map<string, boolean>} whether each has searchable PDFs */
+  const batches = new Map();
   let [accepted, active] = [0, 0];
 
   const tell = () => {
@@ -48,7 +83,8 @@ function uploader(wanted) {
     show(report,
       h("p", {}, h("b", {}, `${count(accepted)} of ${count(accepted + failed.length + left)} files submitted`),
         left > 0 && `, ${count(left)} uploading`, failed.length > 0 && h("span.refused", {}, `, ${count(failed.length)} failed`),
-        [...batches].map((label) => [" · ", h("a", { href: address("/batch", { name: label }) }, name(label))])),
+        [...batches].map(([label, hasPDFs]) => [" · ", h("a", { href: address("/batch", { name: label }) }, name(label)), " · ",
+          hasPDFs ? h("a", { href: address("/files", { batch: label }) }, "Download searchable PDFs") : "this batch makes no PDFs"])),
       h("p.tools", {},
         queue.length > 0 && h("button", { type: "button", onclick: stop }, "Stop"),
         left === 0 && failed.length > 0 && h("button", { type: "button", onclick: retry }, "Retry failed uploads")),
@@ -59,7 +95,8 @@ function uploader(wanted) {
       active += 1;
       tell();
       try {
-        batches.add((await send(next.item, next.batch, next.language)).batch);
+        const settings = await next.settings;
+        batches.set((await send(next.item, settings)).batch, hasPDF(settings.outputs.split(",")));
         accepted += 1;
       } catch (error) {
         const { message, hint } = /** @type {any} */ (error);
@@ -70,7 +107,10 @@ function uploader(wanted) {
     tell();
   };
   const add = (/** @type {Item[]} */ items) => {
-    for (const item of items) queue.push({ item, batch: batch.value.trim(), language: language.value.trim() });
+    const chosen = { batch: batch.value.trim(), language: language(), quality: quality.value };
+    // The outputs of an existing batch cannot change.
+    const settings = ask("batch", { name: chosen.batch }).catch(() => options).then(({ outputs }) => ({ ...chosen, outputs: outputs.join(",") }));
+    for (const item of items) queue.push({ item, settings });
     for (let lane = active; lane < LANES; lane += 1) work();
   };
   const stop = () => {
@@ -97,7 +137,7 @@ function uploader(wanted) {
     zone.classList.remove("over");
     if (event.dataTransfer) add(await dropped(event.dataTransfer));
   };
-  return [h("p.tools", {}, h("label", {}, "Batch ", batch), h("label", {}, "Language ", language)), zone, report];
+  return [h("p.tools", {}, h("label", {}, "Batch ", batch), h("span", {}, "Language ", menus), h("label", {}, "Quality ", quality)), zone, report];
 }
 
 /** @param {File} file @returns {Item} */
@@ -138,13 +178,13 @@ async function dropped(transfer) {
 
 /**
  * Submits one file, and waits for as long as an overloaded node asks.
- * @param {Item} item @param {string} batch @param {string} language
+ * @param {Item} item @param {Record<string, string>} settings
  */
-async function send(item, batch, language) {
+async function send(item, settings) {
   const file = await item.read();
   for (let tries = 1; ; tries += 1) {
     try {
-      return await upload(address("/v1/jobs", { batch, name: file.name, language }), file);
+      return await upload(address("/v1/jobs", { ...settings, name: file.name }), file);
     } catch (error) {
       const seconds = error instanceof Complaint ? error.retrySeconds : null;
       if (seconds === null || tries === TRIES) throw error;

@@ -13,7 +13,10 @@ struct FileFilter: Sendable {
     let limit: Int
     /// Empty where any file is wanted.
     let positions: Set<[UInt8]>
+    let order: SourceOrder
+    /// In byte order.
     private let lastPosition: [UInt8]?
+    /// A rank.
     private let after: [UInt8]
     /// In lower case.
     private let text: String
@@ -24,21 +27,25 @@ struct FileFilter: Sendable {
         limit = min(max(1, Int(query.limit)), Self.fileLimit)
         positions = Set(query.positions.prefix(Self.fileLimit).map { Array($0) })
         lastPosition = positions.max { $0.lexicographicallyPrecedes($1) }
-        after = Array(query.after)
+        order = query.natural ? .natural : .bytes
+        after = query.after.isEmpty ? [] : order.rank(of: Array(query.after))
         text = query.contains.lowercased()
         asciiText = text.utf8.allSatisfy { $0 < 0x80 } ? Array(text.utf8) : nil
     }
 
-    /// What identifies a file and orders the list. No source has a zero byte.
+    /// What identifies a file. No source has a zero byte.
     static func position(source: some Sequence<UInt8>, batch: String) -> [UInt8] { Array(source) + [0] + batch.utf8 }
 
-    /// - Parameter bound: the last position of a page that is already full.
+    /// - Parameter bound: the last rank of a page that is already full.
     func admits(_ source: UnsafeRawBufferPointer, batch: String, before bound: [UInt8]? = nil) -> Bool {
-        // Most records fail one of these two tests, which allocate nothing.
-        if let bound = lastPosition ?? bound, bound.lexicographicallyPrecedes(source) { return false }
+        // These two tests allocate nothing.
+        if let bound = lastPosition ?? (order == .bytes ? bound : nil), bound.lexicographicallyPrecedes(source) {
+            return false
+        }
         guard contains(source) else { return false }
-        let position = Self.position(source: source, batch: batch)
-        return positions.isEmpty ? after.lexicographicallyPrecedes(position) : positions.contains(position)
+        guard positions.isEmpty else { return positions.contains(Self.position(source: source, batch: batch)) }
+        let rank: [UInt8] = order.key(of: Array(source)) + [0] + batch.utf8
+        return bound?.lexicographicallyPrecedes(rank) != true && after.lexicographicallyPrecedes(rank)
     }
 
     func admits(_ line: Ocr_V1_JobLine) -> Bool { line.source.withUnsafeBytes { admits($0, batch: line.batch) } }
@@ -59,22 +66,32 @@ struct FileFilter: Sendable {
 /// The first files in the order of the list, each with one of its jobs. Holds at most `limit` of them.
 struct FirstFiles: Sendable {
     private let limit: Int
-    private(set) var files: [(position: [UInt8], line: Ocr_V1_JobLine)] = []
+    private let order: SourceOrder
+    private(set) var files: [(rank: [UInt8], position: [UInt8], line: Ocr_V1_JobLine)] = []
 
-    init(limit: Int) { self.limit = limit }
+    init(limit: Int, order: SourceOrder) { (self.limit, self.order) = (limit, order) }
 
-    /// The last position, once no later file can enter.
-    var bound: [UInt8]? { files.count == limit ? files.last?.position : nil }
+    /// The last rank, once no later file can enter.
+    var bound: [UInt8]? { files.count == limit ? files.last?.rank : nil }
 
     mutating func add(_ line: Ocr_V1_JobLine) {
         let position = FileFilter.position(source: line.source, batch: line.batch)
+        let rank: [UInt8] = order.rank(of: position)
         var (low, high) = (0, files.count)
         while low < high {
             let middle = (low + high) / 2
-            if files[middle].position.lexicographicallyPrecedes(position) { low = middle + 1 } else { high = middle }
+            if files[middle].rank.lexicographicallyPrecedes(rank) { low = middle + 1 } else { high = middle }
         }
         guard low < limit, low == files.count || files[low].position != position else { return }
-        files.insert((position, line), at: low)
+        files.insert((rank, position, line), at: low)
         if files.count > limit { files.removeLast() }
+    }
+}
+
+extension SourceOrder {
+    /// The bytes by which the file at a position is sorted: by source, then by batch.
+    fileprivate func rank(of position: [UInt8]) -> [UInt8] {
+        let source: ArraySlice<UInt8> = position.prefix { $0 != 0 }
+        return key(of: Array(source)) + position.dropFirst(source.count)
     }
 }

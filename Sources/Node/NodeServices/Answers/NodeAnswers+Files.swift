@@ -16,7 +16,12 @@ extension NodeAnswers {
             request.hasBatch
             ? try await batchID(request.batch, request.hasGeneration ? request.generation : nil) : nil
         let (filter, reader) = (FileFilter(request.files), reader)
-        var first = FirstFiles(limit: filter.limit)
+        if filter.order == .natural {
+            var confirmation = Ocr_V1_JobLine()
+            confirmation.sortsNaturally = true
+            try await write(confirmation)
+        }
+        var first = FirstFiles(limit: filter.limit, order: filter.order)
         var next: Int64? = 0
         while let sequence = next {
             try Task.checkCancellation()

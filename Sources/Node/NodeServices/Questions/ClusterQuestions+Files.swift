@@ -8,6 +8,10 @@ import Synchronization
 import Wire
 
 extension ClusterQuestions {
+    /// Stands before a position in `nextFiles` if the list is in natural order, so that all its pages have one order. No source
+    /// begins with it.
+    private static let naturalMark: UInt8 = 0
+
     /// Writes a line for each file, then one with `nextFiles` if the list may continue.
     ///
     /// An outcome selects the files that have such a job; `done` those that have no other.
@@ -26,11 +30,23 @@ extension ClusterQuestions {
         part.files.positions = []
         let limit = min(FileFilter(part.files).limit, FileFilter.fileLimit - 1)
         part.files.limit = UInt32(limit + 1)
-        let first = Mutex(FirstFiles(limit: limit + 1))
-        try await listFiles(part, survey) { line in first.withLock { $0.add(line) } }
-        let found = first.withLock { $0.files.map(\.position) }
+        let after: Data = request.files.after
+        part.files.natural = request.files.natural && (after.first ?? Self.naturalMark) == Self.naturalMark
+        if part.files.natural { part.files.after = Data(after.dropFirst()) }
+        var first: [[UInt8]]? = try await firstFiles(part, survey)
+        if first == nil, after.isEmpty {
+            part.files.natural = false
+            first = try await firstFiles(part, survey)
+        }
+        guard let found = first else {
+            throw OperationError(
+                "a node with an older version cannot continue this list", hint: "start again at its first page",
+                kind: .unavailable)
+        }
         let positions = found.prefix(limit)
+        let mark: [UInt8] = part.files.natural ? [Self.naturalMark] : []
 
+        part.files.natural = false
         part.clearOutcome()
         part.files.positions = positions.map { Data($0) }
         let running = Set(survey.runningKeys.map(\.description))
@@ -54,24 +70,40 @@ extension ClusterQuestions {
         }
         if found.count > limit, let last = positions.last {
             var line = Ocr_V1_JobLine()
-            line.nextFiles = Data(last)
+            line.nextFiles = Data(mark + last)
             try await response.write(line)
         }
         try survey.requireComplete(batch, "files may be missing from the list")
     }
 
-    /// Asks all chosen nodes at once, and passes on the jobs that the request selects.
+    /// The positions of the first files overall; nil if a node cannot sort as the request asks.
+    private func firstFiles(_ request: Ocr_V1_PeerListRequest, _ survey: ClusterSurvey) async throws -> [[UInt8]]? {
+        let filter = FileFilter(request.files)
+        let first = Mutex(FirstFiles(limit: filter.limit, order: filter.order))
+        let isNatural: Bool = try await listFiles(request, survey) { line in first.withLock { $0.add(line) } }
+        return isNatural || filter.order == .bytes ? first.withLock { $0.files.map(\.position) } : nil
+    }
+
+    /// Asks all chosen nodes at once, and passes on the jobs that the request selects. Returns whether each node has sorted
+    /// them naturally.
+    @discardableResult
     private func listFiles(
         _ request: Ocr_V1_PeerListRequest, _ survey: ClusterSurvey, take: @escaping @Sendable (Ocr_V1_JobLine) -> Void
-    ) async throws {
+    ) async throws -> Bool {
         let filter = FileFilter(request.files)
         let passes = request.hasBatch ? [] : try await own.batches(named: nil).filter { $0.improves != nil }
         let hidden = Set(passes.map(\.id.name))
+        let nodes = chosenNodes(survey)
+        let confirmations = Mutex(0)
         let receive: @Sendable (Ocr_V1_JobLine) async throws -> Void = { line in
-            if filter.admits(line), !hidden.contains(line.batch) { take(line) }
+            if line.sortsNaturally {
+                confirmations.withLock { $0 += 1 }
+            } else if filter.admits(line), !hidden.contains(line.batch) {
+                take(line)
+            }
         }
         try await withThrowingTaskGroup(of: Void.self) { group in
-            for (node, shards) in chosenNodes(survey) {
+            for (node, shards) in nodes {
                 var part = request
                 part.shards = shards.words
                 group.addTask { [part] in
@@ -84,6 +116,7 @@ extension ClusterQuestions {
             }
             try await group.waitForAll()
         }
+        return confirmations.withLock { $0 } == nodes.count
     }
 }
 

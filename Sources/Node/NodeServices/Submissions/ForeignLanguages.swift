@@ -55,6 +55,21 @@ extension Admissions {
         throw OperationError.refused("model-not-installed", complaint.message, hint: complaint.hint)
     }
 
+    /// The languages and quality levels that a submission with the default models can ask for.
+    package func installedChoices() async throws -> (languages: [String], qualities: [Profile.Quality]) {
+        let others: [String] = try await questions.survey().nodes.values.flatMap(\.node.languages)
+        let models: Profile.ModelSet = facts.defaultProfile.models
+        let languages: [String] = Set(others + [LanguageSpecification.automatic]).sorted().filter {
+            models == .fast && others.contains($0) || own.languages.complaint(about: $0, models: models) == nil
+        }
+        var qualities: [Profile.Quality] = []
+        for quality in Profile.Quality.allCases where (try? await requireModels(for: Profile(quality: quality))) != nil
+        {
+            qualities.append(quality)
+        }
+        return (languages, qualities)
+    }
+
     /// A language as somebody has written it, in the names of models, where nodes have these: "de" is deu. What is wrong with
     /// it otherwise.
     package func read(
