@@ -3,7 +3,7 @@
     Benchmarks/run.sh [--only PART,…] [FOLDER]
 
 Parts: images, smallest, speed, exact, engine, cluster, submit, pages, s3, reuse, outputs, quality, tables, pdf,
-documents, delivery, export, search, web, api, fleet.
+documents, delivery, export, search, names, web, api, fleet.
 FOLDER holds the images (default: those of fetch_pages.py, else Samples). Settings come from the environment, see
 Benchmarks/README.md.
 Exit codes: 0 all measured · 1 something could not be measured, or with BENCH_STRICT=1 a target is missed.
@@ -33,6 +33,7 @@ import s3_jobs
 import search_jobs
 import speed_ratios
 import submit_lines
+import surnames
 import table_costs
 import text_quality
 import web_pages
@@ -214,7 +215,7 @@ def add_image_rows(settings: Settings, report: Report, parts: list[str]) -> None
 
 
 PARTS = ["images", "smallest", "speed", "exact", "engine", "cluster", "submit", "pages", "s3", "reuse", "outputs",
-         "quality", "tables", "pdf", "documents", "delivery", "export", "search", "web", "api", "fleet"]
+         "quality", "tables", "pdf", "documents", "delivery", "export", "search", "names", "web", "api", "fleet"]
 
 
 def main() -> int:
@@ -268,6 +269,8 @@ def main() -> int:
         export_jobs.add_rows(settings, report)
     if "search" in parts:
         search_jobs.add_rows(settings, report)
+    if "names" in parts:
+        surnames.add_rows(settings, report)
     if "web" in parts:
         web_pages.add_rows(settings, report)
     if "api" in parts:

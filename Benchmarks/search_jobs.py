@@ -1,5 +1,5 @@
 """`node search` over four nodes with a million synthetic texts, beside SQLite's own full text over an export of a
-tenth.
+tenth, and near searches beside exact ones.
 
 Words are those of BENCH_CORPUS, or else of the manual, by their frequency there, and made-up ones behind them: a few
 words are in nearly every text and most are in a handful, as in natural ones.
@@ -24,6 +24,8 @@ TEXT_BYTES = 2_000
 WORDS = 200_000
 TIMES = 5
 TARGET_SECONDS = 1
+# A near search may take so many times as long as an exact one.
+NEAR_FACTOR = 5
 LIMIT = 50
 # The batch that `--batch` asks for has a tenth of the records.
 SHARE_OF_SMALL_BATCH = 10
@@ -66,6 +68,34 @@ def questions(words: list[str], records: int) -> list[Question]:
         Question("a phrase", f'"{words[0]} {words[1]}"'),
         Question("a frequent word in one batch", words[0], ("--batch", "small")),
     ]
+
+
+def near_questions(words: list[str], records: int) -> list[tuple[str, str, str]]:
+    """What is asked, an exact query and a near one. Exact hits fill the answer of a frequent word, so most of these are
+    rare or misspelt, which makes the search look further."""
+    rare = words[min(WORDS // 2, records // 4)]
+    short = next(word for word in words[300:] if len(word) == 5)
+    long = next(word for word in words[100:] if len(word) >= 9)
+    return [
+        ("a rare word", rare, f"{rare}~"),
+        ("a rare word with two errors", rare, f"q{rare[1:-1]}q~"),
+        ("a short word with one error", short, f"q{short[1:]}~"),
+        ("a frequent word with two errors", long, f"q{long[1:-1]}q~"),
+        ("the most frequent word", words[0], f"{words[0]}~"),
+        ("two words with an error each", f"{short} {long}", f"q{short[1:]}~ q{long[1:]}~"),
+        ("a phrase with an error", f'"{words[0]} {long}"', f'"{words[0]} q{long[1:]}"~'),
+    ]
+
+
+def compare_near(cluster: Cluster, report: Report, words: list[str], records: int) -> None:
+    """The two searches take turns, so that other load affects both alike."""
+    for what, *queries in near_questions(words, records):
+        turns = [[ask(cluster, Question(what, query), 1 + turn % NODES) for query in queries] for turn in range(TIMES)]
+        exact, near = (median(turn[side][0] for turn in turns) for side in (0, 1))
+        if turns[0][1][1] < turns[0][0][1]:
+            raise Failed(f"{queries[1]} has fewer hits than {queries[0]}")
+        report.rows.append(Row(f"near search of {records:,} texts: {what}, median of {TIMES}", f"{near:.3f} s",
+                               f"exact: {exact:.3f} s", near / exact, "≤", NEAR_FACTOR))
 
 
 def ask(cluster: Cluster, question: Question, through: int) -> tuple[float, int]:
@@ -115,6 +145,7 @@ def measure(settings: Settings, report: Report) -> None:
                                    1))
             report.notes.append(f"search: {question.what}: the first time {seconds[0]:.3f} s, median "
                                 f"{median(seconds):.3f} s, {answers[0][1]} hits")
+        compare_near(cluster, report, words, records)
         # A tenth: the export of all takes longer than everything else here, because SQLite indexes it, too.
         export = cluster.folder / "small.sqlite"
         cluster.command(1, "export", "--batch", "small", "--format", "sqlite", "-o", str(export))
