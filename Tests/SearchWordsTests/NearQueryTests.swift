@@ -10,7 +10,8 @@ import Testing
         ("Anderson~1 Ross~2", "Anderson 1, Ross 2"),
         ("\"Adams Guy\"~", "Adams 1, Guy 1"), ("\"Adams~ Guy\"", "Adams 1"), ("\"Adams 1900\"~2", "Adams 2, 1900 1"),
         ("O'Brien~", "Brien 1"), ("St.~ Paul", "St 1"), ("NEAR(a~ b~0, 5)", "a 1, b 0"), ("Жуковский~", "Жуковский 2"),
-        ("a~ NOT (b~ OR c) OR d~", "a 1, not b 1, d 1"), ("10~20 a~b ~c ~", ""), ("a~\"b\"c~", "a 1, c 1"),
+        ("a~ NOT (b~ OR c) OR d~", "a 1, not b 1, d 1"), ("10~20 a~b ~c", ""), ("a~\"b\"c~", "a 1, c 1"),
+        ("Smith-Jones~ OR Guy", "Smith 1, Jones 1"), ("“Adams Isaac”~", "Adams 1, Isaac 1"), ("Isaac～", "Isaac 1"),
     ])
     func `a tilde belongs to the word or phrase before it`(query: String, expected: String) {
         let near = NearQuery(query)
@@ -27,6 +28,13 @@ import Testing
     ])
     func `a tilde that is not applied as written is reported`(query: String) {
         #expect(NearQuery(query).hasMarks && !NearQuery(query).gaps.isEmpty)
+    }
+
+    @Test(arguments: ["Isaac ~", "(Isaac OR Guy)~", "NEAR(Isaac Adams)~ baker"])
+    func `a tilde that follows no word is reported`(query: String) { #expect(!NearQuery(query).gaps.isEmpty) }
+
+    @Test func `a name with a hyphen or an apostrophe is a phrase, and leaves the operators alone`() {
+        #expect(NearQuery("O'Brien~ OR Smith-Jon* NOT x").exact == #""O'Brien" OR "Smith-Jon"* NOT x"#)
     }
 
     @Test(

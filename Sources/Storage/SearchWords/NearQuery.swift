@@ -34,7 +34,15 @@ package struct NearQuery: Sendable {
     private var marks: [(place: Range<Int>, word: Int?)] = []
 
     package init(_ query: String) {
-        let bytes: [UInt8] = Self.quotingMarks(query.utf8.map { $0 == WordTokenizer.synonymMark ? .space : $0 })
+        let isNear: Bool = query.contains { $0 == "~" || $0 == "～" }
+        let plain: String = isNear ? String(query.map { $0 == "～" ? "~" : "“”„".contains($0) ? "\"" : $0 }) : query
+        let bytes: [UInt8] = Self.quotingMarks(
+            Self.quotingCompounds(plain.utf8.map { $0 == WordTokenizer.synonymMark ? .space : $0 }))
+        let isStray: Bool = bytes.indices.dropFirst().contains {
+            bytes[$0] == .tilde && [.space, UInt8(ascii: ")")].contains(bytes[$0 - 1])
+                && bytes[($0 + 1)...].first.map { $0 <= .space } ?? true
+        }
+        if isStray { gaps.append("a ~ was ignored, because it does not stand directly behind a word or a phrase") }
         text = String(decoding: bytes, as: UTF8.self)
         let excluded: [Range<Int>] = QueryText.exclusions(in: bytes)
         for word in QueryWord.all(in: bytes) {
@@ -126,6 +134,35 @@ package struct NearQuery: Sendable {
         if word.isPrefix { return "~ does not apply to a prefix" }
         if word.letterCount > Self.letterLimit { return "~ applies to words of up to \(Self.letterLimit) letters" }
         return words.count < Self.wordLimit ? nil : "~ applies to \(Self.wordLimit) words of a query"
+    }
+
+    /// Rewrites `O'Brien` as a phrase, and `Smith-Jones~` as `"Smith~-Jones~"`. FTS5 would reject the whole query.
+    private static func quotingCompounds(_ query: [UInt8]) -> [UInt8] {
+        var rest: ArraySlice<ArraySlice<UInt8>> = QueryText.tokens(of: query)[...]
+        var bytes: [UInt8] = []
+        func isBare(_ token: ArraySlice<UInt8>?) -> Bool { token?.allSatisfy(QueryText.isBare) ?? false }
+        while let first = rest.popFirst() {
+            var parts: [ArraySlice<UInt8>] = [first]
+            while isBare(first), bytes.last != .tilde, let joint = rest.first?.first, "-'".utf8.contains(joint),
+                isBare(rest.dropFirst().first)
+            {
+                parts += [rest.removeFirst(), rest.removeFirst()]
+            }
+            guard parts.count > 1 else {
+                bytes += first
+                continue
+            }
+            let mark: NearMark? = rest.first.flatMap { NearMark(at: $0.startIndex, in: query) }
+            bytes += (bytes.last == .quote ? [.space] : []) + [.quote]
+            for (index, part) in parts.enumerated() {
+                bytes += part
+                guard let mark, index == parts.count - 1 || part.count >= shortestLoosenedWord else { continue }
+                bytes += query[mark.place].prefix(part.last?.isDigit == true ? 1 : mark.place.count)
+            }
+            rest = rest.drop { $0.startIndex < mark?.place.upperBound ?? 0 }
+            bytes += [.quote] + (rest.first?.first == .quote ? [.space] : [])
+        }
+        return bytes
     }
 
     /// Rewrites `name~` as `"name~"`, `"a phrase"~` as `"a~ phrase~"`, and `prefix*~` as `"prefix~"*`.
