@@ -77,7 +77,9 @@ struct PictureSource: Sendable {
             let named: Batch = try await batch(job.line.batch)
             var profile: Profile = named.profile
             (profile.outputs, profile.reader, profile.coordinates) = ([.text, .words], nil, .upright)
-            // A second pass may have turned the page.
+            // A second pass may have had a higher quality level, or have turned the page.
+            let engine: String = try ResultCodec.decode(Array(job.result), withOutputs: false).engine
+            if profile.quality == .plain, engine.contains(" rules-") { profile.quality = .better }
             if profile.quality == .plain {
                 profile.rotatesPages = profile.rotatesPages || stored.rotation != 0
                 profile.deskews = profile.deskews || stored.skew != 0

@@ -67,7 +67,8 @@ export async function search(main, questions) {
   const { hits, has_more: isCut, incomplete_reason: doubt, suggestions } = answer;
   const near = hits.filter((/** @type {any} */ hit) => !hit.exact).length;
   const link = (/** @type {string} */ query, /** @type {string} */ label) => h("a", { href: address("/search", { q: query, batch }) }, name(label));
-  const wordOf = (/** @type {any} */ hit) => hit.snippet.find((/** @type {any} */ part) => part.is_match)?.text;
+  const wordOf = (/** @type {any} */ hit) =>
+    [...new Set(hit.snippet.flatMap((/** @type {any} */ part) => (part.is_match ? [part.text.replaceAll("\t", " ")] : [])))].join("\t");
   keep("hit", hits.map((/** @type {any} */ hit) => ({ job: hit.job, page: hit.page, word: wordOf(hit) })));
   const sum = hits.length === 0 ? "no matches" : `${isCut ? "the first " : ""}${count(hits.length)} ${hits.length === 1 ? "page" : "pages"}`;
   show(main, section("Search results", [sum, near > 0 && ` (${count(near)} near ${near === 1 ? "match" : "matches"})`, doubt !== "" && ", incomplete"],

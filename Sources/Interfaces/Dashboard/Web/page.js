@@ -24,13 +24,13 @@ export async function page(main, questions) {
   if (questions.has("file_page")) {
     history.replaceState(null, "", address("/page", { job: answer.job.job, page: answer.page, word: questions.get("word") }));
   }
-  const wanted = (questions.get("word") ?? "").trim().toLowerCase().split(/\s+/).filter(Boolean);
+  const wanted = (questions.get("word") ?? "").toLowerCase().split("\t").map((match) => match.trim()).filter(Boolean);
   present(main, answer, wanted, (await session()).may_change);
 }
 
 /**
  * Shows a page, and shows it anew when a recognition that is awaited has changed it.
- * @param {HTMLElement} main @param {any} stored @param {string[]} wanted words to mark @param {boolean} mayChange
+ * @param {HTMLElement} main @param {any} stored @param {string[]} wanted words and phrases to mark @param {boolean} mayChange
  * @param {any} [located] the words of a page whose batch stores none
  */
 export function present(main, stored, wanted, mayChange, located) {
@@ -86,7 +86,7 @@ export function present(main, stored, wanted, mayChange, located) {
   };
   if (words.length > 0) stand(keys, words, 0);
   const pane = h("figure", {}, sheet);
-  const controls = h("div.controls", {}, zoomControls(pane, sheet), pageControls(answer, wanted.join(" ")), listControls(answer));
+  const controls = h("div.controls", {}, zoomControls(pane, sheet), pageControls(answer, wanted.join("\t")), listControls(answer));
   listenToKeys();
   show(main);
   main.append(h("div.scan", {}, controls, pane), h("article", {}, h("h2", {}, name(answer.job.source)),
@@ -153,12 +153,13 @@ function stand(keys, words, index) {
  * @returns {Place[]}
  */
 function hitsIn(text, wanted) {
-  if (wanted.length === 0) return [];
   const escaped = (/** @type {string} */ part) => part.replace(/[$()*+.?[\\\]^{|}]/g, "\\$&");
-  const whole = `(?<![\\p{L}\\p{N}])${wanted.map(escaped).join("\\s+")}(?![\\p{L}\\p{N}])`;
-  const matches = [whole, [...wanted.join("")].map(escaped).join("\\s*")].map((pattern) => [...text.matchAll(new RegExp(pattern, "giu"))]);
-  return (matches.find((some) => some.length > 0) ?? []).slice(0, OUTLINED)
-    .map((hit) => ({ start: hit.index, end: hit.index + hit[0].length, index: -1 }));
+  const hits = wanted.map((phrase) => phrase.split(/\s+/)).flatMap((parts) => {
+    const whole = `(?<![\\p{L}\\p{N}])${parts.map(escaped).join("\\s+")}(?![\\p{L}\\p{N}])`;
+    const matches = [whole, [...parts.join("")].map(escaped).join("\\s*")].map((pattern) => [...text.matchAll(new RegExp(pattern, "giu"))]);
+    return matches.find((some) => some.length > 0) ?? [];
+  }).map((hit) => ({ start: hit.index, end: hit.index + hit[0].length, index: -1 })).sort((a, b) => a.start - b.start);
+  return hits.filter((hit, at) => at === 0 || hits[at - 1].end <= hit.start).slice(0, OUTLINED);
 }
 
 /**
