@@ -16,10 +16,10 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from cluster_jobs import Cluster
-from harness import ROOT, Failed, Report, Row, Settings, Unavailable, bytes_text, median, rate_text, say
+from harness import ROOT, Failed, Report, Row, Settings, Unavailable, bytes_text, environment_number, median, rate_text, say
 
-NODES = 4
-COPIES = 3
+NODES = max(1, int(environment_number("BENCH_SEARCH_NODES", 4)))
+COPIES = min(3, NODES)
 TEXT_BYTES = 2_000
 WORDS = 200_000
 TIMES = 5
