@@ -30,7 +30,8 @@ class ColumnTests(DocumentTest):
 
     def test_a_newspaper_has_its_regions_in_every_output(self) -> None:
         page = newspaper()
-        self.ocr("run", self.write("in.png", page.scan()), *BETTER, "--to", "out", "--format", "text,words,hocr,alto,pdf")
+        scan = self.write("in.png", page.scan())
+        self.ocr("run", scan, *BETTER, "--to", "out", "--format", "text,words,hocr,alto,pdf")
         files = {path.name.removeprefix("in.png."): path for path in (self.folder / "out").iterdir()}
         self.assert_in_order(files["txt"].read_text(), page)
         self.assert_in_order(tool("pdftotext", "-raw", files["pdf"], "-").decode(), page)
@@ -64,11 +65,11 @@ class ColumnTests(DocumentTest):
         self.assertNotIn('"region"', self.ocr("run", scan, *BETTER, "--psm", "6", "--format", "words").stdout)
 
     def test_handwriting_below_print_is_listed_for_review_and_a_signature_is_not(self) -> None:
-        for name, rows, width in (("letter", 6, 400), ("signed", 1, 130)):
+        for name, count, width in (("letter", 6, 400), ("signed", 1, 130)):
             page = ColumnPage(4, 400, 300)
             page.columns("prose", [1], 6, 0, False)
             page.width = width
-            page.scribble(rows)
+            page.scribble(count)
             page.width = 400
             self.write(f"in/{name}.png", page.scan())
         for quality in ("plain", "better"):

@@ -18,8 +18,10 @@ constexpr double least_share = 0.3;
 constexpr double least_written_share = 0.35, least_written_length = 2;
 // Fewer pieces are the curves of a chart.
 constexpr int least_written_count = 8;
-// Handwriting, and text that lies the wrong way, are read as words of less confidence.
-constexpr float legible_confidence = 45;
+// Text that lies the wrong way is read as words of less confidence than the first, and handwriting than the second.
+constexpr float legible_confidence = 35, print_confidence = 45;
+// A page below this confidence is reviewed anyway, and its print would pass for handwriting.
+constexpr double reviewed_confidence = 60;
 // Only every so many rows are looked at for edges.
 constexpr int row_step = 4;
 
@@ -76,42 +78,73 @@ double written_edges(Pix *black, const ocr::Rectangle &piece, int word_height) {
     return has_strokes && across >= 3 * height && across + down < 16 * std::hypot(width, height) ? across : 0;
 }
 
+// The ink outside the words that were read with some confidence.
+struct Rest {
+    ocr::PixOwner black;
+    // None where the rest has few edges: finding its pieces would add a tenth to the time of every page.
+    std::vector<ocr::Rectangle> pieces;
+    // Of those words.
+    int word_height = 0;
+    double letter_count = 0, edge_count = 0;
+};
+
+Rest rest_of(Pix *black, const ocr::PageText &text, float least_confidence) {
+    Rest rest{ocr::owned(pixCopy(nullptr, black))};
+    std::vector<double> heights;
+    text.each_line([&](const ocr::Line &line, const ocr::Block &) {
+        if (ocr::sureness(line.words).confidence() < least_confidence) return;
+        for (const ocr::Word &word : line.words) {
+            const int width = word.box.width(), height = word.box.height();
+            if (width <= 0 || height <= 0) continue;
+            heights.push_back(std::min(width, height));
+            rest.letter_count += 1.5 * std::max(width, height) / std::min(width, height);
+            pixRasterop(rest.black.get(), word.box.left, word.box.top, width, height, PIX_CLR, nullptr, 0, 0);
+        }
+    });
+    const auto unread_edges = static_cast<double>(edge_count(rest.black.get()));
+    rest.edge_count = static_cast<double>(edge_count(black)) - unread_edges;
+    if (heights.empty() || unread_edges < least_share * rest.edge_count) return rest;
+    rest.word_height = static_cast<int>(ocr::quantile(std::move(heights), 0.5));
+    rest.pieces = ocr::components(rest.black.get());
+    return rest;
+}
+
+bool has_handwriting(const Rest &rest) {
+    double written = 0;
+    int count = 0;
+    for (const ocr::Rectangle &piece : rest.pieces) {
+        const double edges = written_edges(rest.black.get(), piece, rest.word_height);
+        written += edges;
+        count += edges > 0 ? 1 : 0;
+    }
+    const int side = std::max(pixGetWidth(rest.black.get()), pixGetHeight(rest.black.get()));
+    return count >= least_written_count && written >= std::max(least_written_share * row_step * rest.edge_count, least_written_length * side);
+}
+
+bool has_print(Rest rest) {
+    int count = letter_count(rest.pieces, rest.word_height);
+    // The body of a page may be sideways beside an upright running head.
+    for (ocr::Rectangle &piece : rest.pieces) piece = {piece.top, piece.left, piece.bottom, piece.right};
+    count = std::max(count, letter_count(rest.pieces, rest.word_height));
+    return count >= least_letter_count && count >= least_share * rest.letter_count;
+}
+
 }  // namespace
 
 bool ocr::has_unread_letters(Pix *black, const PageText &text) {
     if (black == nullptr || pixGetDepth(black) != 1) return false;
-    const PixOwner rest = owned(pixCopy(nullptr, black));
-    const long long all_edges = edge_count(rest.get());
-    std::vector<double> heights;
-    double read_count = 0;
+    double confidence_sum = 0, word_count = 0;
+    bool has_doubtful_line = false;
     text.each_line([&](const Line &line, const Block &) {
-        if (sureness(line.words).confidence() < legible_confidence) return;
-        for (const Word &word : line.words) {
-            const int width = word.box.width(), height = word.box.height();
-            if (width <= 0 || height <= 0) continue;
-            heights.push_back(std::min(width, height));
-            read_count += 1.5 * std::max(width, height) / std::min(width, height);
-            pixRasterop(rest.get(), word.box.left, word.box.top, width, height, PIX_CLR, nullptr, 0, 0);
-        }
+        for (const Word &word : line.words) confidence_sum += word.confidence;
+        word_count += static_cast<double>(line.words.size());
+        const double confidence = sureness(line.words).confidence();
+        has_doubtful_line = has_doubtful_line || (confidence >= legible_confidence && confidence < print_confidence);
     });
-    // Finding the pieces would add a tenth to the time of every page.
-    const auto unread_edges = static_cast<double>(edge_count(rest.get()));
-    if (heights.empty() || unread_edges < least_share * (static_cast<double>(all_edges) - unread_edges)) return false;
-    const int height = static_cast<int>(quantile(std::move(heights), 0.5));
-    std::vector<Rectangle> pieces = components(rest.get());
-    double written = 0;
-    int written_count = 0;
-    for (const Rectangle &piece : pieces) {
-        const double edges = written_edges(rest.get(), piece, height);
-        written += edges;
-        written_count += edges > 0 ? 1 : 0;
+    Rest rest = rest_of(black, text, legible_confidence);
+    if (confidence_sum >= reviewed_confidence * word_count
+        && (has_doubtful_line ? has_handwriting(rest_of(black, text, print_confidence)) : has_handwriting(rest))) {
+        return true;
     }
-    const double printed = row_step * (static_cast<double>(all_edges) - unread_edges);
-    const double least_written = std::max(least_written_share * printed, least_written_length * std::max(pixGetWidth(black), pixGetHeight(black)));
-    if (written >= least_written && written_count >= least_written_count) return true;
-    int count = letter_count(pieces, height);
-    // The body of a page may be sideways beside an upright running head.
-    for (Rectangle &piece : pieces) piece = {piece.top, piece.left, piece.bottom, piece.right};
-    count = std::max(count, letter_count(pieces, height));
-    return count >= least_letter_count && count >= least_share * read_count;
+    return has_print(std::move(rest));
 }

@@ -154,7 +154,7 @@ extension Recogniser {
     /// Looks at a doubtful page in other ways: as it was scanned, upright, enlarged, and with local thresholds.
     private func lookAgain(_ page: inout DecodedPage, _ looks: PageLooks, best: inout BestReading) throws(Failure) {
         let facts: ocr_survey_facts = best.survey.facts
-        if facts.table_count > 0, facts.table_confidence < Rules.certainTables {
+        if facts.table_count > 0, facts.table_confidence < Rules.certainTables, !facts.has_dense_table {
             try tryLook(page, shrunk(Look(survey: best.survey), page, looks), looks, best: &best)
         }
         if best.look.usesTables, facts.table_share >= Rules.tablePage { return }

@@ -193,6 +193,8 @@ typedef struct ocr_survey_facts {
     // Of the tables that were read: their share of the page's letters, 0...1, and the mean confidence of their characters, 0...100.
     int table_count;
     double table_share, table_confidence;
+    // Its narrow columns have shown a table, however badly that reads.
+    bool has_dense_table;
     // The height of capitals in pixels, or 0; and the map that removes the page's skew.
     double letter_size;
     ocr_map to_level;

@@ -82,6 +82,7 @@ bool ocr_survey_set_regions(ocr_survey *survey, ocr_region_grid grid) {
 
 bool ocr_survey_add_rules(ocr_survey *survey, const ocr_rule *rules, size_t count) {
     const auto add = [&] {
+        survey->has_dense_table = count > 0;
         std::vector<Rule> &all = survey->ink.vertical_rules;
         for (const ocr_rule *rule = rules; rule != rules + count; rule++) all.push_back({rule->begin, rule->end, rule->at_begin, rule->at_end});
         std::stable_sort(all.begin(), all.end(), [](const Rule &a, const Rule &b) { return a.begin < b.begin; });

@@ -18,6 +18,8 @@ constexpr size_t sample_count = 6;
 constexpr double upright_confidence = 80;
 // A table is read with at least this confidence, and so are the cells that show it to be one.
 constexpr double table_confidence = 55, cell_confidence = 65;
+// The same for a dense table, and by how much it must read better upside down to be turned.
+constexpr double dense_confidence = 35, dense_turning_lead = 15;
 // The least share of rows with several such cells, with rules or leaders and without.
 constexpr double least_marked_share = 0.2, least_plain_share = 0.4;
 constexpr size_t least_rows = 3, least_sentence_words = 4;
@@ -129,7 +131,7 @@ bool is_running_text(const Block &table) {
     return 4 * continued >= row_count && 2 * *std::max_element(keys.begin(), keys.end()) < row_count;
 }
 
-bool is_credible(const Block &table, bool is_marked) {
+bool is_credible(const Block &table, bool is_marked, double least_confidence) {
     Sureness all;
     std::vector<int> readable(table.paragraphs.back().row + 1);
     for (const Paragraph &cell : table.paragraphs) {
@@ -137,7 +139,7 @@ bool is_credible(const Block &table, bool is_marked) {
         readable[cell.row] += is_readable(cell) ? 1 : 0;
     }
     const auto whole_rows = static_cast<size_t>(std::count_if(readable.begin(), readable.end(), [](int count) { return count > 1; }));
-    return !is_running_text(table) && all.confidence() >= table_confidence && whole_rows >= least_rows
+    return !is_running_text(table) && all.confidence() >= least_confidence && whole_rows >= least_rows
         && static_cast<double>(whole_rows) >= (is_marked ? least_marked_share : least_plain_share) * table.paragraphs.back().row;
 }
 
@@ -249,7 +251,7 @@ void ocr_survey::read_tables(StripReader &reader) {
         PageText text{{read_table(table, bare.get(), ink, reader)}};
         const Area area = trim(text.blocks[0], table);
         text.tidy();
-        if (text.blocks.empty() || !is_credible(text.blocks[0], table.is_marked)) continue;
+        if (text.blocks.empty() || !is_credible(text.blocks[0], table.is_marked, has_dense_table ? dense_confidence : table_confidence)) continue;
         if (rest == nullptr) rest = owned(pixCopy(nullptr, flat.get()));
         const double margin = 0.2 * ink.size;
         whiten(rest.get(), Area{area.left - margin, area.top - margin, area.right + margin, area.bottom + margin}, ink);
@@ -297,7 +299,7 @@ ocr_survey_facts ocr_survey_facts_of(const ocr_survey *survey) {
     const Point along = survey->ink.along;
     return {survey->ink.is_sideways, survey->has_light_letters,
             static_cast<int>(survey->tables.size()), survey->table_share(), sureness(PageText{survey->tables}).confidence(),
-            survey->ink.size, {along.x, -along.y, along.y, along.x, 0, 0}};
+            survey->has_dense_table, survey->ink.size, {along.x, -along.y, along.y, along.x, 0, 0}};
 }
 
 bool ocr_survey_proposes_tables(ocr_survey *survey) {
@@ -309,7 +311,9 @@ bool ocr_survey_proposes_tables(ocr_survey *survey) {
 ocr_status ocr_survey_sample_tables(ocr_survey *survey, ocr_engine *engine, const ocr_request *request, bool is_fraktur, int *quarter_turns) {
     return with_reader(*engine, *request, is_fraktur, [&](StripReader &reader) {
         const auto [upright, inverted] = survey->sample(reader);
-        *quarter_turns = std::max(upright, inverted) < 0.8 * table_confidence ? -1 : inverted > upright ? 2 : 0;
+        const bool is_dense = survey->has_dense_table;
+        const bool is_legible = std::max(upright, inverted) >= 0.8 * (is_dense ? dense_confidence : table_confidence);
+        *quarter_turns = !is_legible ? -1 : inverted > upright + (is_dense ? dense_turning_lead : 0) ? 2 : 0;
     });
 }
 

@@ -19,6 +19,8 @@ struct ocr_survey {
     std::vector<ocr::Area> cross_lines;
     // Empty for a page that is not set in columns.
     ocr::RegionGrid regions;
+    // Many rows of gaps line up. That shows a table better than the confidence of its numbers, which read nearly as well upside down.
+    bool has_dense_table = false;
     // The tables that were read, their areas, and `flat` without them; null without any.
     std::vector<ocr::Block> tables;
     std::vector<ocr::Area> table_areas;
