@@ -54,6 +54,7 @@ extension Recogniser {
         static let turned = 50.0
         /// Tables that are read with less confidence must stand up to an ordinary reading.
         static let certainTables: Double = 70
+        static let certainDenseTables: Double = 50
         /// A page with more of its letters in tables is not read again for the sake of the rest.
         static let tablePage: Double = 0.75
         /// Pixels of small letters: up to that they are enlarged, from that on they are reduced, to that.
@@ -154,7 +155,8 @@ extension Recogniser {
     /// Looks at a doubtful page in other ways: as it was scanned, upright, enlarged, and with local thresholds.
     private func lookAgain(_ page: inout DecodedPage, _ looks: PageLooks, best: inout BestReading) throws(Failure) {
         let facts: ocr_survey_facts = best.survey.facts
-        if facts.table_count > 0, facts.table_confidence < Rules.certainTables, !facts.has_dense_table {
+        let certainTables: Double = facts.has_dense_table ? Rules.certainDenseTables : Rules.certainTables
+        if facts.table_count > 0, facts.table_confidence < certainTables {
             try tryLook(page, shrunk(Look(survey: best.survey), page, looks), looks, best: &best)
         }
         if best.look.usesTables, facts.table_share >= Rules.tablePage { return }

@@ -14,12 +14,12 @@ using namespace ocr;
 namespace {
 
 // The longest cells of a page decide which way up it is.
-constexpr size_t sample_count = 6;
+constexpr size_t sample_count = 6, dense_sample_count = 30;
 constexpr double upright_confidence = 80;
 // A table is read with at least this confidence, and so are the cells that show it to be one.
 constexpr double table_confidence = 55, cell_confidence = 65;
-// The same for a dense table, and by how much it must read better upside down to be turned.
-constexpr double dense_confidence = 35, dense_turning_lead = 15;
+// The first of these for a dense table.
+constexpr double dense_confidence = 35;
 // The least share of rows with several such cells, with rules or leaders and without.
 constexpr double least_marked_share = 0.2, least_plain_share = 0.4;
 constexpr size_t least_rows = 3, least_sentence_words = 4;
@@ -227,14 +227,25 @@ std::pair<double, double> ocr_survey::sample(StripReader &reader) {
         }
     }
     std::stable_sort(cells.begin(), cells.end(), [](const Phrase *a, const Phrase *b) { return a->letter_count() > b->letter_count(); });
-    cells.resize(std::min(cells.size(), sample_count));
+    // The longest cells of a dense table are those that are damaged.
+    if (has_dense_table) cells.erase(cells.begin(), cells.begin() + static_cast<long>(cells.size() / 4));
+    const size_t count = std::min(cells.size(), has_dense_table ? dense_sample_count : sample_count);
+    for (size_t index = 0; has_dense_table && index < count; index++) cells[index] = cells[std::max(index, index * cells.size() / 2 / count)];
+    cells.resize(count);
     const auto confidence = [&](int quarter_turns) {
         Sureness result;
+        double digits = 1, letters = 0;
         for (const Phrase *cell : cells) {
             const Area area{cell->left - 1, cell->top - 1, cell->right + 1, cell->bottom + 1};
-            result.add(reader.read(grey(), {Snippet::turned(area, quarter_turns, ink)})[0].words);
+            const std::vector<Word> words = reader.read(grey(), {Snippet::turned(area, quarter_turns, ink)})[0].words;
+            result.add(words);
+            for (const char32_t code : decoded(joined(words))) {
+                digits += code >= '0' && code <= '9' ? 1 : 0;
+                letters += code > '9' && is_letter(code) ? 1 : 0;
+            }
         }
-        return result.confidence();
+        // Upside down, numbers read nearly as confidently, but some of their digits become letters.
+        return result.confidence() * (has_dense_table && digits > letters ? digits / (digits + letters) : 1);
     };
     const double upright = confidence(0);
     return {upright, upright >= upright_confidence ? 0 : confidence(2)};
@@ -311,9 +322,8 @@ bool ocr_survey_proposes_tables(ocr_survey *survey) {
 ocr_status ocr_survey_sample_tables(ocr_survey *survey, ocr_engine *engine, const ocr_request *request, bool is_fraktur, int *quarter_turns) {
     return with_reader(*engine, *request, is_fraktur, [&](StripReader &reader) {
         const auto [upright, inverted] = survey->sample(reader);
-        const bool is_dense = survey->has_dense_table;
-        const bool is_legible = std::max(upright, inverted) >= 0.8 * (is_dense ? dense_confidence : table_confidence);
-        *quarter_turns = !is_legible ? -1 : inverted > upright + (is_dense ? dense_turning_lead : 0) ? 2 : 0;
+        const double least = 0.8 * (survey->has_dense_table ? dense_confidence : table_confidence);
+        *quarter_turns = std::max(upright, inverted) < least ? -1 : inverted > upright ? 2 : 0;
     });
 }
 
