@@ -16,7 +16,19 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from cluster_jobs import Cluster
-from harness import ROOT, Failed, Report, Row, Settings, Unavailable, bytes_text, environment_number, median, rate_text, say
+from harness import (
+    ROOT,
+    Failed,
+    Report,
+    Row,
+    Settings,
+    Unavailable,
+    bytes_text,
+    environment_number,
+    median,
+    rate_text,
+    say,
+)
 
 NODES = max(1, int(environment_number("BENCH_SEARCH_NODES", 4)))
 COPIES = min(3, NODES)
