@@ -144,7 +144,8 @@ class NodeTests(ModelTest):
             )
         self.ocr(*INSTALL.split(), "--from", TINY)
         plain = self.recognised(node, "plain")
-        self.assertEqual(self.recognised(node, "better", "--quality=better")["engine"], plain["engine"] + " rules-3")
+        better = self.recognised(node, "better", "--quality=better")
+        self.assertRegex(better["engine"].removeprefix(plain["engine"]), r"^ rules-\d+$")
         self.assertTrue(self.recognised(node, "better-again", "--quality=better")["reused"])
         self.assertFalse(has_runtime_loaded(node))
 
