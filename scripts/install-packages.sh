@@ -38,12 +38,12 @@ samples)
     ;;
 esac
 
-# Installing Debian's serf or prometheus would start a server that listens on all interfaces. Only a program of theirs is
+# Installing Debian's serf, prometheus or nginx would start a server that listens on all interfaces. Only a program of theirs is
 # wanted: unpack PACKAGE PROGRAM CONSEQUENCE puts it into .build/PACKAGE and installs nothing.
 unpack() {
     local package=$1 program=$2 consequence=$3 target scratch
     target=$root/.build/$package
-    if [ -x "$target/usr/bin/$program" ] || command -v "$program" >/dev/null; then return 0; fi
+    if PATH=$target/usr/bin:$target/usr/sbin:$PATH command -v "$program" >/dev/null; then return 0; fi
     if ! command -v apt-get >/dev/null; then
         echo "install-packages: no apt-get to get $package with; $consequence" >&2
         return 0
@@ -83,6 +83,7 @@ finish() {
     if [ "$group" = test ] || [ "$group" = test-system ]; then install_from_pypi test-tools; fi
     if [ "$group" = test-system ]; then
         unpack prometheus promtool "the tests of metrics and alerts will fail"
+        unpack nginx nginx "the tests of the reverse proxy will fail"
         install_from_pypi moto
         "$root/.build/test-tools/bin/python" "$root/scripts/get-test-models.py"
     fi
