@@ -84,8 +84,8 @@ package: toolchain packages-package ## packages for machines without Swift, in d
 	@$(RELEASE) --static-swift-stdlib -Xlinker --no-export-dynamic $(PACKED) --product node
 	@packaging/build-package.sh
 
-test-package: packages-test-package ## use the package of dist/ in a fresh Debian; needs root
-	@ls dist/ocr-cluster_*.deb >/dev/null 2>&1 || $(MAKE) package
+test-package: packages-test-package ## use the packages of dist/ in fresh systems; needs root
+	@ls dist/ocr-cluster_*.deb dist/ocr-cluster-*-portable-*.tar.gz >/dev/null 2>&1 || $(MAKE) package
 	@scripts/test-package.sh
 
 test-upgrade: toolchain packages-build ## a rolling upgrade under load from the binary OLD=PATH to this tree

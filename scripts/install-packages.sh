@@ -9,12 +9,16 @@ build=(libtesseract-dev libleptonica-dev libsqlite3-dev libtiff-dev libjpeg-dev 
     zlib1g-dev libzstd-dev libqpdf-dev libarchive-dev liblcms2-dev libfribidi-dev
     libutf8proc-dev libtomlplusplus-dev tesseract-ocr-eng tesseract-ocr-deu tesseract-ocr-fra
     tesseract-ocr-osd)
+# What the portable archive is made with and carries. libjxl's own package has its version in its name.
+portable=(binutils ca-certificates fontconfig-config fonts-urw-base35 gcc libc6-dev libdjvulibre21 libheif1 libjxl-tools
+    poppler-data)
 case "${1:-}" in
 build) wanted=("${build[@]}") ;;
 check) wanted=(python3 python3-venv shellcheck) ;;
 test | test-system)
     wanted=("${build[@]}" curl gzip jq libxml2-utils poppler-utils procps python3 python3-venv qpdf sqlite3 zstd)
     if [ "$1" = test-system ]; then
+        wanted+=("${portable[@]}" openssl)
         wanted+=(chromium g++-aarch64-linux-gnu iproute2 nftables python3-yaml qemu-user-static shellcheck systemd)
     fi
     # The optional formats: their libraries come with the programs that write the tests' inputs.
@@ -25,8 +29,11 @@ test | test-system)
     ;;
 bench) wanted=("${build[@]}" chromium img2pdf ocrmypdf parallel poppler-utils tesseract-ocr postgresql python3
     python3-tesserocr zstd) ;;
-package) wanted=("${build[@]}" binutils dpkg-dev python3 zstd) ;;
-test-package) wanted=(dpkg-dev iproute2 lintian mmdebstrap procps python3) ;;
+package) wanted=("${build[@]}" "${portable[@]}" dpkg-dev python3 zstd) ;;
+test-package)
+    wanted=(djvulibre-bin dpkg-dev fonts-urw-base35 iproute2 libavif-bin libheif-examples libjxl-tools lintian mmdebstrap openssl
+        poppler-utils procps python3 python3-venv tesseract-ocr-deu tesseract-ocr-fra)
+    ;;
 bench-membership) wanted=("${build[@]}" iproute2 nftables python3) ;;
 samples)
     wanted=(fonts-blankenburg fonts-freefont-ttf fonts-liberation2 fonts-noto-core fonts-wqy-microhei python3-numpy
@@ -43,7 +50,7 @@ esac
 unpack() {
     local package=$1 program=$2 consequence=$3 target scratch
     target=$root/.build/$package
-    if PATH=$target/usr/bin:$target/usr/sbin:$PATH command -v "$program" >/dev/null; then return 0; fi
+    if [ -s "$target/version" ] || command -v "$program" >/dev/null; then return 0; fi
     if ! command -v apt-get >/dev/null; then
         echo "install-packages: no apt-get to get $package with; $consequence" >&2
         return 0
@@ -76,8 +83,18 @@ install_from_pypi() {
         exit 1
     fi
 }
+# Older headers would fail with the compiler's errors, minutes into the build.
+check_versions() {
+    pkg-config --atleast-version=11 libqpdf && return
+    cat >&2 <<END
+install-packages: building needs qpdf 11 or newer, and this system has $(pkg-config --modversion libqpdf 2>/dev/null || echo none).
+  Build on Debian 12, Ubuntu 24.04 or newer. The portable archive from \`make package\` then runs here, too.
+END
+    exit 1
+}
 group=$1
 finish() {
+    if [[ " ${wanted[*]} " == *" libqpdf-dev "* ]]; then check_versions; fi
     if [ "$group" = check ]; then install_from_pypi linters; fi
     if [ "$group" = bench-membership ]; then unpack serf serf "its side is not measured"; fi
     if [ "$group" = test ] || [ "$group" = test-system ]; then install_from_pypi test-tools; fi
@@ -85,6 +102,12 @@ finish() {
         unpack prometheus promtool "the tests of metrics and alerts will fail"
         unpack nginx nginx "the tests of the reverse proxy will fail"
         install_from_pypi moto
+        install_from_pypi tesseract-clients
+    fi
+    if [ "$group" = test-package ]; then install_from_pypi test-tools; fi
+    if [ "$group" = test-system ] || [ "$group" = test-package ]; then
+        # Installing it would replace the system's own busybox.
+        unpack busybox-static busybox.static "the test of the portable archive will fail"
         "$root/.build/test-tools/bin/python" "$root/scripts/get-test-models.py"
     fi
     exit 0
