@@ -129,6 +129,16 @@ class BookTests(DocumentTest):
         self.assertEqual([words_in(row["text"]) for row in self.rows(folder)], [["anchor"]] * 5)
         self.assertIn(SCAN_WORD, self.ocr("run", self.write("no-trailer.gif", SCAN[:-1])).stdout)
 
+    def test_an_error_of_a_heif_decoder_names_the_plug_ins(self) -> None:
+        # Newer versions of libheif report a missing decoder like this one.
+        avif = self.write("garbled.avif", b"")
+        tool("avifenc", "--speed", "10", self.write("page.png", image("anchor")), avif)
+        head, mark, samples = avif.read_bytes().partition(b"mdat")
+        # After the delimiter and the sequence header comes the frame, which is relabelled as padding.
+        frame = 4 + samples[3]
+        avif.write_bytes(head + mark + samples[:frame] + b"\x7a" + samples[frame + 1 :])
+        self.assertIn("libheif-plugin-libde265", self.ocr("run", avif, status=1).stderr)
+
     def test_source_coordinates_are_pixels_of_the_turned_file(self) -> None:
         # Detecting the orientation needs a page of text.
         upright = self.write("upright.pdf", self.node.call("POST", "/v1/ocr?format=pdf", data=NOTICE).content)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import hashlib
 import json
 import shutil
+import struct
 import subprocess
 import unittest
 from pathlib import Path
@@ -30,6 +31,16 @@ def has_runtime_loaded(node: Node) -> bool:
     workers = [pid for children in tasks.glob("*/children") for pid in children.read_text().split()]
     assert workers
     return any("libonnxruntime" in Path(f"/proc/{pid}/maps").read_text() for pid in workers)
+
+
+def loading(model: Path, others: str) -> bytes:
+    """A model without settings, changed to load others too."""
+    content, settings = model.read_bytes(), f"# Vertical text\ntessedit_load_sublangs {others}\n".encode()
+    (count,) = struct.unpack_from("<i", content)
+    offsets, start = struct.unpack_from(f"<{count}q", content, 4), 4 + 8 * count
+    assert offsets[0] < 0
+    moved = [start] + [offset + len(settings) if offset >= 0 else offset for offset in offsets[1:]]
+    return struct.pack(f"<i{count}q", count, *moved) + settings + content[start:]
 
 
 class ModelTest(unittest.TestCase):
@@ -133,6 +144,48 @@ class InstallTests(ModelTest):
         self.ocr("models", "install", "tessdata_best", "eng", "--from", damaged)
         self.assertEqual(self.listed("best")["models"], ["eng"])
         self.recognised(node, "best", "--model", "best")
+
+    def test_a_language_is_added_to_a_copy_of_the_standard_models(self) -> None:
+        before = self.listed("fast")
+        standard = Path(before["directory"])
+        source = self.source({"new.traineddata": standard / "eng.traineddata", "cut.traineddata": b"\1"})
+        self.assertIn("failed", self.ocr("models", "install", "fast", "cut", "--from", source, status=1).stderr)
+        self.assertEqual(self.listed("fast"), before)
+        self.assertIn("restart running nodes", self.ocr("models", "install", "fast", "new", "--from", source).stderr)
+        self.assertEqual(self.listed("fast")["models"], sorted([*before["models"], "new"]))
+        self.assertFalse((standard / "new.traineddata").exists())
+        node = self.node("a", self.models)
+        self.recognised(node, "new", "--language", "new", "--rotate-pages")
+        refused = self.ocr("submit", self.page, "--language", "kor", "--data-dir", node.data, status=3)
+        self.assertIn("models install fast kor", refused.stderr)
+        self.assertNotIn("apt-get", refused.stderr)
+        source = self.source({"kor.traineddata": standard / "eng.traineddata"})
+        self.assertNotIn("restart", self.ocr("models", "install", "fast", "--from", source).stderr)
+        self.recognised(node, "later", "--language", "kor")
+
+    def test_a_machine_without_models_gets_its_first(self) -> None:
+        standard = self.listed("fast")["directory"]
+        (self.folder / "cluster.conf").write_text(f'[ocr]\ntessdata = "{self.models}"\n')
+        self.assertIn("models install fast eng", self.ocr("models", "list", status=78).stderr)
+        self.ocr("models", "install", "fast", "eng", "--from", standard)
+        self.assertEqual(self.listed("fast"), {"name": "fast", "directory": str(self.models), "models": ["eng"]})
+
+    def test_models_bring_those_that_they_load_and_are_found_by_their_published_names(self) -> None:
+        english = Path(self.listed("fast")["directory"]) / "eng.traineddata"
+        files: dict[str, bytes | Path] = {
+            "one.traineddata": loading(english, "two+~frk+../out+absent"),
+            "two.traineddata": loading(english, "one"),
+            "frk.traineddata": english,
+        }
+        source = self.source(files)
+        (source / "script").mkdir()
+        (source / "script/Fraktur.traineddata").symlink_to(english)
+        ran = self.ocr("models", "install", "best", "one", "--from", source)
+        self.assertEqual(self.listed("best")["models"], ["one", "two"])
+        self.assertEqual(ran.stderr.count("also loads"), 1, ran.stderr)
+        self.assertIn("one also loads absent", ran.stderr)
+        self.ocr("models", "install", "best", "deu_latf", "Fraktur", "--from", source)
+        self.assertEqual(self.listed("best")["models"], ["Fraktur", "deu_latf", "one", "two"])
 
 
 class NodeTests(ModelTest):

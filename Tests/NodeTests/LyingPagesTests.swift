@@ -58,7 +58,7 @@ struct LyingPagesTests {
         for options in [["--rotate-pages"], ["--language", "auto"], ["--language", "auto+eng"], ["--psm", "1"]] {
             let refused = node.command(["submit", "--batch", "x", Self.onItsSide] + options)
             #expect(refused.exitCode == 3, "\(options): \(refused.errors)")
-            #expect(refused.errors.contains("apt-get install tesseract-ocr-osd"), "\(refused.errors)")
+            #expect(refused.errors.contains("models install fast osd"), "\(refused.errors)")
         }
         #expect(node.command("submit", "--language", "eng+auto", Self.onItsSide).exitCode == 64)
         #expect((node.command("batches", "--json").json["batches"] as? [Any])?.isEmpty == true)

@@ -171,7 +171,7 @@ struct OperatorTests {
         #expect(a.command("wait", "--batch", "french", "--timeout", "300s").exitCode == 0)
         #expect(work(a)["failed"] as? Int == 0 && work(a)["done"] as? Int == 7)
         let refused = a.command("submit", Self.samples, "--batch", "x", "--language", "ita")
-        #expect(refused.exitCode == 3 && refused.errors.contains("tesseract-ocr-ita"), "\(refused.errors)")
+        #expect(refused.exitCode == 3 && refused.errors.contains("install fast ita"), "\(refused.errors)")
         // Nobody has it any more: the jobs wait, with the reason, and go on when it is there again.
         #expect(a.command("pause", "--cluster").exitCode == 0)
         // In another mode, so that the results of the first batch are not theirs.

@@ -97,7 +97,7 @@ struct LyingPageTests {
                 continue
             }
             #expect(failure.code == .languageUnavailable)
-            #expect(failure.detail.contains("tesseract-ocr-osd"))
+            #expect(failure.detail.contains("models install fast osd"))
         }
         #expect(try recognise(poor, image, profile: Profile(deskews: true)).get().pages.first?.wordCount == 1)
     }

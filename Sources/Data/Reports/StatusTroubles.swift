@@ -161,7 +161,7 @@ extension StatusReport {
             return Trouble(
                 text: "\(Self.count(found.jobs, hasMore: found.hasMore)): no node has the language "
                     + "\(HumanText.printable(found.wait.what))\(models)",
-                cure: "install it on any node (`node doctor` shows the package): the jobs resume automatically")
+                cure: "install it on any node (`node doctor` shows the command): the jobs resume automatically")
         }
     }
 

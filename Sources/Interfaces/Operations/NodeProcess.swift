@@ -24,7 +24,8 @@ extension OperationContext {
         let process: SpawnedProcess
         do throws(Errno) {
             let file = FileDescriptor(rawValue: log)
-            process = try SpawnedProcess("/proc/self/exe", arguments: [program] + arguments, output: file, errors: file)
+            process = try SpawnedProcess(
+                Installation.current.executable, arguments: [program] + arguments, output: file, errors: file)
         } catch {
             throw OperationError("the node could not be started: \(error)")
         }

@@ -23,7 +23,7 @@ enum ProcessImage {
         sigemptyset(&none)
         pthread_sigmask(SIG_SETMASK, &none, nil)
         var arguments = CommandLine.arguments.map { strdup($0) } + [nil]
-        execv("/proc/self/exe", &arguments)
+        execv(Installation.current.executable, &arguments)
         throw OperationError("the node could not restart itself: \(Errno.latest)", hint: "start it manually")
     }
 

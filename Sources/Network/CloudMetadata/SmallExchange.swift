@@ -1,7 +1,7 @@
 // One small HTTP request, to a service beside or near the machine as a rule: bounded in time and size, without following
 // redirects.
 
-internal import AsyncHTTPClient
+package import AsyncHTTPClient
 internal import ClusterModel
 import NIOCore
 import NIOHTTP1
@@ -46,7 +46,11 @@ package final class SmallExchange: Sendable {
     ///   - patience: longest time for one request, answer included.
     ///   - proxy: for a service that is elsewhere. A metadata service answers the machine itself: whatever proxy the environment
     ///     names must not see the question.
-    package init(patience: Duration = .seconds(2), proxy: Proxy? = nil) {
+    ///   - configure: sets what HTTPS needs.
+    package init(
+        patience: Duration = .seconds(2), proxy: Proxy? = nil,
+        configure: (inout HTTPClient.Configuration) -> Void = { _ in }
+    ) {
         self.patience = patience
         let time = TimeAmount.nanoseconds(patience.nanoseconds)
         var configuration = HTTPClient.Configuration(
@@ -59,6 +63,7 @@ package final class SmallExchange: Sendable {
         configuration.connectionPool.idleTimeout = .seconds(30)
         configuration.connectionPool.retryConnectionEstablishment = false
         configuration.httpVersion = .http1Only
+        configure(&configuration)
         client = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
     }
 

@@ -45,14 +45,9 @@ package struct InstalledLanguages: LanguageCatalogue {
             zip(missing, meant).contains { $0 != $1.first }
             ? meant.map { $0.joined(separator: " or ") }.filter { !$0.isEmpty }.joined(separator: ", ") : ""
         let absent: [String] = Set(meant.joined()).subtracting(installed).sorted()
-        let packages = absent.map(ModelDirectory.debianPackage(for:))
         let cures = [
             question.isEmpty ? nil : "did you mean \(question)?",
-            packages.isEmpty
-                ? nil
-                : models == .best
-                    ? "run `node models install best \(absent.joined(separator: " "))`"
-                    : "on Debian: apt-get install \(packages.joined(separator: " "))",
+            absent.isEmpty ? nil : models.installHint(for: absent, in: directory),
             "installed: \(installed.sorted().prefix(Self.shownCount).joined(separator: ", "))"
                 + (installed.count > Self.shownCount ? ", …" : ""),
         ]
@@ -78,14 +73,25 @@ package struct InstalledLanguages: LanguageCatalogue {
             let directory = profile.models == .best ? best : directory,
             !ModelDirectory.hasOrientationModel(in: directory)
         else { return nil }
-        return missingDetector("--psm \(profile.pageSegmentationMode)", in: directory)
+        return missingDetector("--psm \(profile.pageSegmentationMode)", in: directory, models: profile.models)
     }
 
-    private func missingDetector(_ option: String, in directory: String) -> (message: String, hint: String) {
+    private func missingDetector(_ option: String, in directory: String, models: Profile.ModelSet = .fast) -> (
+        message: String, hint: String
+    ) {
         (
             "\(option) needs the osd model, which is not installed in \(directory)",
-            "on Debian: apt-get install tesseract-ocr-osd"
+            models.installHint(for: ["osd"], in: directory)
         )
+    }
+}
+
+extension Profile.ModelSet {
+    /// The command that adds models of this set to its directory, or replaces damaged ones.
+    package func installHint(for languages: [String], in directory: String, replacing: Bool = false) -> String {
+        self == .best
+            ? "run `node models install best \(languages.joined(separator: " "))`"
+            : ModelDirectory.installHint(for: languages, in: directory, replacing: replacing)
     }
 }
 

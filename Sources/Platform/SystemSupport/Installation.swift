@@ -42,7 +42,7 @@ package struct Installation: Hashable, Sendable {
         guard let fonts = carried("fonts") else { return [] }
         let runtime: String = path("lib/ocr-cluster/runtime")
         return [
-            "GCONV_PATH=\(runtime)/gconv", "LIBHEIF_PLUGIN_PATH=\(runtime)/libheif",
+            "GCONV_PATH=\(runtime)/gconv", "LOCPATH=\(runtime)/locale", "LIBHEIF_PLUGIN_PATH=\(runtime)/libheif",
             "FONTCONFIG_FILE=\(fonts)/fonts.conf",
         ]
     }

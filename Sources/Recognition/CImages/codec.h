@@ -29,10 +29,13 @@ namespace ocr {
 
 class Library {
   public:
-    // Loads the first of several versions that is installed.
+    // Loads the first of several versions that is installed. The portable archive has one beside the program, which must win
+    // over a newer one of the system.
     Library(std::initializer_list<const char *> names) {
-        for (const char *name : names) {
-            if (handle == nullptr) handle = dlopen(name, RTLD_NOW | RTLD_LOCAL);
+        for (const char *folder : {"$ORIGIN/", ""}) {
+            for (const char *name : names) {
+                if (handle == nullptr) handle = dlopen((std::string(folder) + name).c_str(), RTLD_NOW | RTLD_LOCAL);
+            }
         }
     }
 

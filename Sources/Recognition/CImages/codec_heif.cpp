@@ -13,14 +13,16 @@ struct Status {
     const char *message;
 };
 
-enum { colourspace_rgb = 1, channel_interleaved = 10, chroma_rgba = 11, unsupported_feature = 4, plugin_error = 11 };
+enum { colourspace_rgb = 1, channel_interleaved = 10, chroma_rgba = 11 };
+// Versions of libheif report a missing decoder with any of these codes.
+enum { unsupported_feature = 4, decoder_error = 7, plugin_error = 11 };
 
 void require(Status status) {
     if (status.code == 0) return;
-    const bool lacks_decoder = status.code == unsupported_feature || status.code == plugin_error;
+    const bool may_lack_decoder = status.code == unsupported_feature || status.code == decoder_error || status.code == plugin_error;
     throw std::runtime_error(
         std::string(status.message != nullptr ? status.message : "the file is damaged")
-        + (lacks_decoder ? "; newer systems need libheif-plugin-libde265 for HEIC and libheif-plugin-dav1d for AVIF" : ""));
+        + (may_lack_decoder ? "; newer systems need libheif-plugin-libde265 for HEIC and libheif-plugin-dav1d for AVIF" : ""));
 }
 
 class File : public ocr_coded {

@@ -166,7 +166,8 @@ bool pdf_render_colour(pdf_document *document, int index, pdf_region region, uin
     }
 }
 
-void pdf_prepare(void) {
+void pdf_prepare(const char *data_directory) {
+    if (data_directory != nullptr) poppler::set_data_dir(data_directory);
     // Never closed, so that the C library keeps its module for UTF-16.
     (void)iconv_open("UTF-16LE", "UTF-8");
     (void)iconv_open("UTF-8", "UTF-16LE");

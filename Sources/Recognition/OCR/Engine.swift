@@ -33,10 +33,9 @@ final class Engine {
     init(language: String, tessdata: String, lists: WordLists = WordLists()) throws(Failure) {
         let missing = ModelDirectory.missing(specification: language, in: tessdata)
         guard missing.isEmpty else {
-            let packages = missing.map(ModelDirectory.debianPackage(for:)).joined(separator: " ")
+            let hint: String = ModelDirectory.installHint(for: missing, in: tessdata)
             throw Failure(
-                .languageUnavailable,
-                "no model for \(missing.joined(separator: ", ")) in \(tessdata); install \(packages)")
+                .languageUnavailable, "no model for \(missing.joined(separator: ", ")) in \(tessdata); \(hint)")
         }
         var message = [CChar](repeating: 0, count: 200)
         guard let handle = ocr_engine_create(tessdata, language, lists.words, lists.patterns, &message, message.count)

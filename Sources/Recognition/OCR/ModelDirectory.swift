@@ -1,7 +1,8 @@
-// Where Tesseract's models are, which there are, and which package has one that is missing.
+// Where Tesseract's models are, which there are, and how to install one that is missing.
 
 import ClusterModel
 import Crypto
+import SystemSupport
 
 #if canImport(Glibc)
     import Glibc
@@ -23,6 +24,11 @@ package enum ModelDirectory {
     /// The most entries that Tesseract accepts in a model's table of contents.
     private static let componentLimit: Int32 = 1_000
 
+    /// The most that is read of the settings inside a model.
+    private static let settingsByteLimit: Int64 = 64 << 10
+    /// Where the packages of Debian and Ubuntu put models.
+    private static let debianPlace: String = "/usr/share/tesseract-ocr/"
+
     /// Levels of folders in which models are looked for.
     private static let folderDepth: Int = 3
 
@@ -31,16 +37,21 @@ package enum ModelDirectory {
         "/usr/share/tesseract/tessdata", "/usr/local/share/tessdata",
     ]
 
-    /// The directory to use: `configured` and nothing else if it is given, else `TESSDATA_PREFIX`, else where
-    /// distributions put it. Nil if there is none with a model in it.
-    package static func locate(configured: String?) -> String? {
+    /// The directory to use: `configured` and nothing else if it is given, else `TESSDATA_PREFIX`, else the first of `own`,
+    /// else that of the portable archive or of the distribution. Nil if there is none with a model in it.
+    package static func locate(configured: String?, own: [String] = []) -> String? {
         if let configured { return withModels(configured) }
-        if let prefix = getenv("TESSDATA_PREFIX").map({ String(cString: $0) }), !prefix.isEmpty,
-            let directory = withModels(prefix)
-        {
-            return directory
-        }
-        return usualPlaces.lazy.compactMap(withModels).first
+        return fromEnvironment ?? own.lazy.compactMap(withModels).first ?? standard
+    }
+
+    /// The directory that `TESSDATA_PREFIX` names, if it has models.
+    package static var fromEnvironment: String? {
+        getenv("TESSDATA_PREFIX").map { String(cString: $0) }.flatMap { $0.isEmpty ? nil : withModels($0) }
+    }
+
+    /// The directory that came with the program or the system, if it has models.
+    static var standard: String? {
+        Installation.current.carried("tessdata").flatMap(withModels) ?? usualPlaces.lazy.compactMap(withModels).first
     }
 
     /// The directory of the better models: `configured` if it is given, else `tessdata_best` beside the directory of the
@@ -61,8 +72,11 @@ package enum ModelDirectory {
     /// Names of the languages and scripts that a directory has models for: "deu", "script/Fraktur". `osd` and `equ` are
     /// no languages and are left out.
     package static func installed(in directory: String) -> Set<String> {
-        Set(models(in: directory, depth: folderDepth)).subtracting(["osd", "equ"])
+        Set(all(in: directory)).subtracting(["osd", "equ"])
     }
+
+    /// The names of all models in a directory, sorted.
+    package static func all(in directory: String) -> [String] { models(in: directory, depth: folderDepth) }
 
     /// The files that models in a directory are links to. A sandbox must allow them by these names.
     package static func linkTargets(in directory: String) -> [String] {
@@ -94,7 +108,29 @@ package enum ModelDirectory {
 
     /// What a job fails with that needs the model `osd` where it is not installed.
     static func orientationModelMissing(in directory: String, for purpose: String) -> Failure {
-        Failure(.languageUnavailable, "\(purpose) needs the model osd in \(directory); install tesseract-ocr-osd")
+        Failure(
+            .languageUnavailable,
+            "\(purpose) needs the model osd in \(directory); \(installHint(for: ["osd"], in: directory))")
+    }
+
+    /// The command that adds models to the standard ones in a directory, or replaces damaged ones.
+    ///
+    /// - Parameter directory: nil where this machine has no models.
+    package static func installHint(for languages: [String], in directory: String?, replacing: Bool = false) -> String {
+        let own: String = "`node models install fast \(languages.joined(separator: " "))`"
+        let isDebian: Bool =
+            directory?.hasPrefix(debianPlace)
+            ?? (!Installation.current.isPortable && access("/usr/bin/apt-get", X_OK) == 0)
+        guard isDebian else { return "run \(own)" }
+        let packages: String = languages.map(debianPackage).joined(separator: " ")
+        return "run `apt-get \(replacing ? "reinstall" : "install") \(packages)` or \(own)"
+    }
+
+    /// Where Tesseract's repositories have a model in version 4.1.0: scripts are in a folder, and `deu_latf` is still `frk`.
+    package static func publishedName(of language: String) -> String {
+        if language == "deu_latf" { return "frk" }
+        let script: String = language.hasSuffix("_vert") ? String(language.dropLast(5)) : language
+        return scriptCodes[script] == nil ? language : "script/" + language
     }
 
     /// The Debian package of a model: "chi_sim" is in `tesseract-ocr-chi-sim`, "script/Fraktur" in
@@ -141,17 +177,45 @@ package enum ModelDirectory {
 
     /// Whether every component in a model's table of contents starts inside the file. An interrupted download fails this.
     package static func looksWhole(_ language: String, in directory: String) -> Bool {
+        withComponents(of: language, in: directory) { _, _ in true } ?? false
+    }
+
+    /// The models that Tesseract loads together with this one (`tessedit_load_sublangs`), such as `chi_sim_vert`.
+    package static func dependencies(of language: String, in directory: String) -> [String] {
+        let settings: [UInt8]? = withComponents(of: language, in: directory) { file, offsets in
+            // The settings are the first component.
+            guard offsets[0] >= 0, let end = offsets.dropFirst().first(where: { $0 >= 0 }), end > offsets[0],
+                fseek(file, Int(offsets[0]), SEEK_SET) == 0
+            else { return [] }
+            var bytes = [UInt8](repeating: 0, count: Int(min(end - offsets[0], settingsByteLimit)))
+            let count: Int = fread(&bytes, 1, bytes.count, file)
+            return Array(bytes[..<count])
+        }
+        let lines: [[Substring]] = String(decoding: settings ?? [], as: UTF8.self).split(whereSeparator: \.isNewline)
+            .map { $0.split(whereSeparator: \.isWhitespace) }
+        let value: Substring = lines.last { $0.count > 1 && $0[0] == "tessedit_load_sublangs" }?[1] ?? ""
+        // This also drops "~name", which excludes a model, and names that would leave the directory.
+        return value.split(separator: "+").flatMap { LanguageSpecification.names(in: String($0)) ?? [] }
+    }
+
+    /// Calls `body` with a model's file and the offsets of its components, which are negative for absent ones and end with the
+    /// file's size. Nil if the table of contents is damaged.
+    private static func withComponents<Value>(
+        of language: String, in directory: String, _ body: (UnsafeMutablePointer<FILE>, [Int64]) -> Value
+    ) -> Value? {
         guard let facts = facts(of: language, in: directory),
             let file = fopen(path(of: language, in: directory), "rbe")
-        else { return false }
+        else { return nil }
         defer { fclose(file) }
         var count: Int32 = 0
         guard fread(&count, MemoryLayout<Int32>.size, 1, file) == 1, (1...componentLimit).contains(count) else {
-            return false
+            return nil
         }
         var offsets = [Int64](repeating: 0, count: Int(count))
-        guard fread(&offsets, MemoryLayout<Int64>.size, Int(count), file) == Int(count) else { return false }
-        return offsets.allSatisfy { $0 <= facts.byteCount }
+        guard fread(&offsets, MemoryLayout<Int64>.size, Int(count), file) == Int(count),
+            offsets.allSatisfy({ $0 <= facts.byteCount })
+        else { return nil }
+        return body(file, offsets + [facts.byteCount])
     }
 
     /// The file of a model.

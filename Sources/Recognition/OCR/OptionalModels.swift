@@ -22,9 +22,21 @@ package struct OptionalModels: Sendable {
     ///   - best: `[ocr] tessdata_best`; empty to search for it.
     ///   - tessdata: the directory of the standard models.
     package init(directory: String = "", best: String = "", tessdata: String) {
-        directories = directory.isEmpty ? [Self.userDirectory, Self.systemDirectory].compactMap(\.self) : [directory]
+        directories = Self.directories(configured: directory)
         configuredBest = best.isEmpty ? nil : best
         self.tessdata = tessdata
+    }
+
+    /// Where standard models go that cannot be added to those of the installation, in the order in which they are searched.
+    /// This user installs to the first.
+    ///
+    /// - Parameter directory: `[ocr] model_dir`.
+    package static func ownTessdata(directory: String) -> [String] {
+        directories(configured: directory).map { $0 + "/tessdata" }
+    }
+
+    private static func directories(configured: String) -> [String] {
+        configured.isEmpty ? [userDirectory, systemDirectory].compactMap(\.self) : [configured]
     }
 
     /// By the XDG Base Directory Specification.
@@ -49,7 +61,11 @@ package struct OptionalModels: Sendable {
     package var bestTessdata: String? {
         let configured: String? = ModelDirectory.locateBest(configured: configuredBest, beside: tessdata)
         guard configured == nil, configuredBest == nil else { return configured }
-        return directories.lazy.compactMap { ModelDirectory.locate(configured: $0 + "/tessdata_best") }.first
+        let own: String? = directories.lazy.compactMap { ModelDirectory.locate(configured: $0 + "/tessdata_best") }
+            .first
+        guard own == nil, directories.contains(where: { $0 + "/tessdata" == tessdata }) else { return own }
+        // A copy of the standard models must not hide what is beside the originals.
+        return ModelDirectory.standard.flatMap { ModelDirectory.locateBest(configured: nil, beside: $0) }
     }
 
     /// Where further models of tessdata_best go. Workers use one directory, so a second one would hide the first.

@@ -4,6 +4,7 @@ import CArchive
 import CPoppler
 import CTesseract
 import ClusterModel
+import SystemSupport
 
 /// Recognises images, one at a time. Keeps the handles of the language sets used last, because loading models takes
 /// longer than recognising a small page.
@@ -65,7 +66,7 @@ package final class Recogniser {
     package static func loadLibraries() {
         OptionalFormat.loadLibraries()
         book_archive_prepare()
-        pdf_prepare()
+        pdf_prepare(Installation.current.carried("poppler"))
     }
 
     /// The first of a profile's variables that this Tesseract does not have, or whose value is not of its type.

@@ -43,6 +43,7 @@ final class EndpointReader: Sendable {
             timeout: HTTPClient.Configuration.Timeout(
                 connect: .seconds(10), read: .nanoseconds(definition.pageTimeout.nanoseconds)))
         configuration.httpVersion = .http1Only
+        configuration.trustAuthorities()
         configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = definition.parallelCount
         configuration.connectionPool.retryConnectionEstablishment = false
         if url.scheme == .https { configuration.proxy = conditions.proxies.server(for: url)?.tunnel }

@@ -15,6 +15,8 @@ package struct PaddleInstallation: Sendable {
     /// Written last.
     private static let mark = "installed"
     private static let pythonVersion = (3, 11)
+    private static let pythonHint: String =
+        "on Debian and Ubuntu: apt-get install python3-venv; on RHEL and Amazon Linux: dnf install python3.11"
 
     /// Latin script; Fraktur, which Tesseract reads better, and other scripts are not among them.
     package static let languages = Set(
@@ -69,7 +71,7 @@ package struct PaddleInstallation: Sendable {
         }
         report("creating a virtual environment with \(system)")
         try Self.run(
-            [system, "-m", "venv", directory], otherwise: "on Debian: apt-get install python3-venv")
+            [system, "-m", "venv", directory], otherwise: Self.pythonHint)
         report("downloading rapidocr, onnxruntime and their dependencies")
         try Self.run(
             [
@@ -110,7 +112,7 @@ package struct PaddleInstallation: Sendable {
         }
         throw InstallationError(
             "there is no Python \(pythonVersion.0).\(pythonVersion.1) or newer in PATH",
-            hint: "on Debian: apt-get install python3-venv")
+            hint: pythonHint)
     }
 
     private static func run(_ arguments: [String], otherwise hint: String) throws(InstallationError) {

@@ -1,6 +1,7 @@
 // Whether a worker is confined, and what of that the running kernel enforces.
 
 import Glibc
+import SystemSupport
 
 /// Whether workers enter the sandbox (docs/operating/security.md#the-sandbox).
 package enum SandboxPolicy: UInt8, Hashable, Sendable {
@@ -13,7 +14,9 @@ package enum SandboxPolicy: UInt8, Hashable, Sendable {
 /// Directories that a worker may read besides its models: what poppler looks for when a PDF does not bring its own fonts.
 /// None holds a secret; all are opened only for such a page.
 package enum SandboxFonts {
-    package static let directories = [
+    package static let directories: [String] = system + ["fonts", "poppler"].compactMap(Installation.current.carried)
+
+    private static let system: [String] = [
         // Fonts of the system, fontconfig's rules for choosing among them, and its index of them.
         "/usr/share/fonts", "/usr/local/share/fonts", "/etc/fonts", "/usr/share/fontconfig", "/var/cache/fontconfig",
         // Character maps of Chinese, Japanese and Korean fonts (poppler-data).

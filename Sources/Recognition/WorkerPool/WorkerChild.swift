@@ -3,6 +3,7 @@
 import ClusterModel
 import CWorkerSandbox
 import Glibc
+import SystemSupport
 
 /// Owned by one slot's thread. `bury` must be called exactly once: until then the pid cannot name another process.
 final class WorkerChild {
@@ -66,9 +67,8 @@ final class WorkerChild {
             return failed("cannot create a pipe for a worker", status)
         }
         defer { close(pipe[1]) }
-        let environment = [
-            "OMP_THREAD_LIMIT=1", "SWIFT_BACKTRACE=enable=no", "LC_ALL=C", "TESSDATA_PREFIX=\(configuration.tessdata)",
-        ]
+        var environment: [String] = ["OMP_THREAD_LIMIT=1", "SWIFT_BACKTRACE=enable=no", "LC_ALL=C"]
+        environment += ["TESSDATA_PREFIX=\(configuration.tessdata)"] + Installation.current.libraryEnvironment
         var pid: pid_t = 0
         status = withCStrings([shownName(of: configuration.executable)] + configuration.arguments) { arguments in
             withCStrings(environment) { environment in
@@ -196,15 +196,9 @@ final class WorkerChild {
             wasSignalled: signalled == 1, code: code, cpuSeconds: cpuSeconds, lastWords: errorTail.lastWords)
     }
 
-    /// What `ps` shows as the program: the file behind `/proc/self/exe`, for that name would say nothing there.
+    /// What `ps` shows as the program, where `/proc/self/exe` would say nothing.
     private static func shownName(of executable: String) -> String {
-        guard executable == WorkerPoolConfiguration.ownExecutable else { return executable }
-        return withUnsafeTemporaryAllocation(of: CChar.self, capacity: Int(PATH_MAX)) { buffer in
-            guard let start = buffer.baseAddress else { return executable }
-            let count = readlink(executable, start, buffer.count)
-            guard count > 0 else { return executable }
-            return String(decoding: UnsafeRawBufferPointer(start: start, count: count), as: UTF8.self)
-        }
+        executable == WorkerPoolConfiguration.ownExecutable ? Installation.current.program : executable
     }
 
     private static func withCStrings<Value>(

@@ -17,11 +17,12 @@ enum ModelChecks {
         func passes(_ name: String, in directory: String, _ test: ModelTest) -> Bool {
             guard configured.contains(name) || !ModelDirectory.looksWhole(name, in: directory) else { return true }
             guard case .failed(let failure) = test.run(workers) else { return true }
+            let set: Profile.ModelSet = directory == workers.tessdata ? .fast : .best
             findings.append(
                 Finding(
                     "models", .fail,
                     "\(ModelDirectory.path(of: name, in: directory)) fails the test page: \(failure.detail)",
-                    cure: "replace the file; on Debian: apt-get reinstall \(ModelDirectory.debianPackage(for: name))"))
+                    cure: "replace the file: \(set.installHint(for: [name], in: directory, replacing: true))"))
             return false
         }
         for set in Profile.ModelSet.allCases {

@@ -47,15 +47,21 @@ struct ModelDownload: Sendable {
         )
     }
 
-    /// A model of tessdata_best 4.1.0.
-    static func best(_ language: String) -> ModelDownload {
-        let folder: String =
-            "https://raw.githubusercontent.com/tesseract-ocr/tessdata_best/e2aad9b983032bb1beff9133104a67cdbb87ca4d"
-        return ModelDownload(url: ModelDirectory.path(of: language, in: folder), sha256: nil)
+    /// A model of tessdata_fast or tessdata_best 4.1.0. Debian and Ubuntu package the same version of tessdata_fast.
+    static func tessdata(_ language: String, of set: Profile.ModelSet) -> ModelDownload {
+        let commit: String =
+            set == .best
+            ? "tessdata_best/e2aad9b983032bb1beff9133104a67cdbb87ca4d"
+            : "tessdata_fast/65727574dfcd264acbb0c3e07860e4e9e9b22185"
+        let folder: String = "https://raw.githubusercontent.com/tesseract-ocr/" + commit
+        let name: String = ModelDirectory.publishedName(of: language)
+        return ModelDownload(url: ModelDirectory.path(of: name, in: folder), sha256: nil)
     }
 
     /// The verified bytes. Throws `OperationError`.
-    func fetch(with client: StoreClient) async throws -> [UInt8] {
+    ///
+    /// - Parameter isOptional: a file that the publisher does not have is no error, and has no bytes.
+    func fetch(with client: StoreClient, isOptional: Bool = false) async throws -> [UInt8] {
         var bytes: [UInt8] = []
         do throws(StoreError) {
             let transfer: ObjectTransfer = try client.file(SourceReference(path: url), expected: nil)
@@ -67,6 +73,7 @@ struct ModelDownload: Sendable {
                 }
             }
         } catch {
+            if isOptional, error.kind == .missing { return [] }
             // The text of a refusal has advice that is meant for the sources of jobs.
             let reason: String =
                 error.kind == .denied ? "\(SourceReference(path: url).withoutSecrets.text) was refused" : error.text

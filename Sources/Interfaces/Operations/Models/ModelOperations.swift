@@ -1,4 +1,4 @@
-// `node models`: lists and installs the line model and tessdata_best (docs/guides/models.md). Needs no running node.
+// `node models`: lists and installs the line model and Tesseract's models (docs/guides/models.md). Needs no running node.
 
 import ClusterConfiguration
 import ClusterModel
@@ -41,34 +41,41 @@ extension OperationContext {
     /// - Parameter folder: has either or both; the rest is downloaded.
     /// - Returns: what was installed, and where.
     package func installLineModel(from folder: String?) async throws -> String {
-        try await withInstaller(from: folder) { try await $0.installLineModel() }
+        let configuration: NodeConfiguration = try configuration()
+        return try await installer(configuration, tessdata: NodeSettings.tessdata(configuration), from: folder)
+            .installLineModel()
     }
 
-    /// Installs models of tessdata_best.
+    /// Installs models of tessdata_fast or tessdata_best, and those that they load.
     ///
     /// - Parameters:
     ///   - languages: empty for all in `folder`, or else for the configured language.
     ///   - folder: has the files; nil downloads them.
     /// - Returns: what was installed, and where.
-    package func installBestModels(_ languages: [String], from folder: String?) async throws -> String {
-        try await withInstaller(from: folder) { try await $0.installBest(languages) }
-    }
-
-    private func withInstaller(from folder: String?, _ body: (ModelInstaller) async throws -> String) async throws
+    package func installModels(_ languages: [String], of set: Profile.ModelSet, from folder: String?) async throws
         -> String
     {
         let configuration: NodeConfiguration = try configuration()
-        let tessdata: String = try NodeSettings.tessdata(configuration)
-        let installer = ModelInstaller(
+        let target: TessdataTarget = try await BlockingQueue("models").run { try TessdataTarget(set, configuration) }
+        return try await installer(configuration, tessdata: target.standard, from: folder)
+            .install(languages, to: target)
+    }
+
+    private func installer(_ configuration: NodeConfiguration, tessdata: String, from folder: String?) throws
+        -> ModelInstaller
+    {
+        ModelInstaller(
             context: self, folder: folder, defaultLanguage: configuration.ocr.language,
             places: NodeSettings.optionalModels(configuration, tessdata: tessdata),
             workers: NodeSettings.workers(configuration, slotCount: 1, tessdata: tessdata),
             client: StoreClient(try StoreAccess.publicOptions(configuration, environment: environment)))
-        return try await body(installer)
     }
 }
 
 private struct ModelInstaller: Sendable {
+    /// How many more models the requested ones may bring along.
+    private static let dependencyLimit: Int = 64
+
     let context: OperationContext
     /// That of `--from`.
     let folder: String?
@@ -167,23 +174,84 @@ private struct ModelInstaller: Sendable {
         }
     }
 
-    // MARK: tessdata_best
+    // MARK: Tesseract's models
 
-    func installBest(_ asked: [String]) async throws -> String {
-        let languages: [String] = try await languages(asked)
-        let destination: String = places.bestInstallDirectory
-        let files: [String] = languages.map { String(ModelDirectory.path(of: $0, in: "").dropFirst()) }
-        try await staged(in: destination) { staging in
-            for (language, file) in zip(languages, files) {
-                let bytes: [UInt8] = try await folder == nil ? download(.best(language)) : read(file)
-                try await disk.run {
-                    try staging.write(bytes, as: file)
-                    try passing(file) { () throws(Failure) in try testBest(language, in: staging.directory) }
+    func install(_ asked: [String], to target: TessdataTarget) async throws -> String {
+        let requested: [String] = try await languages(asked)
+        let languages: [String] = try await staged(in: target.directory) { staging in
+            let languages: [String] = try await stage(requested, for: target, in: staging)
+            try await disk.run {
+                for language in languages {
+                    try passing(Self.file(of: language)) { () throws(Failure) in
+                        try test(language, of: target.set, in: staging.directory)
+                    }
                 }
             }
-            try await disk.run { for file in files { try staging.publish(file: file) } }
+            let copies: [String] = try await copy(from: target.replaced, except: languages, to: staging)
+            try await disk.run { for name in copies + languages { try staging.publish(file: Self.file(of: name)) } }
+            return languages
         }
-        return "\(languages.joined(separator: " ")) in \(destination)"
+        if let replaced = target.replaced {
+            let copy: String = "\(target.directory) now replaces \(replaced), whose models were copied"
+            context.report(.note(copy + "; restart running nodes to use it"))
+        }
+        return "\(languages.sorted().joined(separator: " ")) in \(target.directory)"
+    }
+
+    /// Writes the requested models and those that they load. Returns the names of all.
+    private func stage(_ requested: [String], for target: TessdataTarget, in staging: ModelStaging) async throws
+        -> [String]
+    {
+        var queue: [(language: String, user: String?)] = requested.map { ($0, nil) }
+        var seen: Set<String> = Set(requested)
+        var written: [String] = []
+        while !queue.isEmpty {
+            let (language, user) = queue.removeFirst()
+            let bytes: [UInt8] = try await model(language, of: target.set, isOptional: user != nil)
+            if let user, bytes.isEmpty {
+                guard await disk.run({ !target.has(language) }) else { continue }
+                let place: String = folder ?? "tessdata_\(target.set.rawValue)"
+                context.report(.warning("\(user) also loads \(language), which \(place) lacks; it runs without it"))
+                continue
+            }
+            let dependencies: [String] = try await disk.run {
+                try staging.write(bytes, as: Self.file(of: language))
+                return ModelDirectory.dependencies(of: language, in: staging.directory)
+            }
+            written.append(language)
+            for name in dependencies where seen.insert(name).inserted { queue.append((name, language)) }
+            guard seen.count <= requested.count + Self.dependencyLimit else {
+                throw OperationError(
+                    "these models load more than \(Self.dependencyLimit) others",
+                    hint: "check tessedit_load_sublangs in \(Self.file(of: language))")
+            }
+        }
+        return written
+    }
+
+    /// - Parameter isOptional: a model that does not exist is no error, and has no bytes.
+    private func model(_ language: String, of set: Profile.ModelSet, isOptional: Bool) async throws -> [UInt8] {
+        guard let folder else { return try await download(.tessdata(language, of: set), isOptional: isOptional) }
+        let names: [String] = [language, ModelDirectory.publishedName(of: language)]
+        let found: String? = await disk.run { names.first { ModelDirectory.facts(of: $0, in: folder) != nil } }
+        return found == nil && isOptional ? [] : try await read(Self.file(of: found ?? language))
+    }
+
+    /// Stages the models of a directory. Returns their names.
+    private func copy(from directory: String?, except newer: [String], to staging: ModelStaging) async throws
+        -> [String]
+    {
+        guard let directory else { return [] }
+        let names: [String] = await disk.run { ModelDirectory.all(in: directory).filter { !newer.contains($0) } }
+        for file in names.map(Self.file) {
+            let bytes: [UInt8] = try await read(file, in: directory)
+            try await disk.run { try staging.write(bytes, as: file) }
+        }
+        return names
+    }
+
+    private static func file(of language: String) -> String {
+        String(ModelDirectory.path(of: language, in: "").dropFirst())
     }
 
     private func languages(_ asked: [String]) async throws -> [String] {
@@ -200,20 +268,20 @@ private struct ModelInstaller: Sendable {
         guard !languages.isEmpty else {
             throw OperationError(
                 folder.map { "\($0) has no *.traineddata files" } ?? "no language is configured",
-                hint: "name the languages, for example: node models install best deu eng")
+                hint: "name the languages, for example: node models install fast deu eng")
         }
         return languages.sorted()
     }
 
-    private func testBest(_ language: String, in directory: String) throws(Failure) {
+    private func test(_ language: String, of set: Profile.ModelSet, in directory: String) throws(Failure) {
         guard ModelDirectory.looksWhole(language, in: directory) else {
             throw Failure(.languageUnavailable, "it is truncated, or not a Tesseract model")
         }
         // The orientation model reads no text.
         guard ModelDirectory.installed(in: directory).contains(language) else { return }
         var workers: WorkerPoolConfiguration = workers
-        workers.bestTessdata = { directory }
-        _ = try ModelTest(language: language, profile: Profile(models: .best)).result(workers)
+        if set == .best { workers.bestTessdata = { directory } } else { workers.tessdata = directory }
+        _ = try ModelTest(language: language, profile: Profile(models: set)).result(workers)
     }
 
     // MARK: Both
@@ -237,9 +305,9 @@ private struct ModelInstaller: Sendable {
         }
     }
 
-    private func download(_ file: ModelDownload) async throws -> [UInt8] {
+    private func download(_ file: ModelDownload, isOptional: Bool = false) async throws -> [UInt8] {
         context.report(.detail("downloading \(SourceReference(path: file.url).withoutSecrets.text)"))
-        return try await file.fetch(with: client)
+        return try await file.fetch(with: client, isOptional: isOptional)
     }
 
     private func localNames() async throws -> [String] {
@@ -247,8 +315,8 @@ private struct ModelInstaller: Sendable {
         return try await reading(folder) { try Files.names(in: folder).sorted() }
     }
 
-    private func read(_ name: String) async throws -> [UInt8] {
-        let path: String = "\(folder ?? ".")/\(name)"
+    private func read(_ name: String, in directory: String? = nil) async throws -> [UInt8] {
+        let path: String = "\(directory ?? folder ?? ".")/\(name)"
         return try await reading(path) {
             let bytes: [UInt8] = try Files.read(path, upTo: LineModelFiles.byteLimit + 1, options: .nonBlocking)
             guard bytes.count <= LineModelFiles.byteLimit else { throw Errno.fileTooLarge }

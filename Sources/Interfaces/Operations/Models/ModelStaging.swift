@@ -81,7 +81,7 @@ final class ModelStaging: Sendable {
         } catch let error as Errno {
             throw OperationError(
                 "\(destination) cannot be written: \(error.reason)",
-                hint: "check the free disk space, use sudo, or set [ocr] model_dir to a writable directory")
+                hint: "check the free space, use sudo, or set [ocr] model_dir or tessdata to a writable directory")
         }
     }
 }

@@ -1,6 +1,7 @@
-// `node models`: the optional models of this machine (docs/guides/models.md). Works without a running node.
+// `node models`: the models of this machine (docs/guides/models.md). Works without a running node.
 
 import ArgumentParser
+import ClusterModel
 import FoundationEssentials
 import Glibc
 import Operations
@@ -8,8 +9,8 @@ import Results
 
 package struct ModelsCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "models", abstract: "Manage the models for --quality best and --model best.",
-        discussion: "Example: node models install lines",
+        commandName: "models", abstract: "Manage languages, and the models for --quality best and --model best.",
+        discussion: "Example: node models install fast deu",
         subcommands: [ModelsListCommand.self, ModelsInstallCommand.self], defaultSubcommand: ModelsListCommand.self)
 
     package init() {}
@@ -62,23 +63,24 @@ struct ModelsInstallCommand: AsyncParsableCommand {
         commandName: "install",
         abstract: "Download, test and install models. Running nodes use them without a restart.",
         discussion: """
-            lines: ONNX Runtime and the PP-OCRv6 tiny line model for --quality best, about 32 MB. best: Tesseract's \
-            tessdata_best models for --model best. As root it installs for all users and the service. See \
-            docs/guides/models.md.
+            fast: Tesseract's standard models, for --language. best: its tessdata_best models, for --model best. \
+            lines: ONNX Runtime and the PP-OCRv6 tiny line model for --quality best, about 32 MB. As root it installs \
+            for all users and the service. See docs/guides/models.md.
 
-            Example: node models install lines
+            Example: node models install fast deu fra
             """)
 
-    @Argument(help: "lines, or best (tessdata_best).") var name: String
-    @Argument(help: "For best: the languages (default: all in --from, or else the configured language).")
+    @Argument(help: "fast (tessdata_fast), best (tessdata_best), or lines.") var name: String
+    @Argument(help: "For fast and best: the languages (default: all in --from, or else the configured language).")
     var languages: [String] = []
     @Option(help: ArgumentHelp("Take the files from this directory instead of downloading them.", valueName: "dir"))
     var from: String?
     @OptionGroup var options: ModelOptions
 
     func validate() throws {
-        guard ["lines", "best", "tessdata_best"].contains(name) else {
-            throw ValidationError("'\(name)' cannot be installed; expected lines, or best followed by languages.")
+        guard ["lines", "fast", "tessdata_fast", "best", "tessdata_best"].contains(name) else {
+            throw ValidationError(
+                "'\(name)' cannot be installed; expected lines, or fast or best followed by languages.")
         }
         guard name != "lines" || languages.isEmpty else { throw ValidationError("lines takes no languages.") }
     }
@@ -90,7 +92,7 @@ struct ModelsInstallCommand: AsyncParsableCommand {
             let installed: String =
                 try await name == "lines"
                 ? options.context.installLineModel(from: from)
-                : options.context.installBestModels(languages, from: from)
+                : options.context.installModels(languages, of: name.hasSuffix("best") ? .best : .fast, from: from)
             Output.resultLine(HumanText.printable("installed \(installed)"))
             return 0
         }

@@ -39,7 +39,8 @@ package struct ContainerCredentials: CredentialSource {
         if let token = try authorization() { headers.append(("Authorization", token)) }
         let answer: MetadataAnswer
         do throws(MetadataError) {
-            answer = try await SmallExchange().send(.init(url, headers: headers))
+            let exchange = SmallExchange { $0.trustAuthorities() }
+            answer = try await exchange.send(.init(url, headers: headers))
         } catch {
             throw CredentialError("container: \(error.text)")
         }

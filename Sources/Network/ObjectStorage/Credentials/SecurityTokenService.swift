@@ -41,7 +41,8 @@ struct SecurityTokenService: Sendable {
         do throws(MetadataError) {
             let proxies = ProxySettings(environment: context.environment)
             let proxy = StoreURL(endpoint).flatMap { $0.scheme == .https ? proxies.server(for: $0)?.small : nil }
-            answer = try await SmallExchange(patience: Self.patience, proxy: proxy).send(
+            let exchange = SmallExchange(patience: Self.patience, proxy: proxy) { $0.trustAuthorities() }
+            answer = try await exchange.send(
                 .init(
                     method: "POST", endpoint + "/",
                     headers: [("Content-Type", "application/x-www-form-urlencoded")], body: Array(body.utf8)))

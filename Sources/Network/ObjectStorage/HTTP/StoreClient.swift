@@ -99,11 +99,7 @@ package final class StoreClient: Sendable {
                 connect: .nanoseconds(options.connectTimeout.nanoseconds),
                 read: .nanoseconds(options.stallTimeout.nanoseconds)))
         configuration.httpVersion = .http1Only
-        if let authorities = options.authorities {
-            var security = TLSConfiguration.makeClientConfiguration()
-            security.additionalTrustRoots = [.file(authorities)]
-            configuration.tlsConfiguration = security
-        }
+        configuration.trustAuthorities(and: options.authorities)
         // The turns bound them; a request that has its turn must find a connection.
         configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit =
             max(options.storeConnectionCount, options.perHostCount)

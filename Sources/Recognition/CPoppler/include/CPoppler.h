@@ -75,8 +75,10 @@ typedef struct pdf_word {
     bool has_space_after;
 } pdf_word;
 
-/// Loads what `pdf_page_words` needs and a sandbox would forbid.
-void pdf_prepare(void);
+/// Loads what `pdf_page_words` needs and a sandbox would forbid. Call it before the first document is opened.
+///
+/// `data_directory` has poppler's character maps; null for those of the system.
+void pdf_prepare(const char *data_directory);
 
 /// The words of a page in reading order, visible or not, which live until the next call. Returns their number.
 size_t pdf_page_words(pdf_document *document, int index, const pdf_word **words);
