@@ -3,6 +3,7 @@
 #
 #   dist/ocr-cluster_VERSION_ARCH.deb                 for the release of Debian or Ubuntu that this runs on
 #   dist/ocr-cluster-VERSION-linux-ARCH.tar.zst       the same files for /usr/local or anywhere else
+#   dist/ocr-cluster-VERSION-portable-ARCH.tar.gz     the same with all libraries, for any Linux
 #   dist/ocr-cluster-VERSION-linux-ARCH.debug.zst     debug symbols
 #   dist/SHA256SUMS
 # CHECKOUTS has the packages whose licences are named; DIST names another folder for the results. The same binary and commit give the same bytes: SOURCE_DATE_EPOCH is the commit's time.
@@ -15,9 +16,9 @@ checkouts=${2:-$root/.build/checkouts}
 dist=${DIST:-$root/dist}
 here=$root/packaging
 
-for tool in dpkg-deb dpkg-shlibdeps objcopy strip zstd gzip python3; do
+for tool in dpkg-deb dpkg-shlibdeps objcopy strip zstd gzip python3 cc; do
     command -v "$tool" >/dev/null || {
-        echo "package: $tool is missing: apt-get install dpkg-dev binutils zstd python3" >&2
+        echo "package: $tool is missing: apt-get install dpkg-dev binutils zstd python3 gcc" >&2
         exit 1
     }
 done
@@ -46,7 +47,7 @@ usr=$stage/usr
 doc=$usr/share/doc/ocr-cluster
 mkdir -p "$dist" "$stage/etc/ocr-cluster"
 # Instructions and tests name the package as dist/ocr-cluster_*.deb, which must not match an earlier version too.
-rm -f "$dist"/ocr-cluster_*.deb "$dist"/ocr-cluster-*-linux-*.zst
+rm -f "$dist"/ocr-cluster_*.deb "$dist"/ocr-cluster-*-linux-*.zst "$dist"/ocr-cluster-*-portable-*.tar.gz
 
 # The program, its symbols in a file of their own.
 program=$work/ocr-node
@@ -54,7 +55,8 @@ objcopy --only-keep-debug "$binary" "$program.debug"
 chmod 644 "$program.debug"
 strip --strip-all -o "$program" "$binary"
 (cd "$work" && objcopy --add-gnu-debuglink=ocr-node.debug ocr-node)
-"$here/install-files.sh" "$program" "$usr"
+"$here/install-files.sh" "$program" "$usr" "$(dirname "$binary")"
+cp -a "$usr" "$work/portable"
 # The copyright file has it.
 rm "$usr/share/ocr-cluster/LICENSE"
 gzip -9n "$usr"/share/man/man1/*.1
@@ -88,11 +90,20 @@ install -D -m 644 "$here/debian/lintian-overrides" "$usr/share/lintian/overrides
     done
 } >"$doc/copyright"
 
-# The archive has the files where `make install` puts them, without those of the system.
+# pack FOLDER NAME
+pack() {
+    tar -C "$1" --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" \
+        --transform "s|^\./|$2/|S;s|^\.$|$2|S" -cf - .
+}
+# The archives have the files where `make install` puts them, without those of the system.
 find "$stage" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
 name=ocr-cluster-$version-linux-$arch
-tar -C "$usr" --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" \
-    --transform "s|^\./|$name/|;s|^\.$|$name|" -cf - . | zstd -q -f -12 -o "$dist/$name.tar.zst"
+pack "$usr" "$name" | zstd -q -f -12 -o "$dist/$name.tar.zst"
+portable=ocr-cluster-$version-portable-$arch
+install -m 644 "$root/CHANGELOG.md" "$work/portable/share/doc/ocr-cluster/"
+"$here/portable/make-portable.sh" "$work/portable" "$checkouts"
+# Every system can unpack gzip.
+pack "$work/portable" "$portable" | gzip -n >"$dist/$portable.tar.gz"
 zstd -q -f -9 "$work/ocr-node.debug" -o "$dist/$name.debug.zst"
 
 # dpkg-shlibdeps reads a source package's control file.
@@ -113,5 +124,5 @@ find "$stage" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
 deb=ocr-cluster_${version}_$arch.deb
 # Several threads would give other bytes than one. The default level takes five times as long and saves 8 %.
 dpkg-deb --root-owner-group -Zxz -z2 --threads-max=1 --build "$stage" "$dist/$deb" >/dev/null
-(cd "$dist" && sha256sum "$deb" "$name.tar.zst" "$name.debug.zst" >SHA256SUMS)
+(cd "$dist" && sha256sum "$deb" "$name.tar.zst" "$portable.tar.gz" "$name.debug.zst" >SHA256SUMS)
 ls -l "$dist"

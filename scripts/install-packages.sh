@@ -10,8 +10,8 @@ build=(libtesseract-dev libleptonica-dev libsqlite3-dev libtiff-dev libjpeg-dev 
     libutf8proc-dev libtomlplusplus-dev tesseract-ocr-eng tesseract-ocr-deu tesseract-ocr-fra
     tesseract-ocr-osd)
 # What the portable archive is made with and carries. libjxl's own package has its version in its name.
-portable=(binutils ca-certificates fontconfig-config fonts-urw-base35 gcc libc6-dev libdjvulibre21 libheif1 libjxl-tools
-    poppler-data)
+portable=(binutils ca-certificates fontconfig-config fonts-dejavu-core fonts-urw-base35 gcc libc6-dev libdjvulibre21 libheif1
+    libjxl-tools poppler-data)
 case "${1:-}" in
 build) wanted=("${build[@]}") ;;
 check) wanted=(python3 python3-venv shellcheck) ;;

@@ -1,4 +1,4 @@
-# Runs .ci/run for every change. For a tag vX.Y.Z it also publishes Debian packages and a container image.
+# Runs .ci/run for every change. For a tag vX.Y.Z it also publishes Debian packages, the portable archive and a container image.
 name: CI
 
 on:
@@ -79,7 +79,11 @@ jobs:
           mkdir release
           for file in dist/ocr-cluster*; do
             name=${file#dist/}
-            cp "$file" "release/${name/amd64/debian${DEBIAN}_amd64}"
+            case $name in
+            # One portable archive serves every distribution: that of the fully tested release.
+            *-portable-*) if [ "$DEBIAN" = 12 ]; then cp "$file" release/; fi ;;
+            *) cp "$file" "release/${name/amd64/debian${DEBIAN}_amd64}" ;;
+            esac
           done
       - uses: actions/upload-artifact@v4
         with:
@@ -103,6 +107,11 @@ jobs:
         with:
           path: release
           merge-multiple: true
+      - name: Try the portable archive on Ubuntu, without root
+        run: |
+          mkdir portable
+          tar -xzf release/ocr-cluster-*-portable-amd64.tar.gz -C portable --strip-components=1
+          NODE_CLOUD_PROVIDER=none portable/bin/ocr-node run Samples/eng_notice.webp | grep "reading room"
       - name: Build, try and push the image
         run: |
           image=ghcr.io/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}

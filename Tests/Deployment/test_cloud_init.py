@@ -8,6 +8,8 @@ from pathlib import Path
 
 import yaml
 
+from fake_archive import fake_archive
+
 USER_DATA = Path(__file__).resolve().parents[2] / "packaging/cloud-init/user-data.yaml"
 
 
@@ -44,6 +46,23 @@ class SetupTests(unittest.TestCase):
             self.set_up('[ "$(umask)" = 0022 ]', QUALITY_BEST="yes", MODEL_BEST="deu eng", READER_PADDLE="yes"),
             (0, ["ocr-node models install lines", "ocr-node models install best deu eng osd",
                  "apt-get install -y python3-venv", "ocr-node readers install paddle", "systemctl restart ocr-node"]))
+
+    def test_the_portable_archive_gets_the_languages_that_it_lacks_and_becomes_the_service(self) -> None:
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="setup-")))
+        for name in "bin", "etc/ocr-cluster", "run":
+            (folder / name).mkdir(parents=True)
+        archive = fake_archive(folder / "portable.tar.gz", folder / "calls")
+        for program, body in {"curl": f'cp {archive} "$3"', "chown": "", "apt-get": "exit 1", "sleep": ""}.items():
+            (folder / "bin" / program).write_text(f"#!/bin/sh\n{body}\n")
+            (folder / "bin" / program).chmod(0o755)
+        text = script(
+            KEY="https://files.test/key", PACKAGE="https://files.test/ocr.tar.gz?signature=1",
+            LANGUAGES="tesseract-ocr-eng tesseract-ocr-chi-sim deu")
+        text = re.sub(r"(?<![\w/])/(etc|opt|run)/", rf"{folder}\g<0>", text)
+        subprocess.run(["sh", "-c", text], env={"PATH": f"{folder}/bin:/usr/bin:/bin"}, check=True)
+        self.assertEqual(
+            (folder / "calls").read_text().splitlines(),
+            ["ocr-node models install fast chi_sim", "ocr-node models install fast deu", "install-service.sh"])
 
     def test_a_model_that_cannot_be_installed_fails_the_setup(self) -> None:
         self.assertEqual(self.set_up("exit 1", QUALITY_BEST="yes")[0], 1)

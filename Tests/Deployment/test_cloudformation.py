@@ -22,6 +22,7 @@ from typing import Any
 import boto3
 import yaml
 
+from fake_archive import fake_archive
 from mock_aws import REGION, ROOT, STACK, TEMPLATE, MockAWS, as_list, template
 
 NODE = Path(os.environ.get("NODE_UNDER_TEST", ROOT / ".build/quick/debug/node")).resolve()
@@ -51,7 +52,7 @@ class Instance:
             "NODE_DATA_DIR": f"{root}/data",
         }
         for file in yaml.safe_load(aws.user_data())["write_files"]:
-            content = re.sub(r"(?<![\w/])/(etc|run|usr/local|var/lib)/", rf"{root}\g<0>", file["content"])
+            content = re.sub(r"(?<![\w/])/(etc|opt|run|usr/local|var/lib)/", rf"{root}\g<0>", file["content"])
             self.write(file["path"], content, int(file.get("permissions", "0644"), 8))
         self.write("var/lib/cloud/data/instance-id", name)
         (root / "run").mkdir()
@@ -355,6 +356,16 @@ class StackTests(unittest.TestCase):
                 self.assertEqual(calls[start + 2:calls.index("ocr-node status")], expected)
                 # After a reboot, everything is there.
                 self.assertEqual(instance.calls({"OPTIONS": options})[0], "ocr-node status")
+
+    def test_the_portable_archive_is_installed_without_apt(self) -> None:
+        parameters = PARAMETERS | {"Package": "s3://scans/ocr.tar.gz", "RootDevice": "/dev/sda1"}
+        self.aws.deploy(**parameters, Languages="auto+eng+chi_sim")
+        instance = Instance(self.aws, "i-0", self.cleanup)
+        archive = fake_archive(instance.root / "portable.tar.gz", instance.root / "calls")
+        calls = instance.calls(aws=f'[ "$4" != s3://scans/ocr.tar.gz ] || cp {archive} "$5"')
+        self.assertEqual(
+            [call for call in calls[:calls.index("ocr-node status")] if not call.startswith(("aws ", "rm "))],
+            ["ocr-node models install fast chi_sim", "install-service.sh"])
 
     def test_a_model_that_cannot_be_installed_fails_the_stack(self) -> None:
         self.aws.deploy(**PARAMETERS, SubmitOptions="--quality best --model best")

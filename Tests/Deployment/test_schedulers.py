@@ -1,4 +1,4 @@
-"""The Kubernetes and Slurm files keep replicas in different failure domains."""
+"""The Kubernetes and Slurm files keep replicas in different failure domains, and Slurm runs the archive."""
 
 import subprocess
 import tempfile
@@ -6,6 +6,8 @@ import unittest
 from pathlib import Path
 
 import yaml
+
+from fake_archive import fake_archive
 
 PACKAGING = Path(__file__).resolve().parents[2] / "packaging"
 
@@ -35,3 +37,16 @@ class SchedulerTests(unittest.TestCase):
                 ["bash", PACKAGING / "slurm/ocr-nodes.sbatch", "login-1"], capture_output=True, text=True, check=True,
                 env={"PATH": f"{folder}:/usr/bin:/bin", "KEY": "k", "SCRATCH_DISK": str(folder), "SLURM_JOB_ID": job})
             self.assertIn(f"join login-1 --key k --zone slurm --data-dir {folder}/ocr-{job} ", command.stdout)
+
+    def test_slurm_runs_the_portable_archive_packed_or_unpacked(self) -> None:
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / "srun").write_text('#!/bin/sh\nwhile [ "$1" != sh ]; do shift; done; exec "$@"\n')
+        (folder / "srun").chmod(0o755)
+        packed = fake_archive(folder / "the archive.tar.gz", folder / "calls")
+        environment = {"PATH": f"{folder}:/usr/bin:/bin", "KEY": "k", "SCRATCH_DISK": str(folder)}
+        for job, archive, status in ("1", packed, 0), ("2", folder / "ocr-1/program", 0), ("3", folder / "absent", 78):
+            ran = subprocess.run(
+                ["bash", PACKAGING / "slurm/ocr-nodes.sbatch", "login-1"], capture_output=True, check=False,
+                env=environment | {"SLURM_JOB_ID": job, "ARCHIVE": str(archive)})
+            self.assertEqual(ran.returncode, status, ran.stderr)
+        self.assertEqual((folder / "calls").read_text().count("ocr-node join login-1 "), 2)

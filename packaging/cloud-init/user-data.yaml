@@ -40,15 +40,16 @@ write_files:
       set -eu
       # s3:// or https://
       KEY=s3://CHANGE-ME/ocr-cluster/cluster.key
+      # The Debian package, or for any distribution the portable archive, whose name must end in .tar.gz.
       PACKAGE=s3://CHANGE-ME/ocr-cluster/ocr-cluster.deb
-      # Models of other languages: tesseract-ocr-deu …
+      # Models of other languages: tesseract-ocr-deu … With the archive, they are downloaded from GitHub, and "deu" works too.
       LANGUAGES="tesseract-ocr-eng"
       # The models that your batches' options need: "yes" for --quality best and --reader paddle, and the languages for
       # --model best, such as "deu eng". They are downloaded from PyPI, Hugging Face and GitHub.
       QUALITY_BEST=no
       READER_PADDLE=no
       MODEL_BEST=""
-      PATH="$PATH:/snap/bin"
+      PATH="$PATH:/usr/local/bin:/snap/bin"
       again() {
           what=$1
           shift
@@ -59,9 +60,9 @@ write_files:
               sleep 5
           done
       }
-      # Debian has the AWS CLI as a package. Ubuntu 24.04 has none, and a snap of Amazon's.
+      # Debian has the AWS CLI as a package. Ubuntu 24.04 has none, and a snap of Amazon's. Amazon Linux comes with it.
       install_aws() {
-          command -v aws >/dev/null || apt-get install -y awscli || snap install aws-cli --classic
+          command -v aws >/dev/null || apt-get install -y awscli || snap install aws-cli --classic || dnf install -y awscli2
       }
       fetch() {
           case "$1" in
@@ -72,23 +73,41 @@ write_files:
           *) again "$1 cannot be fetched" curl -fsSL -o "$2" "$1" ;;
           esac
       }
+      install_package() {
+          fetch "$PACKAGE" /run/ocr-cluster.deb
+          # The configuration above stays instead of the package's.
+          # shellcheck disable=SC2086 # One word per package.
+          again "the package cannot be installed" apt-get install -y -o Dpkg::Options::=--force-confold \
+              /run/ocr-cluster.deb $LANGUAGES
+          rm -f /run/ocr-cluster.deb
+      }
+      install_archive() {
+          fetch "$PACKAGE" /run/ocr-cluster.tar.gz
+          install -d -m 755 /opt/ocr-cluster
+          tar -xzf /run/ocr-cluster.tar.gz -C /opt/ocr-cluster --strip-components=1
+          rm -f /run/ocr-cluster.tar.gz
+          for language in $(echo "$LANGUAGES" | sed 's/tesseract-ocr-//g; s/-/_/g'); do
+              [ -e "/opt/ocr-cluster/share/ocr-cluster/tessdata/$language.traineddata" ] ||
+                  again "$language cannot be installed" /opt/ocr-cluster/bin/ocr-node models install fast "$language"
+          done
+          /opt/ocr-cluster/share/ocr-cluster/install-service.sh
+      }
+      install_python() { apt-get install -y python3-venv || dnf install -y python3.11; }
       umask 077
       fetch "$KEY" /etc/ocr-cluster/cluster.key
       chown ocr:ocr /etc/ocr-cluster/cluster.key
       chmod 400 /etc/ocr-cluster/cluster.key
-      fetch "$PACKAGE" /run/ocr-cluster.deb
-      # The configuration above stays instead of the package's.
-      # shellcheck disable=SC2086 # One word per package.
-      again "the package cannot be installed" apt-get install -y -o Dpkg::Options::=--force-confold \
-          /run/ocr-cluster.deb $LANGUAGES
-      rm -f /run/ocr-cluster.deb
+      case "$PACKAGE" in
+      *.tar.gz | *.tar.gz\?*) install_archive ;;
+      *) install_package ;;
+      esac
       # The service's user must be able to read the models.
       umask 022
       if [ "$QUALITY_BEST" = yes ]; then again "the line model cannot be installed" ocr-node models install lines; fi
       # shellcheck disable=SC2086 # One word per language.
       if [ -n "$MODEL_BEST" ]; then again "tessdata_best cannot be installed" ocr-node models install best $MODEL_BEST osd; fi
       if [ "$READER_PADDLE" = yes ]; then
-          again "python3-venv cannot be installed" apt-get install -y python3-venv
+          again "Python cannot be installed" install_python
           again "PaddleOCR cannot be installed" ocr-node readers install paddle
           systemctl restart ocr-node
       fi

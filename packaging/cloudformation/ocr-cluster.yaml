@@ -18,7 +18,7 @@ Parameters:
     ConstraintDescription: must look like s3://bucket/prefix, with no slash at the end, in letters, digits and . _ = -
   Languages:
     Type: String
-    Description: Tesseract language codes, such as eng or deu+fra. Instances install the matching Debian packages.
+    Description: Tesseract language codes, such as eng or deu+fra. Instances install their models.
     Default: eng
     # The languages that Debian packages. Any other would fail only after the whole fleet has booted.
     AllowedPattern: "^((\
@@ -45,7 +45,9 @@ Parameters:
     MinValue: 0
   Package:
     Type: String
-    Description: The Debian package from `make package`, such as s3://my-archive/ocr-cluster/ocr-cluster.deb
+    Description: >-
+      The Debian package from `make package`, such as s3://my-archive/ocr-cluster/ocr-cluster.deb, or the portable archive,
+      whose name must end in .tar.gz
     AllowedPattern: ^s3://[a-z0-9.-]+(/[A-Za-z0-9._=+-]+)+$
     ConstraintDescription: must look like s3://bucket/key
   Vpc:
@@ -90,8 +92,15 @@ Parameters:
     MinValue: 10
   Image:
     Type: AWS::SSM::Parameter::Value<AWS::EC2::Image::Id>
-    Description: The SSM parameter of a Debian image. It must be the release that the package was built on.
+    Description: >-
+      The SSM parameter of the image. The Debian package needs the release that it was built on. The portable archive needs
+      only cloud-init and systemd.
     Default: /aws/service/debian/release/12/latest/amd64
+  RootDevice:
+    Type: String
+    Description: The name of the image's root device, which gets DiskSize. Ubuntu and RHEL use /dev/sda1.
+    Default: /dev/xvda
+    AllowedValues: [/dev/xvda, /dev/sda1]
   KeyName:
     Type: String
     Description: Optional. An EC2 key pair, to log in as admin and run `sudo ocr-node status`.
@@ -228,7 +237,7 @@ Resources:
             DeleteOnTermination: true
         MetadataOptions: {HttpTokens: required}
         BlockDeviceMappings:
-          - DeviceName: /dev/xvda
+          - DeviceName: !Ref RootDevice
             Ebs: {VolumeSize: !Ref DiskSize, VolumeType: gp3, Encrypted: true, DeleteOnTermination: true}
         UserData:
           Fn::Base64: !Sub |
@@ -270,11 +279,12 @@ Resources:
                   # ocr-fleet boot    installs the node, makes sure that the batch is submitted, and watches the node
                   # ocr-fleet leave   terminates this instance and shrinks the group by one
                   set -u
-                  export AWS_DEFAULT_REGION='${AWS::Region}' DEBIAN_FRONTEND=noninteractive
+                  export AWS_DEFAULT_REGION='${AWS::Region}' DEBIAN_FRONTEND=noninteractive PATH="$PATH:/snap/bin"
                   stack='${AWS::StackName}'
                   instance=$(cat /var/lib/cloud/data/instance-id)
                   key=/etc/ocr-cluster/cluster.key
                   installed=/var/lib/ocr-fleet.installed
+                  package='${Package}'
                   options='${SubmitOptions}'
 
                   # Keeps trying for longer than an interruption notice lasts, so that an interrupted instance never gets to `fail`.
@@ -311,17 +321,34 @@ Resources:
                       { echo '${Languages}' && values '-l|--lang|--language|--language-for'; } | tr + '\n' |
                           grep -xE '[a-z]{3}(_[a-z]+)*'
                   }
-                  install_node() {
+                  install_aws() {
+                      command -v aws >/dev/null || { apt-get update -q && apt-get install -qy awscli; } ||
+                          snap install aws-cli --classic || dnf install -y awscli2
+                  }
+                  install_package() {
                       models=$({ languages; echo osd; } | sed 's/_/-/g; s/^/tesseract-ocr-/')
-                      # The package starts the node at once, so its user and the key must exist first.
-                      id ocr >/dev/null 2>&1 || useradd --system --user-group --home-dir /var/lib/ocr --shell /usr/sbin/nologin ocr
                       # shellcheck disable=SC2086 # One word per package.
-                      apt-get update -q && { command -v aws >/dev/null || apt-get install -qy awscli; } &&
-                          (umask 077 && aws secretsmanager get-secret-value --secret-id '${ClusterKey}' \
-                              --query SecretString --output text >"$key") && chown ocr:ocr "$key" &&
-                          aws s3 cp --only-show-errors '${Package}' /run/ocr-cluster.deb &&
+                      apt-get update -q && aws s3 cp --only-show-errors "$package" /run/ocr-cluster.deb &&
                           apt-get install -qy -o Dpkg::Options::=--force-confold /run/ocr-cluster.deb $models &&
                           rm /run/ocr-cluster.deb
+                  }
+                  install_archive() {
+                      models=$(languages | grep -vxE 'eng|osd')
+                      # shellcheck disable=SC2086 # One word per language.
+                      aws s3 cp --only-show-errors "$package" /run/ocr-cluster.tar.gz && mkdir -p /opt/ocr-cluster &&
+                          tar -xzf /run/ocr-cluster.tar.gz -C /opt/ocr-cluster --strip-components=1 &&
+                          { [ -z "$models" ] || /opt/ocr-cluster/bin/ocr-node models install fast $models; } &&
+                          /opt/ocr-cluster/share/ocr-cluster/install-service.sh && rm /run/ocr-cluster.tar.gz
+                  }
+                  install_node() {
+                      # The installation starts the node at once, so its user and the key must exist first.
+                      id ocr >/dev/null 2>&1 || useradd --system --user-group --home-dir /var/lib/ocr --shell /usr/sbin/nologin ocr
+                      install_aws && (umask 077 && aws secretsmanager get-secret-value --secret-id '${ClusterKey}' \
+                          --query SecretString --output text >"$key") && chown ocr:ocr "$key" || return
+                      case "$package" in
+                      *.tar.gz) install_archive ;;
+                      *) install_package ;;
+                      esac
                   }
                   install_models() {
                       if asks_for --quality best; then ocr-node models install lines || return; fi
@@ -331,7 +358,8 @@ Resources:
                           ocr-node models install best $(languages || echo eng) osd || return
                       fi
                       if asks_for --reader paddle; then
-                          apt-get install -qy python3-venv && ocr-node readers install paddle && systemctl restart ocr-node
+                          { apt-get install -qy python3-venv || { apt-get update -q && apt-get install -qy python3-venv; } ||
+                              dnf install -y python3.11; } && ocr-node readers install paddle && systemctl restart ocr-node
                       fi
                   }
                   # The IDs of the group's instances that are not being terminated, in ascending order.
