@@ -49,7 +49,7 @@ class SourceTests(DocumentTest):
         words, patterns = self.write("words", b"Ilmlrn\n"), self.write("patterns", b"\\d\\d-\\c\\c\n")
         texts = []
         for options in (
-            ["--oem", "1"],
+            ["--oem", "3"],
             ["-c", "tessedit_char_blacklist=e", "-c", "preserve_interword_spaces=1"],
             ["--user-words", str(words), "--user-patterns", str(patterns)],
         ):

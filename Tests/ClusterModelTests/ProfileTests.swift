@@ -56,11 +56,15 @@ import Testing
 
     @Test(arguments: [
         ("word_list", "a", "option-unknown"), ("psm", "2", "psm"), ("dpi", "9", "dpi"),
-        ("outputs", "pdf,x", "output-unknown"), ("models", "x", "models-unknown"),
+        ("outputs", "pdf,x", "output-unknown"), ("models", "x", "models-unknown"), ("oem", "0", "oem"),
     ])
     func `a request for what does not exist is refused`(name: String, value: String, code: String) {
         let error = #expect(throws: OperationError.self) { try Profile.standard.applying([name: value]) }
         #expect(error?.code == code && error?.kind == .refused)
+    }
+
+    @Test func `Tesseract's default engine mode is the standard profile`() throws {
+        #expect(try Profile.standard.applying(["oem": "3"]) == .standard)
     }
 
     @Test func `variables and word lists have one form, and those that touch files are refused`() throws {

@@ -1,6 +1,7 @@
 // The fast engine beside Tesseract's own functions: the same bytes for every page, and the library's own path wherever something is
 // not as expected. In processes of their own, because the engine changes the library's code.
 
+import ClusterModel
 import Foundation
 import OCR
 import TestHarness
@@ -77,6 +78,19 @@ import Testing
         let found = try Self.compare(try Self.pages(of: corpus).map { ($0.path, $0.language) })
         #expect(found.engine == "fast")
         #expect(found.different == 0)
+    }
+
+    @Test(
+        "stays on for verified variables and for defaults",
+        arguments: [
+            ("variables", "", true), ("variables", "preserve_interword_spaces=1\ntessedit_char_whitelist=12", true),
+            ("variables", "textord_heavy_nr=F\ntextord_min_linesize=1.250\ntextord_min_xheight=10", true),
+            ("variables", "preserve_interword_spaces=0\ntextord_heavy_nr=1", false),
+            ("variables", "textord_min_linesize=1.26", false), ("variables", "textord_min_xheight=11", false),
+            ("variables", "chs_leading_punct=(", false), ("user_words", "a", false), ("user_patterns", "a", false),
+        ])
+    func variables(option: String, value: String, isVerified: Bool) throws {
+        #expect(FastEngine.isVerified(with: try Profile.standard.applying([option: value])) == isVerified)
     }
 
     @Test("has functions that do what the library's do, on random input and on a page's results", .bothTiers)

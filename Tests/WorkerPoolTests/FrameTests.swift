@@ -13,7 +13,7 @@ import WorkerPool
                 niceness: 10,
                 memoryLimitBytes: 4 << 30,
                 softDeadlineMs: 150_000, cpuLimitSeconds: 180, limits: .standard, sandbox: .enforced,
-                fastEngineOff: "the configuration says so", language: "deu")),
+                fastEngineOff: "the configuration says so", language: "deu", cachedSelfTests: "0123456789abcdef+\n")),
         .job(
             WorkerRequest(
                 key: JobKey(Bits128(high: 1, low: 2)), language: "deu+eng",
@@ -26,7 +26,7 @@ import WorkerPool
         .ready(
             WorkerReady(
                 sandbox: SandboxReport(policy: .enforced, landlockABI: 7, seccomp: true),
-                engine: .fast(networks: "AVX2"))),
+                engine: .fast(networks: "AVX2"), passedSelfTest: "0123456789abcdef+\n")),
         .ready(WorkerReady(sandbox: SandboxReport(policy: .off), engine: .library(because: "it is not known"))),
         .engineDiffers("result 1 instead of 2"),
         .page(1_999), .pageCount(200), .languages(["deu+eng", "fra"]), .languages([]),

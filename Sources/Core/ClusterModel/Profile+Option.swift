@@ -63,13 +63,14 @@ extension Profile {
                 name, path, .flag, expected: "true or false", help: help, text: { String($0) }, value: { Bool($0) })
         }
 
+        /// - Parameter synonyms: further numbers, each with the allowed one that it stands for.
         init(
-            _ name: String, _ path: any WritableKeyPath<Profile, Int> & Sendable, allowed: Set<Int>, expected: String,
-            help: String
+            _ name: String, _ path: any WritableKeyPath<Profile, Int> & Sendable, allowed: Set<Int>,
+            synonyms: [Int: Int] = [:], expected: String, help: String
         ) {
             self.init(
                 name, path, .integer(isOptional: false), expected: expected, help: help, text: { String($0) },
-                value: { Int($0).flatMap { allowed.contains($0) ? $0 : nil } })
+                value: { Int($0).flatMap { allowed.contains($0) ? $0 : synonyms[$0] } })
         }
 
         init(

@@ -128,8 +128,8 @@ package struct Profile: Hashable, Sendable {
     /// Whether the line model must be installed.
     package var needsLineModel: Bool { quality == .best }
 
-    /// Whether Tesseract runs with anything that the fast engine was not compared under.
-    package var changesEngine: Bool { !(variables.isEmpty && userWords.isEmpty && userPatterns.isEmpty) }
+    /// Whether user words or patterns are added to Tesseract's dictionary.
+    package var hasWordLists: Bool { !(userWords.isEmpty && userPatterns.isEmpty) }
 
     /// The text that the digest of a profile covers; the language is that of the job.
     package func canonicalText(language: String) -> String {
@@ -191,7 +191,7 @@ extension Profile {
             "user_patterns", \.userPatterns, .lines, expected: WordList.expected,
             help: "Patterns to add to Tesseract's dictionary, one per line.", value: WordList.normalised),
         Option(
-            "oem", \.engineMode, allowed: [1], expected: "1, the LSTM engine",
-            help: "Tesseract's engine mode; only 1 (LSTM) is supported."),
+            "oem", \.engineMode, allowed: [1], synonyms: [3: 1], expected: "1 or 3, the LSTM engine",
+            help: "Tesseract's engine mode: 1 or 3, which both select the LSTM engine."),
     ]
 }

@@ -199,8 +199,8 @@ void rate_classes(void *classifier, const Feature &feature, uint8_t *penalties) 
 }  // namespace
 
 void watch_prototypes() {
-    library_read_prototypes.use(true);
-    library_free_prototypes.use(true);
+    library_read_prototypes.keep();
+    library_free_prototypes.keep();
 }
 
 }  // namespace fast

@@ -32,7 +32,13 @@ public:
 
     /// Whether calls go to the replacement from now on. After `install`.
     void use(bool is_replaced) {
-        if (slot_ != nullptr) *slot_ = is_replaced ? replacement_ : own_;
+        if (slot_ != nullptr) *slot_ = is_replaced || is_kept_ ? replacement_ : own_;
+    }
+
+    /// Sends calls to the replacement from now on, whatever `use` says. For one that only watches. After `install`.
+    void keep() {
+        is_kept_ = true;
+        use(true);
     }
 
     const char *symbol() const { return symbol_; }
@@ -47,6 +53,7 @@ private:
     const char *symbol_;
     void *replacement_;
     Presence presence_;
+    bool is_kept_ = false;
     void **slot_ = nullptr;
 };
 

@@ -14,6 +14,7 @@
 #include "class_sizes.h"
 #include "detour.h"
 #include "loading.h"
+#include "one_thread.h"
 
 namespace fast {
 
@@ -85,10 +86,10 @@ std::string prepare() {
 
 void use(bool is_fast) {
     for (Detour *detour : Detour::all()) detour->use(is_fast);
-    watch_prototypes();
 }
 
 std::string start(tesseract::TessBaseAPI &api) {
+    const OneThread one_thread;
     const auto page = sample();
     const auto mode = api.GetPageSegMode();
     api.SetPageSegMode(tesseract::PSM_AUTO);

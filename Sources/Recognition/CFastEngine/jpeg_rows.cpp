@@ -52,7 +52,10 @@ bool decode(FILE *file, Decoding &decoding) {
     const bool is_grey = decoder.out_color_space == JCS_GRAYSCALE;
     if (!is_grey && decoder.out_color_space != JCS_RGB) return false;
     if (!is_grey) decoder.out_color_space = JCS_EXT_XBGR;
+    // Leptonica would otherwise complain twice of an image that is too large.
+    const int severity = setMsgSeverity(L_SEVERITY_NONE);
     decoding.image = pixCreateNoInit(decoder.image_width, decoder.image_height, is_grey ? 8 : 32);
+    setMsgSeverity(severity);
     if (decoding.image == nullptr) return false;
     jpeg_start_decompress(&decoder);
     const int words = pixGetWpl(decoding.image);

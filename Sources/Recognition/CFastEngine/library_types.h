@@ -112,6 +112,11 @@ struct Parameter {
     Value value;
 };
 
+// The settings of one language.
+struct Parameters {
+    std::vector<const Parameter<int32_t> *> integers;
+};
+
 // A box on a page, counted upwards.
 struct Bounds {
     int16_t left, bottom, right, top;

@@ -6,10 +6,14 @@
 
 #include "loading.h"
 
+#include <algorithm>
+#include <atomic>
+#include <cstring>
 #include <string>
 #include <vector>
 
 #include "detour.h"
+#include "library_types.h"
 
 namespace fast {
 
@@ -22,7 +26,7 @@ bool load_language(void *engine, const Text &program, const Text &language, int 
     const Texts *names, const Texts *values, bool is_checked, void *data);
 bool load_language_alone(void *engine, const Text &language, int mode, char **configurations, int count,
     const Texts *names, const Texts *values, bool is_checked, void *data);
-bool load_network(void *network, const void *parameters, const Text &language, void *data);
+bool load_network(void *network, const library::Parameters *parameters, const Text &language, void *data);
 void load_look_alikes(void *table, const void *known, void *file, int debug_level, bool is_learning, void *characters);
 
 // Up to 5.5.2, and from 5.5.3 on.
@@ -34,7 +38,7 @@ Replaced<decltype(load_language_alone)> library_load_language_alone(
     "_ZN9tesseract9Tesseract24init_tesseract_lang_dataERKNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEE"
     "NS_13OcrEngineModeEPPciPKSt6vectorIS6_SaIS6_EESG_bPNS_15TessdataManagerE",
     load_language_alone, Presence::depends_on_build);
-Replaced<bool(void *, const void *, const Text &, void *)> library_load_network(
+Replaced<decltype(load_network)> library_load_network(
     "_ZN9tesseract14LSTMRecognizer4LoadEPKNS_13ParamsVectorsERKNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEEPNS_"
     "15TessdataManagerE",
     load_network);
@@ -43,21 +47,23 @@ Replaced<void(void *, const void *, void *, int, bool, void *)> library_load_loo
 
 constexpr int network_only = 1;
 
-// Of the language that this thread loads. One without a network is read by the classifier after all.
-thread_local bool is_for_network = false, has_network = false;
+// Whether a network alone reads the language that this thread loads.
+thread_local bool is_for_network = false;
+
+std::atomic<bool> has_classifier{false};
 
 template <typename Load>
-bool loading(int mode, Load load) {
-    is_for_network = mode == network_only;
-    has_network = false;
+bool loading(Load load) {
+    is_for_network = false;
     const bool is_loaded = load();
+    if (is_loaded && !is_for_network) has_classifier = true;
     is_for_network = false;
     return is_loaded;
 }
 
 bool load_language(void *engine, const Text &program, const Text &language, int mode, char **configurations, int count,
     const Texts *names, const Texts *values, bool is_checked, void *data) {
-    return loading(mode, [&] {
+    return loading([&] {
         return library_load_language(
             engine, program, language, mode, configurations, count, names, values, is_checked, data);
     });
@@ -65,19 +71,23 @@ bool load_language(void *engine, const Text &program, const Text &language, int 
 
 bool load_language_alone(void *engine, const Text &language, int mode, char **configurations, int count,
     const Texts *names, const Texts *values, bool is_checked, void *data) {
-    return loading(mode, [&] {
+    return loading([&] {
         return library_load_language_alone(engine, language, mode, configurations, count, names, values, is_checked, data);
     });
 }
 
-bool load_network(void *network, const void *parameters, const Text &language, void *data) {
-    has_network = library_load_network(network, parameters, language, data);
-    return has_network;
+bool load_network(void *network, const library::Parameters *parameters, const Text &language, void *data) {
+    const bool is_loaded = library_load_network(network, parameters, language, data);
+    // Not the mode that was asked for: by now the default has become one that suits the model.
+    const auto says_so = [](const library::Parameter<int32_t> *parameter) {
+        return std::strcmp(parameter->name, "tessedit_ocr_engine_mode") == 0 && parameter->value == network_only;
+    };
+    is_for_network = is_loaded && std::any_of(parameters->integers.begin(), parameters->integers.end(), says_so);
+    return is_loaded;
 }
 
 void load_look_alikes(void *table, const void *known, void *file, int debug_level, bool is_learning, void *characters) {
-    if (!is_for_network || !has_network)
-        library_load_look_alikes(table, known, file, debug_level, is_learning, characters);
+    if (!is_for_network) library_load_look_alikes(table, known, file, debug_level, is_learning, characters);
 }
 
 }  // namespace
@@ -88,5 +98,7 @@ void load_less() {
     library_load_network.use(true);
     library_load_look_alikes.use(true);
 }
+
+bool has_loaded_classifier() { return has_classifier; }
 
 }  // namespace fast

@@ -8,4 +8,8 @@ namespace fast {
 /// again.
 void load_less();
 
+/// Whether a language was loaded that the old classifier reads, alone or beside a network. Notices only what is loaded
+/// after `load_less`, or with the engine in use.
+bool has_loaded_classifier();
+
 }  // namespace fast

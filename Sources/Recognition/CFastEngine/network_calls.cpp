@@ -12,6 +12,8 @@
 #include "detour.h"
 #include "library_types.h"
 #include "network.h"
+#include "network_calls.h"
+#include "one_thread.h"
 #include "fast_engine.h"
 
 namespace fast {
@@ -95,6 +97,7 @@ private:
 };
 
 Networks networks;
+bool was_refused_earlier = false;
 
 // Enough for every loop of a kernel to run several times and leave a remainder. The library takes ten times as long as they do.
 constexpr int trial_width = 3 * 39 + 1;
@@ -127,6 +130,7 @@ void forward(
     uint64_t &random = Network::random(*layer);
     if (!known.is_trusted) {
         // The beginning of the first line of every network goes through both.
+        const OneThread one_thread;
         const int height = size[1], width = std::min(size[2], trial_width), steps = Network::steps(width);
         std::vector<int8_t> pixels(static_cast<size_t>(height) * width);
         for (int y = 0; y < height; y++) std::copy_n(input.whole.values + y * size[2], width, &pixels[y * width]);
@@ -159,6 +163,8 @@ const char *instructions() {
     return kernel != nullptr ? kernel->name : nullptr;
 }
 
-bool has_refused_network() { return networks.has_refused(); }
+bool has_refused_network() { return was_refused_earlier || networks.has_refused(); }
+
+void note_refused_network() { was_refused_earlier = true; }
 
 }  // namespace fast

@@ -1,12 +1,16 @@
 // The fast engine, for those who know no C++. No exception leaves this file.
 
 #include <cstdio>
+#include <cstring>
 #include <exception>
+#include <sstream>
 #include <string>
+#include <vector>
 
 #include "CTesseract.h"
 #include "engine.h"
 #include "fast_engine.h"
+#include "self_test.h"
 
 namespace {
 
@@ -25,6 +29,23 @@ bool is_done(Body body, char *reason, size_t capacity) {
     return text.empty();
 }
 
+// False or null after an exception.
+template <typename Body>
+auto attempt(Body body) -> decltype(body()) {
+    try {
+        return body();
+    } catch (...) {
+        return {};
+    }
+}
+
+fast::SelfTest self_test(const char *directory, const char *languages) {
+    std::istringstream specification(languages);
+    std::vector<std::string> names;
+    for (std::string name; std::getline(specification, name, '+');) names.push_back(name);
+    return {directory, names};
+}
+
 }  // namespace
 
 extern "C" {
@@ -33,6 +54,31 @@ bool ocr_fast_engine_prepare(char *reason, size_t capacity) { return is_done(fas
 
 bool ocr_fast_engine_start(ocr_engine *engine, char *reason, size_t capacity) {
     return is_done([&] { return fast::start(engine->api); }, reason, capacity);
+}
+
+char *ocr_fast_engine_record(const char *directory, const char *languages) {
+    return attempt([&] { return strdup(self_test(directory, languages).record().c_str()); });
+}
+
+bool ocr_fast_engine_resume(const char *directory, const char *languages, const char *records) {
+    return attempt([&] { return self_test(directory, languages).resume(records); });
+}
+
+char *ocr_fast_engine_cached_self_tests(void) {
+    return attempt([] { return strdup(fast::cached_self_tests().c_str()); });
+}
+
+void ocr_fast_engine_cache_self_test(const char *record) {
+    attempt([&] { return fast::cache_self_test(record); });
+}
+
+bool ocr_fast_engine_is_verified(const char *name, const char *value) {
+    return attempt([&] {
+        tesseract::TessBaseAPI api;
+        // Creates the object that has the variables, and loads nothing.
+        api.SetPageSegMode(tesseract::PSM_AUTO);
+        return fast::is_verified(api, name, value);
+    });
 }
 
 void ocr_fast_engine_use(bool is_fast) { fast::use(is_fast); }

@@ -2,6 +2,7 @@
 
 import CTesseract
 import ClusterModel
+import Glibc
 
 /// Makes Tesseract about four times faster in this process, with the same results to the byte. For worker processes: one
 /// thread, one state.
@@ -19,20 +20,50 @@ package enum FastEngine {
     /// "AVX2"; nil where networks stay with Tesseract, because of the processor or of the models seen so far.
     package static var instructions: String? { ocr_fast_engine_instructions().map { String(cString: $0) } }
 
+    /// Whether the fast functions are known to give Tesseract's results with the variables and word lists of a profile.
+    package static func isVerified(with profile: Profile) -> Bool {
+        !profile.hasWordLists
+            && TesseractVariables.pairs(in: profile.variables).allSatisfy {
+                ocr_fast_engine_is_verified($0.name, $0.value)
+            }
+    }
+
+    /// The records of the self-tests that this user's processes have passed. Reads a file, which a worker may not.
+    package static func cachedSelfTests() -> String { text(owning: ocr_fast_engine_cached_self_tests()) }
+
+    /// Adds a worker's record to them, if it is well-formed and the cache can be written.
+    package static func cache(selfTest record: String) { ocr_fast_engine_cache_self_test(record) }
+
+    fileprivate static func text(owning bytes: UnsafeMutablePointer<CChar>?) -> String {
+        defer { free(bytes) }
+        return bytes.map { String(cString: $0) } ?? ""
+    }
+
     static func reason(_ body: (UnsafeMutablePointer<CChar>?, Int) -> Bool) -> String? {
         var text = [CChar](repeating: 0, count: 300)
         return body(&text, text.count) ? nil : ImageDecoder.text(text)
     }
 }
 
+/// How the self-test of the fast engine has ended.
+package enum SelfTestOutcome: Hashable, Sendable {
+    /// The fast functions are in use. The record is for `FastEngine.cache(selfTest:)`.
+    case passed(record: String)
+    /// They are in use, because an earlier process has passed the same test.
+    case cached
+    /// Tesseract's own functions stay in use.
+    case failed(reason: String)
+}
+
 extension Recogniser {
     /// Compares the fast functions with Tesseract's own on a small page, and uses them if the results are the same. After
     /// `FastEngine.prepare`.
     ///
-    /// - Parameter language: the specification with which the next page will be recognised, whose models then stay loaded;
-    ///   nil if it is not known.
-    /// - Returns: why Tesseract's own functions stay in use; nil if the fast ones are.
-    package func startFastEngine(language: String?) -> String? {
+    /// - Parameters:
+    ///   - language: the specification with which the next page will be recognised, whose models then stay loaded; nil if it
+    ///     is not known.
+    ///   - cachedSelfTests: those that need not run again.
+    package func startFastEngine(language: String?, cachedSelfTests: String) -> SelfTestOutcome {
         // "auto" names no model: pages decide.
         let wanted = language.flatMap { name in
             !LanguageSpecification.isAutomatic(name)
@@ -40,14 +71,16 @@ extension Recogniser {
         }
         let installed = ModelDirectory.installed(in: tessdata).sorted()
         guard let chosen = wanted ?? (installed.contains("eng") ? "eng" : installed.first) else {
-            return "there is no model to compare it with"
+            return .failed(reason: "there is no model to compare it with")
         }
+        if ocr_fast_engine_resume(tessdata, chosen, cachedSelfTests) { return .cached }
         do throws(Failure) {
             let engine = try engine(for: chosen, in: tessdata)
             defer { if wanted == nil { forget(engine) } }
-            return engine.startFastFunctions()
+            if let reason = engine.startFastFunctions() { return .failed(reason: reason) }
+            return .passed(record: FastEngine.text(owning: ocr_fast_engine_record(tessdata, chosen)))
         } catch {
-            return error.text
+            return .failed(reason: error.text)
         }
     }
 }

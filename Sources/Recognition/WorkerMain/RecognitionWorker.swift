@@ -13,6 +13,7 @@ package struct RecognitionWorker: WorkerRecogniser {
 
     private let pageDeadline: Duration
     package private(set) var engine: EngineReport
+    package private(set) var passedSelfTest: String?
 
     /// Made inside the sandbox; loads models as jobs ask for them.
     ///
@@ -20,7 +21,11 @@ package struct RecognitionWorker: WorkerRecogniser {
     package init(_ hello: WorkerHello, node: NodeID, fastEngineOff: String?) {
         recogniser = Recogniser(
             tessdata: hello.tessdata, bestTessdata: hello.bestTessdata, lineModel: hello.lineModelFiles)
-        if let reason = fastEngineOff ?? recogniser.startFastEngine(language: hello.language) {
+        let outcome: SelfTestOutcome =
+            fastEngineOff.map(SelfTestOutcome.failed)
+            ?? recogniser.startFastEngine(language: hello.language, cachedSelfTests: hello.cachedSelfTests)
+        if case .passed(let record) = outcome { passedSelfTest = record }
+        if case .failed(let reason) = outcome {
             engine = .library(because: reason)
         } else {
             engine = .fast(networks: FastEngine.instructions)
@@ -56,11 +61,12 @@ package struct RecognitionWorker: WorkerRecogniser {
         image: UnsafeRawBufferPointer, request: WorkerRequest
     ) throws(Failure) -> StoredResult {
         guard engine.isFast else { return try read(image, request) }
-        FastEngine.use(request.engine != .library)
+        let use: EngineUse = FastEngine.isVerified(with: request.profile) ? request.engine : .library
+        FastEngine.use(use != .library)
         let started = ProcessorClock.now
         let result = try read(image, request)
         // The library's own functions may take ten times as long; a page's time must not run out for a comparison.
-        guard request.engine == .both, started.duration(to: ProcessorClock.now) * 20 < pageDeadline else {
+        guard use == .both, started.duration(to: ProcessorClock.now) * 20 < pageDeadline else {
             return result
         }
         FastEngine.use(false)

@@ -102,7 +102,8 @@ extension Slot {
             softDeadlineMs: UInt32(clamping: configuration.softDeadline.nanoseconds / 1_000_000),
             cpuLimitSeconds: UInt32(clamping: Int64(configuration.cpuLimit.inSeconds.rounded(.up))),
             limits: configuration.limits, sandbox: configuration.sandbox, fastEngineOff: fastEngineOff,
-            language: next.flatMap { $0.profile.models == .fast ? $0.specification.language : nil })
+            language: next.flatMap { $0.profile.models == .fast ? $0.specification.language : nil },
+            cachedSelfTests: configuration.cachedSelfTests())
         let reason: Failure
         switch WorkerChild.spawn(configuration, hello: hello) {
         case .failure(let failure): reason = failure
@@ -111,6 +112,7 @@ extension Slot {
             shared.withLock { $0.statistics.pid = worker.pid }
             switch awaitReady(worker) {
             case .success(let ready):
+                if let record = ready.passedSelfTest { configuration.cacheSelfTest(record) }
                 shared.withLock { shared in
                     shared.statistics.state = .idle
                     shared.starts += 1

@@ -33,6 +33,7 @@ extension WorkerHello {
         writer.integer(sandbox.rawValue)
         writer.string(fastEngineOff ?? "")
         writer.string(language ?? "")
+        writer.string(cachedSelfTests)
     }
 
     init?(from reader: inout ByteReader) {
@@ -44,14 +45,15 @@ extension WorkerHello {
             let soft = reader.integer(UInt32.self), let cpu = reader.integer(UInt32.self),
             let limits = ImageLimits(from: &reader),
             let sandbox = reader.integer(UInt8.self).flatMap(SandboxPolicy.init(rawValue:)),
-            let fastEngineOff = reader.string(), let language = reader.string()
+            let fastEngineOff = reader.string(), let language = reader.string(), let cachedSelfTests = reader.string()
         else { return nil }
         self.init(
             slot: Int(slot), parentPID: parentPID, tessdata: tessdata,
             bestTessdata: bestTessdata.isEmpty ? nil : bestTessdata, lineModel: lineModel.isEmpty ? nil : lineModel,
             niceness: Int(niceness), memoryLimitBytes: memory,
             softDeadlineMs: soft, cpuLimitSeconds: cpu, limits: limits, sandbox: sandbox,
-            fastEngineOff: fastEngineOff.isEmpty ? nil : fastEngineOff, language: language.isEmpty ? nil : language)
+            fastEngineOff: fastEngineOff.isEmpty ? nil : fastEngineOff, language: language.isEmpty ? nil : language,
+            cachedSelfTests: cachedSelfTests)
         protocolVersion = version
     }
 }
@@ -80,6 +82,7 @@ extension WorkerReady {
         }
         for value in [sandbox.seccomp, sandbox.noNewPrivileges, sandbox.noCapabilities] { writer.flag(value) }
         engine.write(to: &writer)
+        writer.string(passedSelfTest ?? "")
     }
 
     init?(from reader: inout ByteReader) {
@@ -88,13 +91,13 @@ extension WorkerReady {
             let landlock = reader.integer(Int32.self), let landlockError = reader.integer(Int32.self),
             let seccompError = reader.integer(Int32.self), let seccomp = reader.flag(),
             let noNewPrivileges = reader.flag(), let noCapabilities = reader.flag(),
-            let engine = EngineReport(from: &reader)
+            let engine = EngineReport(from: &reader), let passedSelfTest = reader.string()
         else { return nil }
         self.init(
             sandbox: SandboxReport(
                 policy: policy, landlockABI: Int(landlock), seccomp: seccomp, noNewPrivileges: noNewPrivileges,
                 noCapabilities: noCapabilities, landlockError: Int(landlockError), seccompError: Int(seccompError)),
-            engine: engine)
+            engine: engine, passedSelfTest: passedSelfTest.isEmpty ? nil : passedSelfTest)
         protocolVersion = version
     }
 }

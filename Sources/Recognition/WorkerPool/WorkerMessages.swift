@@ -26,7 +26,7 @@ package struct ImageLimits: Hashable, Sendable {
 /// The node's first message: everything that stays the same for the life of the worker.
 package struct WorkerHello: Hashable, Sendable {
     /// Of node and worker; both come from one binary, so that a difference means that it was replaced in between.
-    package static let protocolVersion: UInt16 = 10
+    package static let protocolVersion: UInt16 = 11
 
     package var protocolVersion: UInt16 = WorkerHello.protocolVersion
     package var slot: Int
@@ -50,12 +50,14 @@ package struct WorkerHello: Hashable, Sendable {
     package var fastEngineOff: String?
     /// The language of the job that will come first; nil if it is not known.
     package var language: String?
+    /// Records of the self-tests of the fast functions that need not run again.
+    package var cachedSelfTests: String
 
     package init(
         slot: Int, parentPID: Int32, tessdata: String, bestTessdata: String? = nil, lineModel: String? = nil,
         niceness: Int,
         memoryLimitBytes: UInt64, softDeadlineMs: UInt32, cpuLimitSeconds: UInt32, limits: ImageLimits,
-        sandbox: SandboxPolicy, fastEngineOff: String? = nil, language: String? = nil
+        sandbox: SandboxPolicy, fastEngineOff: String? = nil, language: String? = nil, cachedSelfTests: String = ""
     ) {
         self.slot = slot
         self.parentPID = parentPID
@@ -70,6 +72,7 @@ package struct WorkerHello: Hashable, Sendable {
         self.sandbox = sandbox
         self.fastEngineOff = fastEngineOff
         self.language = language
+        self.cachedSelfTests = cachedSelfTests
     }
 }
 
@@ -78,10 +81,13 @@ package struct WorkerReady: Hashable, Sendable {
     package var protocolVersion: UInt16 = WorkerHello.protocolVersion
     package var sandbox: SandboxReport
     package var engine: EngineReport
+    /// The record of a self-test that it has run and passed.
+    package var passedSelfTest: String?
 
-    package init(sandbox: SandboxReport, engine: EngineReport) {
+    package init(sandbox: SandboxReport, engine: EngineReport, passedSelfTest: String? = nil) {
         self.sandbox = sandbox
         self.engine = engine
+        self.passedSelfTest = passedSelfTest
     }
 }
 

@@ -1,6 +1,7 @@
 // How workers are run.
 
 import ClusterModel
+import SystemSupport
 
 /// Where the line model is.
 package struct LineModelLocation: Hashable, Sendable {
@@ -15,8 +16,8 @@ package struct LineModelLocation: Hashable, Sendable {
 }
 
 package struct WorkerPoolConfiguration: Sendable {
-    /// The running binary itself, even when its file was replaced meanwhile: node and worker always match.
-    package static let ownExecutable = "/proc/self/exe"
+    /// What starts this program again, so that node and worker match.
+    package static let ownExecutable: String = Installation.current.executable
 
     package var executable: String
     package var arguments: [String]
@@ -50,6 +51,9 @@ package struct WorkerPoolConfiguration: Sendable {
     package var sandbox = SandboxPolicy.enforced
     /// Why workers are not to use the fast functions; nil if they are.
     package var fastEngineOff: String?
+    /// Read and extend the records of passed self-tests for the workers, which can write no file. A record is untrusted text.
+    package var cachedSelfTests: @Sendable () -> String = { "" }
+    package var cacheSelfTest: @Sendable (String) -> Void = { _ in }
     /// One job in so many is also read by the library's own functions, to see that the results are the same; 0 is none.
     package var comparedJobInterval: UInt64 = 10_000
     package var limits = ImageLimits.standard

@@ -55,7 +55,8 @@ package enum WorkerProcess {
 
         var recogniser = makeRecogniser(hello)
         var languages: [String] = []
-        link.send(.ready(WorkerReady(sandbox: report, engine: recogniser.engine)))
+        link.send(
+            .ready(WorkerReady(sandbox: report, engine: recogniser.engine, passedSelfTest: recogniser.passedSelfTest)))
         while true {
             let (frame, descriptor) = link.receive()
             guard case .job(var request)? = frame else { exit(ExitStatus.protocolViolation) }

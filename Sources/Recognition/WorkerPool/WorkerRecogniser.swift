@@ -17,6 +17,13 @@ package protocol WorkerRecogniser {
 
     /// Language sets that are loaded now, for affinity.
     var loadedLanguages: [String] { get }
+
+    /// The record of the self-test that the fast functions have passed at this worker's start; nil if none has.
+    var passedSelfTest: String? { get }
+}
+
+extension WorkerRecogniser {
+    package var passedSelfTest: String? { nil }
 }
 
 /// Tells the node that a page begins: its deadline and processor time start anew.

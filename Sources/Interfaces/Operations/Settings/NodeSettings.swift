@@ -25,6 +25,8 @@ package enum NodeSettings {
         }
         workers.sandbox = configuration.worker.sandbox == .on ? .enforced : .off
         if configuration.ocr.engine == .library { workers.fastEngineOff = "the configuration says so" }
+        workers.cachedSelfTests = { FastEngine.cachedSelfTests() }
+        workers.cacheSelfTest = { FastEngine.cache(selfTest: $0) }
         workers.niceness = configuration.worker.nice
         let fitting = share.workerAddressSpace(
             slotCount: slotCount, prefetchByteCount: configuration.worker.prefetchByteCount)
@@ -86,9 +88,11 @@ package enum NodeSettings {
     /// The directory of the installed models. Throws where there is none.
     package static func tessdata(_ configuration: NodeConfiguration) throws -> String {
         let configured: String = configuration.ocr.tessdata
-        guard let found = ModelDirectory.locate(configured: configured.isEmpty ? nil : configured) else {
+        let directory: String? = configured.isEmpty ? nil : configured
+        let own: [String] = OptionalModels.ownTessdata(directory: configuration.ocr.modelDirectory)
+        guard let found = ModelDirectory.locate(configured: directory, own: own) else {
             throw OperationError(
-                "no Tesseract models were found", hint: "on Debian: apt-get install tesseract-ocr-eng",
+                "no Tesseract models were found", hint: ModelDirectory.installHint(for: ["eng"], in: directory),
                 kind: .configuration)
         }
         return found

@@ -23,7 +23,12 @@ std::string prepare();
 /// outputs are the same bytes. Gives the reason if not. After `prepare`, with a handle that has a language loaded.
 std::string start(tesseract::TessBaseAPI &);
 
-/// Uses the engine, or leaves all to the library, from now on. After `start`, between two pages.
+/// Whether the engine is known to give the library's results with a variable set so. That holds for those that the tests
+/// compare, and for an assignment that changes nothing in the handle. The handle must have its variables, which
+/// `SetPageSegMode` creates.
+bool is_verified(const tesseract::TessBaseAPI &, const char *name, const char *value);
+
+/// Uses the engine, or leaves all to the library, from now on. After `start` or `SelfTest::resume`, between two pages.
 ///
 /// With the engine, `SetImage` may share the caller's pixels. The caller may destroy its image, but not change it before `Clear`.
 void use(bool is_fast);

@@ -250,6 +250,16 @@ bool ocr_fast_engine_prepare(char *reason, size_t capacity);
 // Compares both on a small drawn page, which takes about 50 ms, and uses the fast functions from then on if the results are
 // the same bytes. False, and why in `reason`, if not.
 bool ocr_fast_engine_start(ocr_engine *engine, char *reason, size_t capacity);
+// The record of a self-test that has just passed with `languages` ("deu+eng") of `directory`; to be freed. Null without memory.
+char *ocr_fast_engine_record(const char *directory, const char *languages);
+// Uses the fast functions without a self-test if `records` has that of these models. Loads no model.
+bool ocr_fast_engine_resume(const char *directory, const char *languages, const char *records);
+// The records in this user's cache; to be freed. Null without memory. Needs no `ocr_fast_engine_prepare`, nor does the next.
+char *ocr_fast_engine_cached_self_tests(void);
+// Adds a record to that cache, if it is well-formed and the cache can be written.
+void ocr_fast_engine_cache_self_test(const char *record);
+// Whether the fast functions are known to give Tesseract's results with a variable set so.
+bool ocr_fast_engine_is_verified(const char *name, const char *value);
 // Uses the fast functions, or Tesseract's own, from the next page on.
 void ocr_fast_engine_use(bool is_fast);
 // The instructions that networks are computed with: "AVX2"; null where they stay with Tesseract, because the processor has none
