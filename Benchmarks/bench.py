@@ -2,8 +2,8 @@
 
     Benchmarks/run.sh [--only PART,…] [FOLDER]
 
-Parts: images, smallest, speed, exact, engine, cluster, submit, pages, s3, reuse, outputs, quality, tables, pdf,
-documents, delivery, export, search, names, web, api, fleet.
+Parts: images, smallest, speed, accelerate, exact, engine, cluster, submit, pages, s3, reuse, outputs, quality, tables,
+pdf, documents, delivery, export, search, names, web, api, fleet.
 FOLDER holds the images (default: those of fetch_pages.py, else Samples). Settings come from the environment, see
 Benchmarks/README.md.
 Exit codes: 0 all measured · 1 something could not be measured, or with BENCH_STRICT=1 a target is missed.
@@ -17,6 +17,7 @@ import os
 import sys
 from pathlib import Path
 
+import accelerated_commands
 import api_requests
 import cluster_jobs
 import document_costs
@@ -214,8 +215,9 @@ def add_image_rows(settings: Settings, report: Report, parts: list[str]) -> None
             report.notes.append(f"{label}: the shortest run took {shortest:.1f} s, less than asked for")
 
 
-PARTS = ["images", "smallest", "speed", "exact", "engine", "cluster", "submit", "pages", "s3", "reuse", "outputs",
-         "quality", "tables", "pdf", "documents", "delivery", "export", "search", "names", "web", "api", "fleet"]
+PARTS = ["images", "smallest", "speed", "accelerate", "exact", "engine", "cluster", "submit", "pages", "s3", "reuse",
+         "outputs", "quality", "tables", "pdf", "documents", "delivery", "export", "search", "names", "web", "api",
+         "fleet"]
 
 
 def main() -> int:
@@ -239,6 +241,8 @@ def main() -> int:
         add_image_rows(settings, report, image_parts)
     if "speed" in parts:
         speed_ratios.add_rows(settings, report)
+    if "accelerate" in parts:
+        accelerated_commands.add_rows(settings, report)
     if "exact" in parts:
         exact_pages.add_rows(settings, report)
     if "engine" in parts:

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Puts the program and all that belongs to it below a prefix: packaging/install-files.sh PROGRAM PREFIX
+# Puts the program and all that belongs to it below a prefix: packaging/install-files.sh PROGRAM PREFIX [BUILD]
 #
+# BUILD is the directory in which PROGRAM was built, if it is no longer there.
 # `make install` and the packages have the same places by it. Completions and man pages are made from what the program says
 # of itself, as its --help is.
 set -euo pipefail
@@ -10,6 +11,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 root=$(dirname "$here")
 program=$1
 prefix=$2
+build=${3:-$(dirname "$program")}
 share=$prefix/share
 own=$share/ocr-cluster
 doc=$share/doc/ocr-cluster
@@ -35,6 +37,10 @@ if command -v python3 >/dev/null; then
 else
     echo "install: there is no python3 to make man pages with" >&2
 fi
+
+# This directory goes into PATH, so it must hold no other program.
+install -D -m 644 -t "$prefix/lib/ocr-cluster/accelerate" "$build"/accelerate/{preload,engine}.so
+install -m 755 "$build/accelerate/tesseract" "$prefix/lib/ocr-cluster/accelerate/"
 
 install -m 644 "$here/systemd/ocr-node.service" "$prefix/lib/systemd/system/"
 install -m 644 "$root/cluster.conf.example" "$root/LICENSE" "$here/cloud-init/user-data.yaml" \

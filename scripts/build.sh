@@ -4,7 +4,7 @@
 #   quick     .build/quick/debug, for the demo, tests and checks; only the targets that Package.swift names are optimised
 #   release   .build/release
 #
-# Warnings and errors pass through. VERBOSE=1 shows every line.
+# Beside `node` it builds the folder `accelerate`. Warnings and errors pass through. VERBOSE=1 shows every line.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 swift=${SWIFT:-swift}
@@ -25,6 +25,7 @@ quick)
     flags=(--scratch-path .build/quick --disable-index-store -debug-info-format none
         -Xswiftc -whole-module-optimization -Xswiftc -disable-batch-mode -Xswiftc -num-threads -Xswiftc 2
         -Xswiftc -no-emit-module-separately-wmo -Xlinker --no-export-dynamic)
+    products=.build/quick/debug
     export OCR_TEST_INDEX=$PWD/.build/quick/$triple/debug/index/store OCR_CLANG=$clang
     export OCR_HEADERS=$PWD/.build/quick/headers CC=${CC:-$PWD/scripts/quick-cc.sh}
     # They may be from another compiler or another version of a package.
@@ -36,6 +37,7 @@ release)
     # The commit for --version enters at link time, so a new commit recompiles nothing.
     flags=(-c release -Xswiftc -gline-tables-only -Xswiftc -Osize -Xcc -gline-tables-only -Xcxx -gline-tables-only
         -Xlinker "$(scripts/commit-object.sh)")
+    products=.build/release
     ;;
 *)
     echo "usage: scripts/build.sh quick|release FLAG…" >&2
@@ -72,3 +74,6 @@ malloc=glibc.malloc
 export GLIBC_TUNABLES=$malloc.hugetlb=1:$malloc.top_pad=$((64 << 20)):$malloc.mmap_threshold=$((32 << 20)):$malloc.tcache_count=2000
 # SwiftPM passes some flags in the order of a set, and another order would rebuild their target.
 env -u SHLVL SWIFT_DETERMINISTIC_HASHING=1 "$swift" build "${flags[@]}" "${headers[@]}" "${@:2}" 2>&1 | condense
+if [[ " ${*:2} " != *" --product "* || " ${*:2} " =~ " --product "(node|ocr-clusterPackageTests)" " ]]; then
+    SWIFT=$swift scripts/build-accelerator.sh "$products"
+fi

@@ -120,6 +120,9 @@ def usage_error(arguments: list[str], description: dict[str, Any]) -> str | None
             break
     flags = {("--" if name["kind"] == "long" else "-") + name["name"]
              for argument in description.get("arguments", []) for name in argument.get("names", [])}
+    if description["commandName"] == "accelerate":
+        # The rest belongs to the command that it runs.
+        arguments = arguments[:1]
     for argument in arguments:
         if re.match(r"--?[a-z]", argument) and argument.split("=")[0] not in flags:
             return f"{description['commandName']} has no flag {argument}"

@@ -47,7 +47,7 @@ start_service() {
 }
 # What people keep in their homes is theirs.
 left_behind() {
-    find / -xdev \( -path /proc -o -path /root -o -path /srv -o -path /tmp \) -prune -o \
+    find / -xdev \( -path /proc -o -path /home -o -path /root -o -path /srv -o -path /tmp \) -prune -o \
         \( -name '*ocr-node*' -o -name '*ocr-cluster*' -o -path "$data" \) -print
     getent passwd ocr || true
     getent group ocr || true
@@ -98,6 +98,14 @@ apt install tesseract-ocr-deu tesseract-ocr-fra
 [ "$(find text -name '*.txt' | wc -l)" -eq "$scans" ] || fail "there are not $scans texts"
 again=$(cd "$share/scans" && ocr-node run --manifest manifest.csv --to /root/text --json)
 [ "$(value written <<<"$again")" -eq 0 ] || fail "the second run wrote again: $again"
+
+step "The tesseract command gets the fast engine, also for a user without a home"
+exits 0 "no tesseract command" ocr-node doctor
+apt install tesseract-ocr
+exits 0 "accelerate: fast" setpriv --reuid=nobody --regid=nogroup --clear-groups --reset-env env NODE_ACCELERATE_LOG=- \
+    ocr-node accelerate tesseract "$share/scans/eng_letter.png" /tmp/accelerated
+OMP_THREAD_LIMIT=1 tesseract "$share/scans/eng_letter.png" - 2>/dev/null | cmp - /tmp/accelerated.txt ||
+    fail "accelerate has changed the text"
 
 step "The node of the service answers root and the group ocr"
 start_service

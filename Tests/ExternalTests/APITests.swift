@@ -13,19 +13,33 @@ struct APITests {
 
     @Test(arguments: try APIModules.names(of: .documents))
     func `commands on documents`(module: String) throws { try APIModules.run(module) }
+
+    @Test(arguments: try APIModules.names(of: .accelerate))
+    func `accelerate`(module: String) throws { try APIModules.runWithAccelerator(module) }
 }
 
 /// Every module belongs to exactly one of these groups, by its name.
 enum APIModules {
-    case http, models, documents
+    case http, models, documents, accelerate, acceleratedPrograms
 
     static let python = ExternalSuite.python("test-tools")
     private static let folder = "Tests/API"
 
     static func names(of group: Self) throws -> [String] {
-        try ExternalSuite.modules(in: folder).filter {
-            group == ($0.hasPrefix("test_api_") ? .http : $0.hasPrefix("test_models_") ? .models : .documents)
+        let prefixes: [(text: String, group: Self)] = [
+            ("test_api_", .http), ("test_models_", .models), ("test_accelerate_system_", .acceleratedPrograms),
+            ("test_accelerate_", .accelerate),
+        ]
+        return try ExternalSuite.modules(in: folder).filter { name in
+            group == prefixes.first { name.hasPrefix($0.text) }?.group ?? .documents
         }
+    }
+
+    /// A plain `swift test` has not built the accelerator.
+    static func runWithAccelerator(_ module: String) throws {
+        let build: String = URL(filePath: Checkout.node).deletingLastPathComponent().path
+        try ExternalSuite.run("scripts/build-accelerator.sh", build)
+        try run(module)
     }
 
     static func run(_ module: String) throws { try ExternalSuite.unittest(python, in: folder, matching: module) }

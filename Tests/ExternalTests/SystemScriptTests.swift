@@ -7,8 +7,17 @@ import Testing
     @Test(arguments: try APIModules.names(of: .models))
     func `downloaded models`(module: String) throws { try APIModules.run(module) }
 
+    @Test(arguments: try APIModules.names(of: .acceleratedPrograms))
+    func `accelerate with all formats and real clients`(module: String) throws {
+        try APIModules.runWithAccelerator(module)
+    }
+
     @Test func `deployment files`() throws {
         try ExternalSuite.unittest(ExternalSuite.python("moto"), in: "Tests/Deployment")
+    }
+
+    @Test func `the portable archive, with only busybox`() throws {
+        try ExternalSuite.run(APIModules.python, "scripts/test-package-portable.py", "busybox", Checkout.node)
     }
 
     @Test func `the commands in the manual`() throws { try ExternalSuite.run("scripts/test-docs.py", Checkout.node) }

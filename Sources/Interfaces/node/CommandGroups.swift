@@ -7,7 +7,9 @@ extension RootCommand {
     static let groups: [CommandGroup] = [
         CommandGroup(
             name: "Main",
-            subcommands: [RunCommand.self, JoinCommand.self, StatusCommand.self, DrainCommand.self]),
+            subcommands: [
+                RunCommand.self, JoinCommand.self, StatusCommand.self, DrainCommand.self, AccelerateCommand.self,
+            ]),
         CommandGroup(
             name: "Job",
             subcommands: [

@@ -7,12 +7,14 @@ import Glibc
 import NodeSupport
 import NodeWeb
 import Readers
+import SystemSupport
 import WorkerMain
 import WorkerPool
 
 @main
 struct NodeEntry {
     static func main() async {
+        Installation.current.restoreEnvironment()
         let arguments = CommandLine.arguments
         // Before anything else: a worker confines itself while it has one thread.
         if arguments.count > 2, arguments[1] == "worker" {
@@ -23,6 +25,7 @@ struct NodeEntry {
             exit(await DownloadProcess.serve(arguments[2]))
         }
         if arguments.count == 2, arguments[1] == ScoreWorker.command { exit(ScoreWorker.serve()) }
+        AccelerateCommand.runIfCalled(with: arguments)
         await RootCommand.runNamed()
     }
 

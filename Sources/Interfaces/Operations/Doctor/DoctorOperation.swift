@@ -58,7 +58,7 @@ package struct DoctorReport: Encodable, Sendable {
 }
 
 extension OperationContext {
-    /// Checks this machine. Changes nothing; a broken configuration is a finding.
+    /// Checks this machine. Changes nothing but the self-test cache; a broken configuration is a finding.
     package func doctor(_ request: DoctorRequest) async -> DoctorReport {
         let findings: [Finding] = await Doctor(request: request, context: self).findings()
         return DoctorReport(findings: findings, healthy: !findings.contains { $0.verdict == .fail })
@@ -104,6 +104,7 @@ struct Doctor {
         findings.append(Self.memory(share, slots))
         findings.append(files(slots))
         findings += await recognition(configuration)
+        findings.append(await AcceleratorCheck.finding(environment: environment))
         findings += await ReaderChecks.findings(
             ReaderSettings.definitions(configuration, dataDirectory: directory, slots: slots, share: share),
             environment: environment)
@@ -248,13 +249,10 @@ struct Doctor {
     }
 
     private func recognition(_ configuration: NodeConfiguration) async -> [Finding] {
-        let configured = configuration.ocr.tessdata
-        guard let tessdata = ModelDirectory.locate(configured: configured.isEmpty ? nil : configured) else {
-            return [
-                Finding(
-                    "languages", .fail, "no Tesseract models were found",
-                    cure: "on Debian: apt-get install tesseract-ocr-eng")
-            ]
+        let tessdata: String
+        do { tessdata = try NodeSettings.tessdata(configuration) } catch {
+            let failure = OperationError(from: error)
+            return [Finding("languages", .fail, failure.message, cure: failure.hint)]
         }
         var findings: [Finding] = []
         let workers = NodeSettings.workers(configuration, slotCount: 1, tessdata: tessdata)
@@ -310,6 +308,7 @@ struct Doctor {
     private func worker(_ configuration: NodeConfiguration, _ tessdata: String) async -> [Finding] {
         var workers = NodeSettings.workers(configuration, slotCount: 1, tessdata: tessdata)
         workers.arguments = ["worker", Bits128(high: 0, low: 0).hex]
+        (workers.cachedSelfTests, workers.cacheSelfTest) = ({ "" }, { _ in })
         let (events, continuation) = AsyncStream.makeStream(of: WorkerEvent.self)
         let pool = WorkerPool(
             workers, openSource: { _ in .failure(Failure(.sourceMissing, "")) }, validate: { _ in true },
