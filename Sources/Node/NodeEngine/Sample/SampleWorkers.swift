@@ -145,6 +145,10 @@ package final class SampleWorkers: Sendable {
             }
             guard let (assignment, slot, pool) = next else { return }
             pool.assign(assignment, to: slot)
+            // A cancellation just before this found nothing in the slot to interrupt.
+            if state.withLock({ $0.running[slot].map { $0.isCancelled && $0.isOf(assignment) } }) == true {
+                cancel(assignment)
+            }
         }
     }
 

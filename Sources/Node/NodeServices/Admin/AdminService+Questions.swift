@@ -1,19 +1,36 @@
 // The commands that only ask: each is a question to the cluster, and changes nothing.
 
 import GRPCCore
+import NodeSupport
 import Wire
 
 extension AdminService {
+    /// Runs an answer of any length, and cancels it when its caller has gone. gRPC tells of that and cancels no task, so an
+    /// answer that has nothing to write would continue for nobody.
+    func whileCallerWaits(_ answer: @escaping @Sendable () async throws -> Void) async throws {
+        let run = Task { try await answer() }
+        try await withTaskCancellationHandler {
+            try await withRPCCancellationHandler {
+                try await run.value
+            } onCancelRPC: { [departure] in
+                // The server's shutdown looks the same, but leaves answers some time to end.
+                if departure.stage < .left { run.cancel() }
+            }
+        } onCancel: {
+            run.cancel()
+        }
+    }
+
     package func search(
         request: Ocr_V1_SearchRequest, response: GRPCCore.RPCWriter<Ocr_V1_SearchHit>, context: GRPCCore.ServerContext
     ) async throws {
-        try await questions.search(request, to: response)
+        try await whileCallerWaits { try await questions.search(request, to: response) }
     }
 
     package func jobs(
         request: Ocr_V1_JobsRequest, response: GRPCCore.RPCWriter<Ocr_V1_JobLine>, context: GRPCCore.ServerContext
     ) async throws {
-        try await questions.jobs(request, to: response)
+        try await whileCallerWaits { try await questions.jobs(request, to: response) }
     }
 
     package func show(
@@ -26,7 +43,7 @@ extension AdminService {
         request: Ocr_V1_VerifyRequest, response: GRPCCore.RPCWriter<Ocr_V1_VerifyMessage>,
         context: GRPCCore.ServerContext
     ) async throws {
-        try await questions.verify(request, to: response)
+        try await whileCallerWaits { try await questions.verify(request) { try await response.write($0) } }
     }
 
     package func status(
@@ -38,8 +55,12 @@ extension AdminService {
     package func wait(
         request: Ocr_V1_WaitRequest, response: GRPCCore.RPCWriter<Ocr_V1_WaitProgress>, context: GRPCCore.ServerContext
     ) async throws {
-        try await questions.wait(request, to: response) {
-            await sinks.closeSinks(named: request.hasBatch ? request.batch : nil, checksWatched: true)
+        let name: String? = request.hasBatch ? request.batch : nil
+        try await whileCallerWaits {
+            try await questions.wait(request, to: response) {
+                // Not cancelled with the wait: a caller who only polls would interrupt it every time.
+                await Task { await sinks.closeSinks(named: name, checksWatched: true) }.value
+            }
         }
     }
 
@@ -53,7 +74,9 @@ extension AdminService {
         request: Ocr_V1_ExportRequest, response: GRPCCore.RPCWriter<Ocr_V1_ExportMessage>,
         context: GRPCCore.ServerContext
     ) async throws {
-        try await questions.export(request, to: response) { try await sinks.wholeResults(of: $0, in: $1) }
+        try await whileCallerWaits {
+            try await questions.export(request, to: response) { try await sinks.wholeResults(of: $0, in: $1) }
+        }
     }
 
     package func watches(

@@ -13,6 +13,12 @@ extension AdminService {
         request: Ocr_V1_OriginalRequest, response: GRPCCore.RPCWriter<Ocr_V1_OriginalPiece>,
         context: GRPCCore.ServerContext
     ) async throws {
+        try await whileCallerWaits { try await send(original: request, to: response) }
+    }
+
+    private func send(original request: Ocr_V1_OriginalRequest, to response: RPCWriter<Ocr_V1_OriginalPiece>)
+        async throws
+    {
         guard let key = Bits128(hex: request.job).map(JobKey.init) else {
             throw OperationError.badUsage("not a job ID")
         }

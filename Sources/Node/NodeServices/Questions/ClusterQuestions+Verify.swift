@@ -11,24 +11,8 @@ import NodeSupport
 import Wire
 
 extension ClusterQuestions {
-    /// Ends early when the caller is gone.
+    /// Ends early when its task is cancelled.
     func verify(
-        _ request: Ocr_V1_VerifyRequest, to response: GRPCCore.RPCWriter<Ocr_V1_VerifyMessage>
-    ) async throws {
-        // gRPC tells of a caller that is gone, and cancels no task: without it the sample would be worked off for nobody.
-        let run = Task { try await verify(request) { try await response.write($0) } }
-        try await withTaskCancellationHandler {
-            try await withRPCCancellationHandler {
-                try await run.value
-            } onCancelRPC: {
-                run.cancel()
-            }
-        } onCancel: {
-            run.cancel()
-        }
-    }
-
-    private func verify(
         _ request: Ocr_V1_VerifyRequest, _ write: (Ocr_V1_VerifyMessage) async throws -> Void
     ) async throws {
         let batches = try await own.batches(named: request.hasBatch ? request.batch : nil)

@@ -74,6 +74,7 @@ package final class VerifyWorkers: Sendable {
     /// The same of a job that is given in parts.
     package func work(on specification: JobSpecification, as key: JobKey, profile: Profile) async throws -> WorkOutcome
     {
+        try Task.checkCancellation()
         let (workers, number) = try enter()
         defer { leave() }
         // The epoch distinguishes this call from another for the same job. Each is a first attempt: a retry would get the
