@@ -32,4 +32,9 @@ package enum KeyFile {
         }
         return key
     }
+
+    /// Says that a node which starts there will ignore its key file, or change its key; nil if it will do neither.
+    package static func warning(about file: String?, in directory: String) -> String? {
+        ClusterFiles.keyWarning(directory: directory, file: file)
+    }
 }

@@ -198,6 +198,10 @@ package struct StartCommand: AsyncParsableCommand {
             dataDirectory: .success(Array(options.dataDirectory.utf8)), configurationFile: nil,
             environment: ProcessInfo.processInfo.environment, program: CommandLine.arguments[0],
             report: { Output.show($0) })
+        // The node says it only in its log.
+        if let warning = KeyFile.warning(about: options.keyFile, in: options.dataDirectory) {
+            Output.show(.warning(warning))
+        }
         let arguments = CommandLine.arguments.dropFirst().filter { $0 != "--detach" }
         let process = try await context.spawnNode(
             Array(arguments), dataDirectory: options.dataDirectory, logPath: logPath(of: options))

@@ -39,6 +39,7 @@ package enum ClusterFiles {
     /// The ring in the data directory, once there is one, decides: the key file may be older than the latest rotation,
     /// and a key that was removed must not come back with it. A key file that was written later than the ring, with a key that
     /// was never removed here, is what the operator wants: the node was off while the key was changed, or began with a wrong one.
+    /// So is a configured key file of any age on a node that knows no other member: its ring has never opened anything.
     ///
     /// - Parameters:
     ///   - file: the configured key file; nil looks for `cluster.key` in the data directory.
@@ -57,10 +58,11 @@ package enum ClusterFiles {
                     kind: .configuration)
             }
             let isOther = given.map { !ring.keys.contains($0) } ?? false
-            if isOther, let given, isNewer(path, than: ringPath), try !removedKeys(directory).contains(given.digest) {
+            let isWanted: Bool = isNewer(path, than: ringPath) || file != nil && members(directory: directory).isEmpty
+            if isOther, let given, isWanted, try !removedKeys(directory).contains(given.digest) {
                 let adopted = try adopt(given, into: ring)
                 if stores { try write(keyring: adopted, directory: directory) }
-                return (adopted, "the key in \(path) is newer than the keyring: it is used from now on")
+                return (adopted, "the key in \(path) is not the one in the keyring: it is used from now on")
             }
             let warning =
                 "the key in \(path) is ignored in favour of the keyring \(ringPath), which `node keys` manages"
@@ -91,6 +93,12 @@ package enum ClusterFiles {
         }
         if let given = try key(at: file ?? defaultKeyPath(in: directory), mustExist: false) { return Keyring(given) }
         return try key(at: loopbackKeyPath(in: directory), mustExist: false).map { Keyring($0) }
+    }
+
+    /// What `keyring` would warn of, without writing anything. Errors are left to the start of the node.
+    package static func keyWarning(directory: String, file: String?) -> String? {
+        guard hasKeyring(directory: directory) else { return nil }
+        return try? keyring(directory: directory, file: file, makesKey: false, stores: false).warning
     }
 
     /// Whether a node has ever started there with a cluster key.

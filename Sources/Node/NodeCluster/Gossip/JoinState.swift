@@ -26,8 +26,9 @@ final class JoinState: Sendable {
             return OperationError(
                 "\(JoinState.wrongKeyText): this node has no key in common with "
                     + seeds.map(\.description).joined(separator: ", "),
-                hint: "copy the key file from a member, and join again with --key FILE", kind: .incomplete,
-                code: "join-timeout")
+                hint:
+                    "copy the key file from a member, stop this node if it still runs, and join again with --key FILE",
+                kind: .incomplete, code: "join-timeout")
         }
     }
 
