@@ -112,6 +112,17 @@ import Wire
         #expect(ProgressText.bar(finished: 0, total: 0, width: 10) == "")
     }
 
+    @Test func `a progress line gives up its bar before its counts, and those before its remaining time`() {
+        let (counts, ending) = ("1,201 done, 0 failed, 9 remaining", "  1 min 5 s left")
+        func line(_ columns: Int) -> String {
+            ProgressText.line(finished: 1, total: 2, text: counts, ending: ending, columns: columns)
+        }
+        #expect(line(80) == "[#########---------] 50.0 %  " + counts + ending)
+        #expect(line(60) == "50.0 %  " + counts + ending)
+        #expect(line(40) == "50.0 %  1,201 done, 0 …" + ending)
+        for columns in 1...200 { #expect(line(columns).count < columns) }
+    }
+
     @Test func `durations, counts and sizes read well`() {
         #expect(
             [0, 0.4, 59.6, 61, 7_260, 90_000].map { HumanText.duration($0) } == [

@@ -106,9 +106,11 @@ package struct ExportCommand: AsyncParsableCommand {
 
     package init() {}
 
+    private var chosenFormat: ExportFormat? { format == "txt" ? .text : ExportFormat(rawValue: format) }
+
     package func validate() throws {
         if batch == nil, from == nil { throw ValidationError("Specify --batch, or a sink with --from.") }
-        guard let format = ExportFormat(rawValue: format) else {
+        guard let format = chosenFormat else {
             let names = ExportFormat.allCases.map(\.rawValue).joined(separator: ", ")
             throw ValidationError("unknown format '\(format)'; expected one of \(names).")
         }
@@ -190,7 +192,7 @@ package struct ExportCommand: AsyncParsableCommand {
     /// What the options ask for. Throws bad usage for what does not go together.
     func plan() throws -> ExportPlan {
         // `validate` has looked at it.
-        guard let format = ExportFormat(rawValue: format) else { throw OperationError("no format", kind: .badUsage) }
+        guard let format = chosenFormat else { throw OperationError("no format", kind: .badUsage) }
         let arguments = RawArguments.process
         let isRemote = output?.hasPrefix("s3://") ?? false
         let path = output.flatMap { $0 == "-" || isRemote ? nil : arguments.bytes(of: $0) }

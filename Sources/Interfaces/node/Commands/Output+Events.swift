@@ -11,7 +11,12 @@ import Wire
 
 extension Output {
     private static let isInteractive: Bool = Terminal.isInteractive(STDERR_FILENO)
-    private static let barWidth: Int = 30
+
+    /// A progress bar with its text, as wide as the terminal allows.
+    static func bar(_ finished: UInt64, of total: UInt64, _ text: String, ending: String = "") -> String {
+        ProgressText.line(
+            finished: finished, total: total, text: text, ending: ending, columns: Terminal.width(STDERR_FILENO))
+    }
 
     /// Prints an event to standard error. `watching` and `progress` are left to their commands.
     ///
@@ -25,12 +30,10 @@ extension Output {
         case .detail(let text): message(text)
         case .submitting(let accepted, let skipped):
             update("\(HumanText.count(accepted)) submitted, \(HumanText.count(skipped)) skipped")
-        case .exporting(let rows, let total):
-            update("\(ProgressText.bar(finished: rows, total: total, width: barWidth))  \(HumanText.count(rows)) jobs")
+        case .exporting(let rows, let total): update(bar(rows, of: total, "\(HumanText.count(rows)) jobs"))
         case .listing(let found): update("\(HumanText.count(UInt64(found))) images found")
         case .sampling(let models, let ended, let total):
-            let bar: String = ProgressText.bar(finished: UInt64(ended), total: UInt64(total), width: barWidth)
-            update("\(bar)  \(models): \(ended) of \(total) sample images")
+            update(bar(UInt64(ended), of: UInt64(total), "\(models): \(ended) of \(total) sample images"))
         case .phaseEnded: endProgress()
         case .watching, .progress: break
         }
@@ -76,9 +79,7 @@ final class WaitDisplay: Sendable {
     static func bar(_ progress: Ocr_V1_WaitProgress) -> String {
         let finished = progress.done + progress.failed + progress.cancelled
         let total = finished + progress.pending + progress.running
-        let bar = ProgressText.bar(finished: finished, total: total, width: 30)
         let left = HumanText.duration(progress.hasEtaSeconds ? progress.etaSeconds : nil)
-        let text = "\(bar)  \(progress.summary)" + (progress.finished ? "" : "  \(left) left")
-        return String(text.prefix(Terminal.width(STDERR_FILENO) - 1))
+        return Output.bar(finished, of: total, progress.summary, ending: progress.finished ? "" : "  \(left) left")
     }
 }

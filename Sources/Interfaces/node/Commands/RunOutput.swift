@@ -47,7 +47,7 @@ package struct RunOutput: ParsableArguments {
         guard let format else { return [] }
         var kinds: [TreeKind] = []
         for name in format.split(separator: ",") {
-            guard let kind = TreeKind(rawValue: String(name)) else {
+            guard let kind = TreeKind(rawValue: name == "txt" ? "text" : String(name)) else {
                 throw ValidationError("unknown format '\(name)'; expected one of \(TreeKind.names).")
             }
             if !kinds.contains(kind) { kinds.append(kind) }
@@ -83,6 +83,13 @@ package struct RunOutput: ParsableArguments {
         guard isFile else { return (.folder(path), kinds) }
         guard kinds.count == 1 else {
             throw OperationError.badUsage("a file takes one --format", hint: "specify a folder: --to DIR")
+        }
+        let parts: [Substring] = name.split(separator: "/").last?.split(separator: ".") ?? []
+        if asked.isEmpty, implied == nil, parts.count > 1, let ending = parts.last, ending.lowercased() != "text" {
+            Output.show(
+                .warning(
+                    "no format has the extension .\(ending), so \(name) will be plain text; "
+                        + "--format selects one of \(TreeKind.names)"))
         }
         return (.file(path), asked.isEmpty ? [implied ?? .text] : asked)
     }

@@ -104,8 +104,7 @@ private final class VerifyProgress: Sendable {
         }
         guard isDue, !report.isComplete else { return }
         if isInteractive {
-            let bar = ProgressText.bar(finished: report.ended, total: report.wanted, width: 30)
-            Output.draw(String("\(bar)  \(report.counts)".prefix(Terminal.width(STDERR_FILENO) - 1)))
+            Output.draw(Output.bar(report.ended, of: report.wanted, report.counts))
         } else if report.ended > 0 {
             Output.message("\(HumanText.count(report.ended)) of \(HumanText.count(report.wanted)): \(report.counts)")
         }
