@@ -78,6 +78,7 @@ class Node:
         configuration: str = "",
         seed: Node | None = None,
         has_tokens: bool = False,
+        program: str | Path = BINARY,
     ) -> None:
         self.folder, self.name = folder, folder.name
         self.data = folder / "data"
@@ -102,7 +103,7 @@ class Node:
         with (folder / "log").open("w") as log:
             self.process = subprocess.Popen(
                 [
-                    BINARY,
+                    program,
                     *(["join", seed.peer] if seed else ["start"]),
                     "--data-dir",
                     self.data,
@@ -150,6 +151,14 @@ class Node:
         until(f"{path} is final", lambda: self.json("GET", path, params={"wait": 30})["final"])
         return self.json("GET", path)
 
+    def metric(self, series: str) -> float:
+        """The value of a series in /metrics; 0 if it is not there."""
+        lines = self.call("GET", "/metrics").text.splitlines()
+        return sum(float(line.removeprefix(series)) for line in lines if line.startswith(series + " "))
+
+    def request_count(self, operation: str, status: int) -> float:
+        return self.metric(f'ocr_api_requests_total{{operation="{operation}",status="{status}"}}')
+
     def upload(self, batch: str, name: str, content: bytes, **parameters: str) -> str:
         """Returns the id of the job."""
         answer = self.json("POST", "/v1/jobs", params={"batch": batch, "name": name, **parameters}, data=content)
@@ -179,7 +188,10 @@ def start_server(handler: type[BaseHTTPRequestHandler], add_cleanup: Callable[..
 
 
 class WebServer:
-    """Serves the scan, redirects `/to?URL`, and records POSTs, of which it fails the first `failures`."""
+    """Serves the scan, redirects `/to?URL`, and records POSTs, of which it fails the first `failures`.
+
+    POSTs to `/gone` get status 410.
+    """
 
     def __init__(self, add_cleanup: Callable[..., object], failures: int = 0) -> None:
         self.paths: list[str] = []
@@ -197,7 +209,7 @@ class WebServer:
 
             def do_POST(self) -> None:
                 body = self.rfile.read(int(self.headers["Content-Length"]))
-                self.reply(statuses.pop() if statuses else 204, b"")
+                self.reply(410 if self.path == "/gone" else statuses.pop() if statuses else 204, b"")
                 outer.posts.put((dict(self.headers), body))
 
             def reply(self, status: int, body: bytes, **headers: str) -> None:

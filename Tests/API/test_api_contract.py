@@ -16,7 +16,7 @@ expected-statuses = [400, 401, 403, 404, 405, 409, 413, 415, 422]
 
 # Generated files are valid for the schema, but are no scans.
 [[operations]]
-include-operation-id = ["recognise", "upload"]
+include-operation-id = ["recognise", "recogniseJson", "upload"]
 checks.positive_data_acceptance.expected-statuses = ["2xx", "403", "409", "415", "422"]
 
 # Existing ones, so that successful responses are checked too. Deleting uses generated names.

@@ -173,7 +173,7 @@ struct FixedAnswers: Answers {
             // Browsers keep the cookie back when they come by a link of another site: once they are sent on.
             let first = try await client.execute(uri: "/page?job=a&page=2", method: .get, headers: html)
             #expect(first.status == .unauthorized)
-            #expect(first.headers[refresh] == "0; url=/page?job=a&page=2&visit=2")
+            #expect(first.headers[refresh] == "0; url=./page?job=a&page=2&visit=2")
             let second = try await client.execute(uri: "/page?job=a&page=2&visit=2", method: .get, headers: html)
             #expect(second.headers[refresh] == nil)
 
@@ -187,10 +187,11 @@ struct FixedAnswers: Answers {
             #expect(wrong.status == .unauthorized && !String(buffer: wrong.body).contains("hidden"))
             for form in ["token=\(tokens.read)", "token=http%3A%2F%2Fa%2F%3Ftoken%3D\(tokens.read)+"] {
                 let right = try await send(form, to: "/page?job=a&visit=2")
-                #expect(right.headers[refresh] == "0; url=/page?job=a" && right.headers[.setCookie] != nil)
+                #expect(right.headers[refresh] == "0; url=./page?job=a" && right.headers[.setCookie] != nil)
             }
             // Nowhere else, whatever the address looks like.
-            #expect(try await send("token=\(tokens.read)", to: "//evil.example/").headers[refresh] == "0; url=/")
+            let elsewhere = try await send("token=\(tokens.read)", to: "//evil.example/")
+            #expect(elsewhere.headers[refresh] == "0; url=./../../")
             let foreign = try await send("token=\(tokens.read)", to: "/", from: "http://evil.example")
             #expect(foreign.status == .forbidden && foreign.headers[.setCookie] == nil)
         }

@@ -133,6 +133,11 @@ final class Browser {
         }
     }
 
+    /// The paths below which the browser sends the cookies of this page, those that scripts cannot read included.
+    func cookiePaths() throws -> [String] {
+        (try call("Network.getCookies")["cookies"] as? [[String: Any]] ?? []).compactMap { $0["path"] as? String }
+    }
+
     /// Keeps pictures of the page, light, dark and as on a telephone, where `OCR_SCREENSHOTS` names a folder: for people who look
     /// at them.
     func keepPictures(_ name: String) throws {

@@ -86,7 +86,7 @@ struct BrowserFileTests {
                 const problem = (status, detail) =>
                   Response.json({ title: "t", status, detail, hint: "" }, { status, headers: { "Retry-After": "0" } });
                 if (address.includes("huge")) return problem(413, "too large");
-                if (address.startsWith("/v1/") && !seen.has(address) && seen.add(address)) return problem(429, "busy");
+                if (address.startsWith("./v1/") && !seen.has(address) && seen.add(address)) return problem(429, "busy");
                 return real(address, options);
               };
               const dataTransfer = new DataTransfer();

@@ -102,8 +102,16 @@ package final class DownloadProcess: Sendable {
         }
     }
 
-    /// The next bytes; nil after the last. Throws what the export has failed with.
+    /// The next bytes; nil after the last. Throws what the export has failed with. A cancelled task ends the export.
     func next() async throws -> [UInt8]? {
+        try await withTaskCancellationHandler {
+            try await read()
+        } onCancel: {
+            process.killAll()
+        }
+    }
+
+    private func read() async throws -> [UInt8]? {
         try await reads.run { [self] in
             let piece: [UInt8] = try output.readSome(upTo: Self.pieceByteCount)
             guard piece.isEmpty else { return piece }

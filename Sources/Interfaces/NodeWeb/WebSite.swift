@@ -69,7 +69,8 @@ package struct WebSite: FrontEnd {
         let api = try await API(node, rules: rules, context: context, client: client, answers: answers)
         let connection = Task { _ = try? await client.runConnections() }
         do {
-            let server = try await DashboardServer.start(settings, answers, api: api.routes, logger: node.logger)
+            let server = try await DashboardServer.start(
+                settings, answers, api: api.routes, meter: api.meter, logger: node.logger)
             node.logger.info("the dashboard is at \(server.address)")
             return Served(server: server, connection: connection, pictures: pictures, api: api)
         } catch {

@@ -4,7 +4,6 @@
 // so a crash at any moment causes at most a duplicate.
 
 import ClusterModel
-import Crypto
 import FoundationEssentials
 import Logging
 import NodeCore
@@ -23,7 +22,8 @@ struct WebhookSender: Sendable {
     let logger: Logger
 
     private static let interval: Duration = .seconds(1)
-    private static let timeout: Duration = .seconds(10)
+    /// The least that Standard Webhooks recommends: a slow receiver holds up a whole round.
+    private static let timeout: Duration = .seconds(15)
     /// How long one node repeats a failing delivery before it gives up for all.
     private static let patience: Duration = .seconds(86_400)
     /// Batches whose state one node checks, or whose webhooks it sends, at the same time.
@@ -53,7 +53,7 @@ struct WebhookSender: Sendable {
             let turn = Array((ready[rotation...] + ready[..<rotation]).prefix(Self.concurrency))
             let states: [BatchState?] =
                 (try? await turn.concurrentMap(limit: Self.concurrency) { await finalState(of: $0.hook) }) ?? []
-            var sent: [(hook: DueWebhook, state: BatchState, isLast: Bool)] = []
+            var sent: [(hook: DueWebhook, state: BatchState, age: Duration)] = []
             for ((hook, rank), state) in zip(turn, states) {
                 looks.succeed(hook.id)
                 guard let state else {
@@ -61,10 +61,10 @@ struct WebhookSender: Sendable {
                     continue
                 }
                 guard deliveries.begin(hook.id, rank: rank, at: webhooks.now) else { continue }
-                sent.append((hook, state, deliveries.age(of: hook.id, at: now) >= Self.patience))
+                sent.append((hook, state, deliveries.age(of: hook.id, at: webhooks.now)))
             }
             _ = try? await sent.concurrentMap(limit: Self.concurrency) {
-                await deliver($0.hook, $0.state, isLast: $0.isLast)
+                await deliver($0.hook, $0.state, age: $0.age)
             }
             // One that was delivered is no longer due in the next round.
             for attempt in sent { deliveries.fail(attempt.hook.id, at: webhooks.now) }
@@ -73,17 +73,20 @@ struct WebhookSender: Sendable {
 
     /// Nil while the batch is running, or cannot be asked for.
     private func finalState(of hook: DueWebhook) async -> BatchState? {
-        guard var state = try? await context.state(ofBatch: hook.batch.selector, patience: .zero),
-            state.verdict != .running
+        guard let ended = try? await context.state(ofBatch: hook.batch.selector, patience: .zero),
+            ended.verdict != .running
         else { return nil }
+        var state: BatchState = await context.countingFiles(of: ended)
         state.name = hook.batch.name
         return state
     }
 
-    private func deliver(_ hook: DueWebhook, _ state: BatchState, isLast: Bool) async {
-        do {
-            try await send(hook, state)
+    /// - Parameter age: since this node saw that the batch had ended.
+    private func deliver(_ hook: DueWebhook, _ state: BatchState, age: Duration) async {
+        do throws(StoreError) {
+            try await send(hook, state, age: age)
         } catch {
+            let isLast: Bool = age >= Self.patience || error.kind == .missing
             logger.warning(
                 "the webhook of batch \(hook.batch) failed\(isLast ? " permanently" : " and will be retried"): \(error)"
             )
@@ -92,24 +95,18 @@ struct WebhookSender: Sendable {
         try? await webhooks.close(hook)
     }
 
-    private func send(_ hook: DueWebhook, _ state: BatchState) async throws {
+    private func send(_ hook: DueWebhook, _ state: BatchState, age: Duration) async throws(StoreError) {
+        let now: Double = Date().timeIntervalSince1970
+        let ended = CivilTime(secondsSince1970: Int64(now - age / .seconds(1)))
         var body: [UInt8] = []
-        JSONValue.object([("type", .text("batch.ended")), ("data", state.json)]).write(to: &body)
-        let time = String(Int64(Date().timeIntervalSince1970))
+        JSONValue.object([("type", .text("batch.ended")), ("timestamp", .text(ended.text + "Z")), ("data", state.json)])
+            .write(to: &body)
+        let time = String(Int64(now))
         try await client.post(
             body, to: SourceReference(path: hook.webhook.url),
             headers: [
                 ("Content-Type", "application/json"), ("webhook-id", hook.id), ("webhook-timestamp", time),
-                ("webhook-signature", Self.signature(of: body, id: hook.id, time: time, secret: hook.webhook.secret)),
+                ("webhook-signature", WebhookSecret(hook.webhook.secret).signatures(of: body, id: hook.id, time: time)),
             ], timeout: Self.timeout)
-    }
-
-    /// As in the Standard Webhooks specification, whose libraries take the key in Base64 after "whsec_".
-    static func signature(of body: [UInt8], id: String, time: String, secret: String) -> String {
-        let encoded: Data? = secret.hasPrefix("whsec_") ? Data(base64Encoded: String(secret.dropFirst(6))) : nil
-        let key = SymmetricKey(data: encoded ?? Data(secret.utf8))
-        return "v1,"
-            + Data(HMAC<SHA256>.authenticationCode(for: Array("\(id).\(time).".utf8) + body, using: key))
-            .base64EncodedString()
     }
 }

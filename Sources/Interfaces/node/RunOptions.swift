@@ -139,6 +139,7 @@ package struct RunOptions: ParsableArguments {
     func dashboard(_ configuration: NodeConfiguration) throws -> FrontEndFactory? {
         var settings = try WebAccess.settings(flag: http, configuration, directory: dataDirectory(configuration))
         settings?.program = ProgramName.current
+        settings?.spell = { ProgramName.spelled($0) }
         let environment: [String: String] = ProcessInfo.processInfo.environment
         let text: [UInt8] =
             try NodeConfiguration.locate(flag: config, environment: environment).map(NodeConfiguration.read) ?? []

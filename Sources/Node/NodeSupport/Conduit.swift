@@ -41,12 +41,12 @@ package final class Conduit<Element: Sendable>: Sendable {
         if state.withLock({ $0.isClosed }) { throw CancellationError() }
     }
 
-    /// Passes a value on only if the taker is waiting for one. Any task may call it, to send a heartbeat.
+    /// Passes a value on unless the taker has another to take. Any task may call it, to send a heartbeat.
     package func offer(_ value: Element) {
         let taker = state.withLock { state -> CheckedContinuation<Void, Never>? in
-            guard let taker = state.taker.take() else { return nil }
+            guard state.values.isEmpty, state.end == nil, !state.isClosed else { return nil }
             state.values.append(value)
-            return taker
+            return state.taker.take()
         }
         taker?.resume()
     }

@@ -87,11 +87,26 @@ extension Exposition {
         addMachine(node)
     }
 
+    /// The metrics of the HTTP API.
+    mutating func add(_ api: APIMeter.Counts) {
+        let requests: String = "ocr_api_requests_total"
+        head(requests, .counter, "API requests by operation and status; 499 if the caller disconnected.")
+        for (operation, statuses) in api.requests.sorted(by: { $0.key < $1.key }) {
+            for (status, count) in statuses.sorted(by: { $0.key < $1.key }) {
+                sample(requests, [("operation", operation), ("status", "\(status)")], Double(count))
+            }
+        }
+        add("ocr_api_pages_total", .counter, "Pages that /v1/ocr has returned.", api.pages)
+        add("ocr_api_recognition_seconds", "Time from the upload to the document in /v1/ocr.", api.durations)
+        add("ocr_api_slots_busy", .gauge, "Workers that are busy for /v1/ocr.", UInt64(api.busySlots))
+        add("ocr_api_queue_jobs", .gauge, "Files, or parts of long files, queued for /v1/ocr.", UInt64(api.queued))
+    }
+
     private mutating func addWork(_ node: NodeFigures) {
         add(
             "ocr_jobs_ended_total", .counter, "Jobs finished on this node since startup.", by: "outcome", node.ended
         )
-        add("ocr_pages_total", .counter, "Pages recognised by this node.", node.pages)
+        add("ocr_pages_total", .counter, "Pages of batches recognised by this node.", node.pages)
         add(
             "ocr_recognition_seconds", "Job processing time on this node.",
             node.recognition)

@@ -15,7 +15,9 @@ package struct Route: Sendable {
         case none
         /// A JSON object, whose members are arguments.
         case json([Schema.Field])
-        /// One file, or a multipart form whose other fields are parameters.
+        /// One file, or a multipart form with one, whose other fields are parameters.
+        case file
+        /// The same, but a form may have many files.
         case files
     }
 
@@ -23,6 +25,9 @@ package struct Route: Sendable {
     package enum Reply: Sendable {
         case json(Schema, status: Int = 200)
         case media([String])
+
+        /// The type of any of the media, for a caller who accepts only this.
+        package static let bytes: String = "application/octet-stream"
     }
 
     package let method: HTTPRequest.Method
@@ -36,17 +41,24 @@ package struct Route: Sendable {
     package let parameters: [Schema.Field]
     package let body: Body
     package let reply: Reply
+    /// Whether it is carried out even if its caller disconnects: half a change would be worse than the whole.
+    let outlivesCaller: Bool
     /// Throws `OperationError`.
     package var handle: @Sendable (Call) async throws -> Response
 
+    /// - Parameter endsWithCaller: a disconnection cancels it, as it does every GET.
     package init(
         method: HTTPRequest.Method, path: String, name: String? = nil, summary: String = "", role: Role?,
-        parameters: [Schema.Field] = [], body: Body = .none, reply: Reply = .media([]),
+        parameters: [Schema.Field] = [], body: Body = .none, reply: Reply = .media([]), endsWithCaller: Bool = false,
         handle: @escaping @Sendable (Call) async throws -> Response
     ) {
         (self.method, self.path, self.name, self.summary, self.role) = (method, path, name, summary, role)
         (self.parameters, self.body, self.reply, self.handle) = (parameters, body, reply, handle)
+        outlivesCaller = method != .get && !endsWithCaller
     }
+
+    /// Load balancers and uptime monitors ask the open routes with HEAD.
+    var methods: [HTTPRequest.Method] { method == .get && role == nil ? [.get, .head] : [method] }
 
     /// The parameters in a request's path; nil if the path is another route's.
     func match(_ segments: [Substring]) -> [(String, [UInt8])]? {
@@ -66,15 +78,19 @@ package struct Call: Sendable {
     package let request: Request
     package let role: Role
     package let connection: any Channel
+    /// See `DashboardSettings.spell`.
+    package let spell: Spelling
     private let route: Route
     private var arguments: [(String, JSONValue)] = []
 
     /// Above 1,000 sources of ordinary length.
     private static let jsonByteLimit: Int = 1 << 20
 
-    init(_ request: Request, _ route: Route, path: [(String, [UInt8])], role: Role, connection: any Channel)
-        async throws
-    {
+    init(
+        _ request: Request, _ route: Route, path: [(String, [UInt8])], role: Role, connection: any Channel,
+        spell: @escaping Spelling
+    ) async throws {
+        self.spell = spell
         (self.request, self.route, self.role, self.connection) = (request, route, role, connection)
         let query: [(String, [UInt8])] = (request.uri.query ?? "").split(separator: "&").map { pair in
             let bytes: [UInt8] = pair.utf8.map { $0 == UInt8(ascii: "+") ? 0x20 : $0 }
@@ -100,13 +116,20 @@ package struct Call: Sendable {
         }
     }
 
-    /// Adds parameters from the URL or from a form.
+    /// Adds parameters from the URL or from a form. A list may be separated by commas, repeated, or both.
     package mutating func add(_ parameters: [(String, [UInt8])]) throws(OperationError) {
         for (name, bytes) in parameters {
             guard let text = String(validating: bytes, as: UTF8.self) else {
                 throw .badUsage("a parameter is not UTF-8")
             }
-            arguments.append((name, route.parameters.first { $0.name == name }?.schema.value(of: text) ?? .text(text)))
+            let value: JSONValue = route.parameters.first { $0.name == name }?.schema.value(of: text) ?? .text(text)
+            if case .array(let more) = value, let index = arguments.firstIndex(where: { $0.0 == name }),
+                case .array(let items) = arguments[index].1
+            {
+                arguments[index].1 = .array(items + more)
+            } else {
+                arguments.append((name, value))
+            }
         }
         try Schema.object(route.parameters).check(.object(arguments))
     }
@@ -118,6 +141,8 @@ package struct Call: Sendable {
             bytes = try await request.body.collect(upTo: Self.jsonByteLimit)
         } catch is NIOTooManyBytesError {
             throw Self.tooLarge(Self.jsonByteLimit, hint: "send fewer sources per request")
+        } catch {
+            throw Self.brokenBody
         }
         do { return try JSONDecoder().decode(JSONValue.self, from: Data(bytes.readableBytesView)) } catch {
             throw OperationError.badUsage("the body is not JSON", hint: "files are uploaded with POST /v1/jobs")
@@ -134,6 +159,9 @@ package struct Call: Sendable {
         connection.writeAndFlush(HTTPResponsePart.head(HTTPResponse(status: .continue)), promise: nil)
     }
 
+    /// For any failure to read a body, which is no fault of the node.
+    package static let brokenBody: OperationError = .badUsage("the body is truncated or malformed")
+
     package static func tooLarge(_ limit: Int, hint: String) -> OperationError {
         .refused("too-large", "the body is larger than \(limit) bytes", hint: hint)
     }
@@ -146,6 +174,9 @@ package struct Call: Sendable {
     package func integer(_ name: String) -> Int? { text(name).flatMap { Int($0) } }
 
     package func flag(_ name: String) -> Bool { text(name) == "true" }
+
+    /// The language. A query turns the + between its codes into a space.
+    package var language: String? { text("language")?.replacing(" ", with: "+") }
 
     /// The recognition options that the caller has set.
     package var options: [String: String] {
@@ -182,10 +213,11 @@ extension Response {
     /// Warnings of one response, and bytes of each: proxies refuse large headers.
     private static let warningLimit: Int = 12
     private static let warningByteLimit: Int = 256
+    static let warningName: HTTPField.Name? = HTTPField.Name("OCR-Warning")
 
     /// This response with an `OCR-Warning` header for each warning.
     package func warning(_ warnings: [String]) -> Response {
-        guard let name = HTTPField.Name("OCR-Warning"), !warnings.isEmpty else { return self }
+        guard let name = Self.warningName, !warnings.isEmpty else { return self }
         var response: Response = self
         let more: [String] =
             warnings.count > Self.warningLimit ? ["and \(warnings.count - Self.warningLimit) more"] : []

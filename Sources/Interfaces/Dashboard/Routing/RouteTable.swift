@@ -3,6 +3,7 @@
 import ClusterModel
 import HTTPTypes
 import Hummingbird
+import HummingbirdCore
 import NIOCore
 
 /// Who a path is for, which decides how its arguments are read and how its errors look.
@@ -30,28 +31,49 @@ enum Audience {
 
 /// Finds a request's route, checks the caller and the arguments, and turns errors into responses.
 struct RouteTable: Sendable {
+    private typealias Match = (route: Route, path: [(String, [UInt8])])
+
     let routes: [Route]
+    let spell: Spelling
+
+    /// The routes of a path, whatever their methods.
+    private func matches(of path: String) -> [Match] {
+        var segments: [Substring] = path.split(separator: "/", omittingEmptySubsequences: false)
+        if Audience(of: path) == .dashboard { segments = [""] + segments.filter { !$0.isEmpty } }
+        return routes.compactMap { route in route.match(segments).map { (route, $0) } }
+    }
+
+    /// The route that answers a request, if any.
+    func route(of request: HTTPRequest) -> Route? {
+        matches(of: URI(request.path ?? "").path).first { $0.route.methods.contains(request.method) }?.route
+    }
 
     func respond(to request: Request, for audience: Audience, as role: Role, over connection: any Channel) async
         -> Response
     {
-        var segments: [Substring] = request.uri.path.split(separator: "/", omittingEmptySubsequences: false)
-        if audience == .dashboard { segments = [""] + segments.filter { !$0.isEmpty } }
-        let matches = routes.compactMap { route in route.match(segments).map { (route: route, path: $0) } }
-        guard let (route, path) = matches.first(where: { $0.route.method == request.method }) else {
-            let allowed: String = matches.map(\.route.method.rawValue).joined(separator: ", ")
+        let matches: [Match] = matches(of: request.uri.path)
+        guard let (route, path) = matches.first(where: { $0.route.methods.contains(request.method) }) else {
+            let allowed: String = matches.flatMap(\.route.methods).map(\.rawValue).joined(separator: ", ")
             var response: Response = audience.response(
                 to: matches.isEmpty || audience == .dashboard
                     ? .notFound("there is no such route", hint: "see /openapi.json")
                     : .refused("method-not-allowed", "this route takes \(allowed)"))
             if !matches.isEmpty { response.headers[.allow] = allowed }
-            return request.method == .head ? response.createHeadResponse() : response
+            return response
         }
         do {
             if route.role == .operating { try role.requireOperator() }
-            return try await route.handle(Call(request, route, path: path, role: role, connection: connection))
+            var response: Response = try await route.handle(
+                Call(request, route, path: path, role: role, connection: connection, spell: spell))
+            if let name = Response.warningName {
+                response.headers[values: name] = response.headers[values: name].map(spell)
+            }
+            if case .media(let types) = route.reply, !types.isEmpty, request.headers[.accept] == Route.Reply.bytes {
+                response.headers[.contentType] = Route.Reply.bytes
+            }
+            return response
         } catch {
-            return audience.response(to: error as? OperationError ?? OperationError("\(error)"))
+            return audience.response(to: (error as? OperationError ?? OperationError("\(error)")).spelled(by: spell))
         }
     }
 }

@@ -47,6 +47,7 @@ package indirect enum Schema: Sendable {
         case .flag: Bool(text.lowercased()).map(JSONValue.bool) ?? .text(text)
         case .array(let item, _):
             .array(text.split(separator: ",", omittingEmptySubsequences: false).map { item.value(of: String($0)) })
+        case .choice(let allowed) where text == "txt" && allowed.contains("text"): .text("text")
         case .text, .hex, .number, .choice, .object, .nullable, .named, .file: .text(text)
         }
     }

@@ -9,6 +9,9 @@ import NIOCore
 import NIOSSL
 import ServiceLifecycle
 
+/// Writes the commands in a text with the program's name.
+package typealias Spelling = @Sendable (String) -> String
+
 /// Where to serve, and whom.
 package struct DashboardSettings: Sendable {
     package var host: String
@@ -21,6 +24,8 @@ package struct DashboardSettings: Sendable {
     package var certificate: (chain: String, key: String)?
     /// What this program is called on its machine, in the commands that pages show.
     package var program = "node"
+    /// Puts that name into errors and warnings.
+    package var spell: Spelling = { $0 }
     /// Where the curve of the overview is kept for the next start; nil keeps nothing.
     package var curveFile: String?
     /// Between two looks at the cluster while a page is open.
@@ -58,9 +63,12 @@ package final class DashboardServer: Sendable {
 
     /// Returns when the port is open.
     ///
-    /// - Parameter api: the routes for programs.
+    /// - Parameters:
+    ///   - api: the routes for programs.
+    ///   - meter: counts their requests.
     package static func start(
-        _ settings: DashboardSettings, _ answers: any Answers, api: [Route] = [], logger: Logger
+        _ settings: DashboardSettings, _ answers: any Answers, api: [Route] = [],
+        meter: APIMeter = APIMeter(slots: 0), logger: Logger
     ) async throws(OperationError) -> DashboardServer {
         // What the server says of itself is for its authors.
         var logger = logger
@@ -69,12 +77,11 @@ package final class DashboardServer: Sendable {
         let feed = OverviewFeed(
             answers, interval: settings.interval, file: file, history: await file?.read() ?? RateHistory())
         let (ports, opened) = AsyncThrowingStream.makeStream(of: Int.self)
+        let routes = Routes(
+            answers: answers, feed: feed, rules: settings.rules, isSecure: settings.certificate != nil,
+            program: settings.program, spell: settings.spell, api: api, meter: meter)
         let application = Application(
-            router: Routes(
-                answers: answers, feed: feed, rules: settings.rules, isSecure: settings.certificate != nil,
-                program: settings.program, api: api
-            ).router(),
-            server: try server(settings),
+            router: routes.router(), server: try server(settings, routes.table),
             configuration: ApplicationConfiguration(
                 address: .hostname(settings.host, port: settings.port),
                 availableConnectionsDelegate: .maximum(connectionCount, logger: logger)),
@@ -121,8 +128,14 @@ package final class DashboardServer: Sendable {
         _ = await serving.result
     }
 
-    private static func server(_ settings: DashboardSettings) throws(OperationError) -> HTTPServerBuilder {
-        let plain = HTTPServerBuilder.http1(configuration: .init(idleTimeout: .seconds(idleSeconds)))
+    private static func server(_ settings: DashboardSettings, _ table: RouteTable) throws(OperationError)
+        -> HTTPServerBuilder
+    {
+        let plain = HTTPServerBuilder { responder in
+            WatchedConnection(
+                base: HTTP1Channel(responder: responder, configuration: .init(idleTimeout: .seconds(idleSeconds))),
+                outlivesCaller: { table.route(of: $0)?.outlivesCaller == true })
+        }
         guard let certificate = settings.certificate else { return plain }
         do {
             let chain = try NIOSSLCertificate.fromPEMFile(certificate.chain).map(NIOSSLCertificateSource.certificate)

@@ -53,6 +53,8 @@ package struct Delivery: Sendable {
                     try await writer.write(ByteBuffer(bytes: piece))
                     wait.end()
                 }
+                // A cancelled stream ends like a whole one.
+                try Task.checkCancellation()
                 wait.begin()
                 try await writer.finish(nil)
             }

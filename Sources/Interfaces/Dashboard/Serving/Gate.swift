@@ -20,7 +20,9 @@ struct VisitContext: RequestContext {
 struct Gate: RouterMiddleware {
     let rules: AccessRules
     let isSecure: Bool
+    let program: String
     let table: RouteTable
+    let meter: APIMeter
 
     private static let cookieSeconds = 90 * 86_400
     private static let formByteCount = 1_024
@@ -47,7 +49,7 @@ struct Gate: RouterMiddleware {
         ] {
             Self.set(name, value, in: &response)
         }
-        return response
+        return request.method == .head ? response.createHeadResponse() : response
     }
 
     private static func set(_ name: String, _ value: String, in response: inout Response) {
@@ -63,13 +65,19 @@ struct Gate: RouterMiddleware {
     ) async throws -> Response {
         let isChange = request.method != .get && request.method != .head
         let audience = Audience(of: request.uri.path)
-        if audience == .programs { return await answerProgram(request, isChange: isChange, over: context.connection) }
+        if audience == .programs {
+            let response: Response = await answerProgram(request, isChange: isChange, over: context.connection)
+            if let route = table.route(of: request.head), route.role != nil, let operation = route.name {
+                meter.note(operation, status: Task.isCancelled ? APIMeter.abandoned : response.status.code)
+            }
+            return response
+        }
         // The form is sent to the page that somebody wanted to see.
         if isChange, request.uri.path != Routes.changePath { return await logIn(request) }
         let visit = Self.visit(request, isChange: isChange)
         let verdict = rules.judge(visit)
         if case .refused(let message, let hint) = verdict {
-            return OperationError(message, hint: hint, kind: .refused).complaint(status: .forbidden)
+            return OperationError(message, hint: table.spell(hint), kind: .refused).complaint(status: .forbidden)
         }
         // The link that `node http-token` prints. It counts for those, too, who have come with another token before.
         let linked = isChange ? nil : request.uri.queryParameters.get("token")
@@ -84,7 +92,7 @@ struct Gate: RouterMiddleware {
         if request.uri.path == Self.stylePath, !isChange { return try await next(request, context) }
         guard !isChange, request.headers[.accept]?.contains("text/html") == true else {
             let failure = OperationError("a token is required", hint: "`node http-token` prints it", kind: .refused)
-            return failure.complaint(status: .unauthorized)
+            return failure.spelled(by: table.spell).complaint(status: .unauthorized)
         }
         return form(for: request, isWrong: (linked ?? visit.token) != nil)
     }
@@ -97,14 +105,15 @@ struct Gate: RouterMiddleware {
             && request.cookies[Self.cookieName(for: request)] == nil
         switch rules.judge(visit) {
         case .allowed(let role): return await table.respond(to: request, for: .programs, as: role, over: connection)
-        case .refused(let message, let hint): return OperationError.refused("forbidden", message, hint: hint).problem
+        case .refused(let message, let hint):
+            return OperationError.refused("forbidden", message, hint: table.spell(hint)).problem
         case .needsToken where Audience.openPaths.contains(request.uri.path):
             return await table.respond(to: request, for: .programs, as: .reading, over: connection)
         case .needsToken:
             return OperationError.refused(
                 "unauthorized", visit.token == nil ? "a token is required" : "the token is invalid",
                 hint: "send Authorization: Bearer TOKEN; `node http-token` prints the tokens"
-            ).problem
+            ).spelled(by: table.spell).problem
         }
     }
 
@@ -142,7 +151,7 @@ struct Gate: RouterMiddleware {
     ///
     /// - Parameter isWrong: the visitor has one that opens nothing.
     private func form(for request: Request, isWrong: Bool) -> Response {
-        var response = Routes.file(isWrong ? .loginAgain : .login, status: .unauthorized)
+        var response = Routes.file(.login(program: program, isWrong: isWrong), status: .unauthorized)
         let isSecond = request.uri.query?.split(separator: "&").contains { $0 == Self.secondVisit } ?? false
         if !isWrong, !isSecond {
             // Browsers keep the cookie back where a link of another site leads here. Sent on by this node they bring it.
@@ -165,14 +174,20 @@ struct Gate: RouterMiddleware {
         guard form.hasPrefix("token="),
             let token = form.dropFirst("token=".count).split(separator: "token%3D").last.map({ String($0) }),
             rules.tokens?.role(of: token) != nil
-        else { return Routes.file(.loginAgain, status: .unauthorized) }
+        else { return Routes.file(.login(program: program, isWrong: true), status: .unauthorized) }
         return welcome(token, request)
     }
 
-    /// The page that was asked for, without what is meant for this gate; the overview where it was none.
+    /// The folders between the pages and the path of a request.
+    private static func depth(of request: Request) -> Int { max(0, request.uri.path.count { $0 == "/" } - 1) }
+
+    /// The page that was asked for, without what is meant for this gate; the overview where it was none. Relative, because a
+    /// proxy may serve the pages under a path.
     private static func destination(of request: Request) -> String {
-        let path = request.uri.path
-        guard Routes.pages.contains(path) else { return "/" }
+        guard Routes.pages.contains(request.uri.path) else {
+            return "./" + String(repeating: "../", count: depth(of: request))
+        }
+        let path: String = "." + request.uri.path
         let questions = (request.uri.query ?? "").split(separator: "&").filter {
             !$0.hasPrefix("token=") && $0 != secondVisit
         }
@@ -183,9 +198,11 @@ struct Gate: RouterMiddleware {
     /// another site would follow it without the cookie.
     private func welcome(_ token: String, _ request: Request) -> Response {
         var response = Response(status: .ok, headers: [.contentType: "text/html; charset=utf-8"])
+        // Without a path, browsers take the folder of the page, and so keep the token from what else a proxy serves.
+        let path: String? = Self.depth(of: request) == 0 ? nil : "/"
         response.setCookie(
             Cookie(
-                name: Self.cookieName(for: request), value: token, maxAge: Self.cookieSeconds, path: "/",
+                name: Self.cookieName(for: request), value: token, maxAge: Self.cookieSeconds, path: path,
                 secure: isSecure, httpOnly: true, sameSite: .strict))
         Self.set("Refresh", "0; url=\(Self.destination(of: request))", in: &response)
         return response

@@ -34,6 +34,11 @@ extension OperationError {
         }
     }
 
+    /// This error with its commands as they are typed on the node's machine.
+    func spelled(by spell: Spelling) -> OperationError {
+        OperationError(spell(message), hint: spell(hint), kind: kind, code: code)
+    }
+
     /// The response of the dashboard's routes.
     func complaint(status: HTTPResponse.Status? = nil) -> Response {
         let body: Data = (try? JSONText.data(Complaint(error: message, hint: hint))) ?? Data()

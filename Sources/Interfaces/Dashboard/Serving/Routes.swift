@@ -15,10 +15,12 @@ struct Routes: Sendable {
     let isSecure: Bool
     /// See `DashboardSettings.program`.
     var program = "node"
+    var spell: Spelling = { $0 }
     /// See `Delivery`.
     var patience = Delivery.usualPatience
     /// The routes for programs.
     var api: [Route] = []
+    var meter = APIMeter(slots: 0)
 
     /// Addresses of pages; the one document fills itself.
     static let pages = ["/", "/batch", "/files", "/upload", "/page", "/review", "/search", "/nodes", "/node"]
@@ -30,9 +32,11 @@ struct Routes: Sendable {
     /// Whoever has seen more pages than that knows where to draw the line.
     private static let offsets = 0...9_500
 
+    var table: RouteTable { RouteTable(routes: dashboard + api, spell: spell) }
+
     func router() -> Router<VisitContext> {
-        let router = Router(context: VisitContext.self)
-        router.add(middleware: Gate(rules: rules, isSecure: isSecure, table: RouteTable(routes: dashboard + api)))
+        let router = Router(context: VisitContext.self, options: .autoGenerateHeadEndpoints)
+        router.add(middleware: Gate(rules: rules, isSecure: isSecure, program: program, table: table, meter: meter))
         let shell = StaticFile.shell(program: program)
         for path in Self.pages { router.get(RouterPath(path)) { _, _ in Self.file(shell) } }
         router.get("/assets/:name") { _, context in
@@ -69,7 +73,9 @@ struct Routes: Sendable {
         ]
         return [
             Self.get("/metrics") { _ in
-                Response(Array(Exposition(try await answers.figures()).text.utf8), type: Exposition.contentType)
+                var metrics = Exposition(try await answers.figures())
+                metrics.add(meter.counts)
+                return Response(Array(metrics.text.utf8), type: Exposition.contentType)
             },
             Self.get("/api/session") {
                 try Self.json(Session(pageToken: rules.pageToken, mayChange: $0.role == .operating))

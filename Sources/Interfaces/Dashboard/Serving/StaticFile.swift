@@ -20,11 +20,13 @@ struct StaticFile: Sendable {
     }
 
     /// Asks for a token.
-    static let login = StaticFile("text/html; charset=utf-8", PackageResources.login_html)
-    /// The same after one that opens nothing: says so.
-    static let loginAgain = StaticFile(
-        "text/html; charset=utf-8",
-        Array(String(decoding: PackageResources.login_html, as: UTF8.self).replacing(" hidden", with: "").utf8))
+    ///
+    /// - Parameter isWrong: says that the last one opened nothing.
+    static func login(program: String, isWrong: Bool) -> StaticFile {
+        let document = String(decoding: PackageResources.login_html, as: UTF8.self).replacing("PROGRAM", with: program)
+        let shown: String = isWrong ? document.replacing(" hidden", with: "") : document
+        return StaticFile("text/html; charset=utf-8", Array(shown.utf8))
+    }
 
     /// By the last part of their address, `/assets/NAME`.
     static let assets: [String: StaticFile] = [

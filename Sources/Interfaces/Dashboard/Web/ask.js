@@ -36,9 +36,10 @@ async function request(path, options) {
 const load = async (path, options) => (await request(path, options)).json();
 
 /** @param {string} question @param {Record<string, any>} [parts] */
-export const ask = (question, parts = {}) => load(address(`/api/${question}`, parts));
+export const ask = (question, parts = {}) => load(address(`./api/${question}`, parts));
 
-const CLUSTER = "cluster";
+/** One host may serve several clusters under different paths. */
+const CLUSTER = `cluster ${new URL("./", location.href).pathname}`;
 
 /**
  * Puts the name of the cluster above the page, and above those that come.
@@ -61,7 +62,7 @@ const proof = async () => ({ "X-Page-Token": (await session()).page_token });
  * @param {Record<string, any>} change
  */
 export async function change(change) {
-  const answer = await load("/api/change", {
+  const answer = await load("./api/change", {
     method: "POST", headers: { "Content-Type": "application/json", ...await proof() }, body: JSON.stringify(change),
   });
   return answer.message;
@@ -111,7 +112,7 @@ export function follow(onNews) {
   };
   const listen = () => {
     source?.close();
-    source = new EventSource("/api/events");
+    source = new EventSource("./api/events");
     source.onmessage = (event) => hear(JSON.parse(event.data));
     source.onerror = () => tell(false);
   };

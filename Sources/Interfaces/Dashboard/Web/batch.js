@@ -22,7 +22,7 @@ export async function batch(main, questions) {
     const act = (/** @type {string} */ label, /** @type {string} */ kind, /** @type {string} */ question) => button(label, async () => {
       if (!confirm(question)) return "Nothing was changed.";
       const said = await change({ kind, batch: wanted });
-      if (kind === "remove") location.assign("/"); else await load();
+      if (kind === "remove") location.assign("./"); else await load();
       return said;
     });
     show(main,
@@ -31,21 +31,21 @@ export async function batch(main, questions) {
           h("span.quiet", {}, `${answer.language} · ${answer.outputs.join(", ")} · since `,
             new Date(answer.created_seconds * 1000).toLocaleString("en-GB", { dateStyle: "medium", timeStyle: "short" }))),
         h("div.ends", {}, doubt && left === 0 ? "Incomplete" : `${percent(jobs)} %`), bar(jobs),
-        h("div.facts", {}, h("a", { href: address("/files", { batch: wanted }) }, counted(files, "file")), counted(pages, "page", " done"),
-          poor > 0 && h("a", { href: address("/review", { batch: wanted }) }, counted(poor, "low-confidence page")),
+        h("div.facts", {}, h("a", { href: address("./files", { batch: wanted }) }, counted(files, "file")), counted(pages, "page", " done"),
+          poor > 0 && h("a", { href: address("./review", { batch: wanted }) }, counted(poor, "low-confidence page")),
           doubt && h("span.damaged", {}, name(doubt), ": counts may be too low")),
         jobFacts(jobs, wanted)),
-      mayChange && h("p.tools", {}, h("a", { href: address("/upload", { batch: wanted }) }, "Add files"),
+      mayChange && h("p.tools", {}, h("a", { href: address("./upload", { batch: wanted }) }, "Add files"),
         left > 0 && act("Cancel remaining jobs…", "cancel", "Cancel the unfinished jobs of this batch? Finished results are kept."),
         act("Delete batch…", "remove", `Delete the batch ${printable(wanted)} and all its results? This cannot be undone.`)),
       jobs.damaged > 0 && h("p.quiet", {}, code("`node jobs --damaged` lists the damaged files and what is missing from each.")),
       h("p.tools.exports", {}, partial ? h("span.damaged", {}, `Partial download (${lacking(jobs, doubt)}) as`) : "Download as",
         FORMATS.filter((format) => !OUTPUTS.includes(format) || answer.outputs.includes(format)
           || answer.outputs.includes(`${format}-layer`))
-        .map((format) => h("a", { href: address("/api/export", { batch: wanted, format, partial: `${partial}` }) }, format)),
+        .map((format) => h("a", { href: address("./api/export", { batch: wanted, format, partial: `${partial}` }) }, format)),
         answer.sink !== null && h("span", {}, "Results are written to ", name(answer.sink), ".")),
       failures(answer.failures, wanted, mayChange ? load : null),
-      section("Confidence", jobs.done > 0 && h("a", { href: address("/review", { batch: wanted, below: 100 }) }, "Review pages"),
+      section("Confidence", jobs.done > 0 && h("a", { href: address("./review", { batch: wanted, below: 100 }) }, "Review pages"),
         distribution(answer.confidences, 60) ?? h("p.quiet", {}, "No results yet.")));
   };
   await load();
@@ -66,7 +66,7 @@ const lacking = (jobs, doubt) => [jobs.done < jobs.total && `${count(jobs.done)}
 export function jobFacts(jobs, batch) {
   const fact = (/** @type {string} */ what, state = what) => {
     const parts = [h("b", {}, count(jobs[what])), ` ${what}`];
-    return jobs[what] > 0 ? h(`a.${what}`, { href: address("/files", { batch, state }) }, parts) : h("span", {}, parts);
+    return jobs[what] > 0 ? h(`a.${what}`, { href: address("./files", { batch, state }) }, parts) : h("span", {}, parts);
   };
   return h("div.facts.jobs", {}, h("span", { title: "A file of more than 8 pages is split into several jobs." }, "Jobs:"), fact("done"),
     jobs.damaged > 0 && h("span.damaged", { title: "A page, or a part of one, could not be read." }, h("b", {}, count(jobs.damaged)), " of them damaged"),
@@ -82,12 +82,12 @@ export function jobFacts(jobs, batch) {
 export function failures(summary, batch, onChange) {
   if (summary.total === 0) return section("Failures", null, h("p.quiet", {}, "No failures."));
   const note = [summary.counted < summary.total && `the first ${count(summary.counted)} of ${count(summary.total)} · `,
-    h("a", { href: address("/files", { batch, state: "failed" }) }, "List all")];
+    h("a", { href: address("./files", { batch, state: "failed" }) }, "List all")];
   return section("Failures", note, summary.groups.map((/** @type {any} */ group) =>
     h("details.reason", {},
       h("summary", {}, h("span", {}, group.reason.replaceAll("-", " ")), h("span.number", {}, count(group.count))),
       h("ul", {}, group.examples.map((/** @type {any} */ job) => h("li", {},
-        h("a", { href: address("/page", { job: job.job }) }, name(job.source)), " ",
+        h("a", { href: address("./page", { job: job.job }) }, name(job.source)), " ",
         h("span.quiet", {}, name(job.detail ?? ""))))),
       onChange && button(`Retry ${count(group.count)}`, async () => {
         const said = await change({ kind: "retry", batch, reason: group.reason });

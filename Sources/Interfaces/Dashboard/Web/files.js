@@ -34,7 +34,7 @@ export async function files(main, questions) {
   const load = async () => {
     const [mine, began] = [++turn, performance.now()];
     const filter = { batch, q: text.value, state: state.value };
-    history.replaceState(null, "", address("/files", filter));
+    history.replaceState(null, "", address("./files", filter));
     const answer = await ask("files", { ...filter, after: starts.at(-1), limit: PART }).catch((error) => error);
     if (mine !== turn) return;
     took = performance.now() - began;
@@ -53,7 +53,7 @@ export async function files(main, questions) {
   state.onchange = restart;
   await load();
   show(main);
-  main.append(section("Files", batch !== null && ["in ", h("a", { href: address("/batch", { name: batch }) }, name(batch))],
+  main.append(section("Files", batch !== null && ["in ", h("a", { href: address("./batch", { name: batch }) }, name(batch))],
     h("p.tools.filter", {}, text, state), list));
   keepFresh(() => (took < SLOW ? load() : Promise.resolve()));
 }
@@ -72,9 +72,9 @@ function table(rows, showsBatch, offersPDF, reload) {
     h("thead", {}, h("tr", {}, h("th", {}, "File"), showsBatch && h("th.optional", {}, "Batch"), h("th", {}, "State"),
       h("th.number.optional", {}, "Pages"), h("th", {}, h("span.hidden", {}, "Actions")))),
     h("tbody", {}, rows.map(({ job, jobs, pages, damage }) => h("tr", {},
-      h("td", {}, h("a", { href: address("/page", { job: job.job }) }, name(baseName(job.source))),
+      h("td", {}, h("a", { href: address("./page", { job: job.job }) }, name(baseName(job.source))),
         h("div.quiet.folder", {}, name(job.source.slice(0, job.source.lastIndexOf("/") + 1)))),
-      showsBatch && h("td.optional", {}, h("a", { href: address("/batch", { name: job.batch }) }, name(job.batch))),
+      showsBatch && h("td.optional", {}, h("a", { href: address("./batch", { name: job.batch }) }, name(job.batch))),
       h("td", {}, stateOf(jobs), (job.reason ?? damage) && h("div.quiet.folder.optional", {}, name(job.detail ?? damage))),
       h("td.number.optional", {}, count(pages)),
       h("td.actions", {}, jobs.done === jobs.total && button("Download text", () => download(job, "text")),
@@ -110,7 +110,7 @@ function stateOf(jobs) {
  */
 async function download(job, format) {
   const file = `${baseName(job.source).replace(format === "pdf" ? /\.pdf$/i : "", "")}.${EXTENSIONS[/** @type {keyof EXTENSIONS} */ (format)]}`;
-  await save(address(`/v1/jobs/${job.job}/document`, { format, excel: "true" }), file);
+  await save(address(`./v1/jobs/${job.job}/document`, { format, excel: "true" }), file);
   return `Downloaded ${file}.`;
 }
 

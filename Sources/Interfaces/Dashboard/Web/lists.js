@@ -31,7 +31,7 @@ export function neighbours(job, page) {
  * @param {Place} place
  */
 export const thumbnail = ({ job, page }) => h("span.thumbnail", {}, h("img", {
-  loading: "lazy", src: address("/api/thumbnail", { job, page }), alt: "",
+  loading: "lazy", src: address("./api/thumbnail", { job, page }), alt: "",
   onerror: (/** @type {any} */ event) => event.target.replaceWith(h("span", { "aria-hidden": "true" }, "no image")),
 }));
 
@@ -66,7 +66,7 @@ export async function search(main, questions) {
   const answer = await ask("search", { q, batch, limit, partial: "true" });
   const { hits, has_more: isCut, incomplete_reason: doubt, suggestions } = answer;
   const near = hits.filter((/** @type {any} */ hit) => !hit.exact).length;
-  const link = (/** @type {string} */ query, /** @type {string} */ label) => h("a", { href: address("/search", { q: query, batch }) }, name(label));
+  const link = (/** @type {string} */ query, /** @type {string} */ label) => h("a", { href: address("./search", { q: query, batch }) }, name(label));
   const wordOf = (/** @type {any} */ hit) =>
     [...new Set(hit.snippet.flatMap((/** @type {any} */ part) => (part.is_match ? [part.text.replaceAll("\t", " ")] : [])))].join("\t");
   keep("hit", hits.map((/** @type {any} */ hit) => ({ job: hit.job, page: hit.page, word: wordOf(hit) })));
@@ -77,12 +77,12 @@ export async function search(main, questions) {
       suggestions.map((/** @type {string} */ word, /** @type {number} */ index) => [index > 0 && ", ", link(`"${word.replaceAll("\"", " ")}"`, word)]),
       "? To find all near matches, search for ", link(answer.suggested_query, answer.suggested_query), "."),
     h("ol.hits", {}, hits.map((/** @type {any} */ hit) => h("li", {},
-      h("a", { href: address("/page", { job: hit.job, page: hit.page, word: wordOf(hit) }) }, thumbnail(hit), name(hit.source)),
+      h("a", { href: address("./page", { job: hit.job, page: hit.page, word: wordOf(hit) }) }, thumbnail(hit), name(hit.source)),
       hit.pages > 1 && h("span.quiet", {}, ` page ${hit.page} of ${hit.pages}`),
       !hit.exact && h("span.quiet.near", {}, " · near match"),
       snippet(hit.snippet)))),
-    isCut && h("p", {}, limit < MOST ? h("a", { href: address("/search", { q, batch, limit: MOST }) }, "Show more")
+    isCut && h("p", {}, limit < MOST ? h("a", { href: address("./search", { q, batch, limit: MOST }) }, "Show more")
       : code("More pages match. Narrow the search, or use `node search --limit 10000`.")),
     h("p.quiet", {}, "This searches the text. A ~ behind a word also finds it with OCR errors. ",
-      h("a", { href: address("/files", { q, batch }) }, "Search file names instead"))));
+      h("a", { href: address("./files", { q, batch }) }, "Search file names instead"))));
 }

@@ -15,7 +15,7 @@ export function nodeTable(nodes) {
     h("th.number", {}, "Pages/s"), h("th.number.optional", {}, "Pending"), h("th.number.optional", {}, "Stolen in / out"),
     h("th.optional", {}, ""));
   return h("table", {}, h("thead", {}, head), h("tbody", {}, sorted.map((node) => h("tr", {},
-    h("td", {}, h("a", { href: address("/node", { name: node.id }), class: `state ${state(node)}` }, name(node.name)),
+    h("td", {}, h("a", { href: address("./node", { name: node.id }), class: `state ${state(node)}` }, name(node.name)),
       h("span.hidden", {}, ` ${state(node)}`), note(node) && h("div.quiet.small", {}, note(node))),
     h("td.optional.quiet", {}, name(node.zone ?? "")), h("td", {}, slots(node)),
     h("td.number", {}, rate(node.pages_per_second)), h("td.number.optional", {}, count(node.pending)),
@@ -92,7 +92,7 @@ export async function node(main, questions) {
           if (!confirm(`${trial}\n\nDrain this node and shut it down?`)) return "Nothing was changed.";
           const said = await change({ ...drain, is_trial: false });
           // That page follows the drain, and says at its end whether the machine may go.
-          location.assign("/nodes");
+          location.assign("./nodes");
           return said;
         }))),
       workerTable(answer.workers),
@@ -112,5 +112,5 @@ function workerTable(workers) {
     h("thead", {}, h("tr", {}, h("th", {}, "State"), h("th", {}, "Language"), h("th.number", {}, "Elapsed"), h("th.wide", {}, "File"))),
     h("tbody", {}, workers.map((worker) => h("tr", {}, h("td", {}, worker.state), h("td", {}, name(worker.language ?? "")),
       h("td.number", {}, worker.running_seconds === null ? "" : duration(worker.running_seconds)),
-      h("td", {}, worker.job !== null && h("a", { href: address("/page", { job: worker.job }) }, name(worker.source ?? worker.job))))))));
+      h("td", {}, worker.job !== null && h("a", { href: address("./page", { job: worker.job }) }, name(worker.source ?? worker.job))))))));
 }

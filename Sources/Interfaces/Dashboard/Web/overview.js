@@ -44,13 +44,13 @@ function progress(work, readers) {
     h("div.ends", {}, h("b", {}, end[0]), h("br"), h("span.quiet", {}, code(end[1]))),
     bar(jobs),
     h("div.facts", {},
-      h("a", { href: "/files" }, counted(work.files, "file")), counted(work.pages, "page", " done"),
+      h("a", { href: "./files" }, counted(work.files, "file")), counted(work.pages, "page", " done"),
       left > 0 && (work.pages_per_second === null ? fact(rate(work.jobs_per_second), "jobs/s") : fact(rate(work.pages_per_second), "pages/s")),
       work.cost_so_far !== null && fact(money(work.cost_so_far), "spent so far"),
       work.cost_to_finish !== null && left > 0 && fact(money((work.cost_so_far ?? 0) + work.cost_to_finish), "estimated total"),
       readers.map((reader) => reader.spent > 0
         && h("span", {}, h("b", {}, reader.spent < 0.01 ? `< ${money(0.01)}` : money(reader.spent)), " for the reader ", name(reader.name))),
-      work.poor_pages > 0 && h("a", { href: "/review" }, fact(count(work.poor_pages), "low-confidence pages")),
+      work.poor_pages > 0 && h("a", { href: "./review" }, fact(count(work.poor_pages), "low-confidence pages")),
       !work.is_complete && h("span", {}, `${work.incomplete_reason || "some shards did not respond"}: counts may be too low`)),
     jobFacts(jobs, null));
 }
@@ -91,7 +91,7 @@ function batches(batches, total) {
   return section("Batches", note, h("table", {},
     h("thead", {}, h("tr", {}, h("th", {}, "Batch"), h("th", {}, "Progress"), h("th.number", {}, "Files"), h("th.number", {}, "Pages"))),
     h("tbody", {}, batches.map((batch) => h("tr", {},
-      h("td", {}, h("a", { href: address("/batch", { name: batch.name }) }, name(batch.name)),
+      h("td", {}, h("a", { href: address("./batch", { name: batch.name }) }, name(batch.name)),
         batch.jobs.damaged > 0 && h("span.damaged", {}, ` ${count(batch.jobs.damaged)}\u00a0damaged`)),
       h("td", {}, bar(batch.jobs)), h("td.number", {}, count(batch.files)), h("td.number", {}, count(batch.pages)))))));
 }

@@ -22,7 +22,7 @@ let turn = 0;
 export async function page(main, questions) {
   const answer = await ask("page", { job: questions.get("job"), page: questions.get("page"), file_page: questions.get("file_page") });
   if (questions.has("file_page")) {
-    history.replaceState(null, "", address("/page", { job: answer.job.job, page: answer.page, word: questions.get("word") }));
+    history.replaceState(null, "", address("./page", { job: answer.job.job, page: answer.page, word: questions.get("word") }));
   }
   const wanted = (questions.get("word") ?? "").toLowerCase().split("\t").map((match) => match.trim()).filter(Boolean);
   present(main, answer, wanted, (await session()).may_change);
@@ -194,7 +194,7 @@ function picture(answer) {
   // The image is shown as the file has it, and turned as its text was: a browser's own turning would come on top.
   const isAside = answer.rotation % 180 !== 0;
   const image = h("img", {
-    src: address("/api/picture", { job: answer.job.job, page: answer.page }), alt: `Scan of ${answer.job.source}`,
+    src: address("./api/picture", { job: answer.job.job, page: answer.page }), alt: `Scan of ${answer.job.source}`,
     draggable: "false",
     style: {
       width: isAside ? height : width, height: isAside ? width : height,
@@ -325,7 +325,7 @@ function goodEnough(answer) {
     type: "button", "data-key": "g", title: "G",
     onclick: () => {
       findGoodEnough(seen);
-      location.assign(behind ? address("/page", behind) : "/review");
+      location.assign(behind ? address("./page", behind) : "./review");
     },
   }, "Accept");
 }

@@ -78,12 +78,12 @@ export async function review(main, questions) {
   show(main);
   main.append(
     section(batch === null ? "Review" : `Review of ${printable(batch)}`, null, figure,
-      h("form.limit", { action: "/review" }, batch !== null && h("input", { type: "hidden", name: "batch", value: batch }),
+      h("form.limit", { action: "./review" }, batch !== null && h("input", { type: "hidden", name: "batch", value: batch }),
         slider, sum),
       mayChange && again(`Reprocess jobs below ${below} %…`, { batch, below })),
     section("Pages", note, table(left), h("p.quiet", {},
       answer.more_count > 0 && [`${count(answer.more_count)} more jobs are below ${below} %. `,
-        h("a", { href: address("/review", { batch, below, offset: offset + PART }) }, "Show more"), " "],
+        h("a", { href: address("./review", { batch, below, offset: offset + PART }) }, "Show more"), " "],
       hidden > 0 && [`${count(hidden)} accepted in this browser. `, h("button", {
         type: "button", onclick: () => { localStorage.removeItem(ENOUGH); location.reload(); },
       }, "Show them")])));
@@ -99,7 +99,7 @@ function table(rows) {
     h("thead", {}, h("tr", {}, h("th.number.narrow", { title: "Confidence" }, "Conf."), h("th", {}, "Page"), h("th.optional", {}, "Batch"))),
     h("tbody", {}, rows.map((row) => h("tr", {},
       h("td.number", {}, row.confidence === null || row.hasUnread ? "–" : `${Math.round(row.confidence)} %`),
-      h("td", {}, h("a", { href: address("/page", { job: row.job, page: row.page }) }, thumbnail(row), name(row.source)),
+      h("td", {}, h("a", { href: address("./page", { job: row.job, page: row.page }) }, thumbnail(row), name(row.source)),
         row.page > 1 && h("span.quiet", {}, ` page ${row.page}`),
         row.isUnread && h("span.damaged", {}, " · much ink gave no words"),
         row.advice && h("span.quiet", {}, " · try ", h("code", {}, row.advice))),

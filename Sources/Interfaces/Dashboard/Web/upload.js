@@ -83,8 +83,8 @@ function uploader(wanted, options) {
     show(report,
       h("p", {}, h("b", {}, `${count(accepted)} of ${count(accepted + failed.length + left)} files submitted`),
         left > 0 && `, ${count(left)} uploading`, failed.length > 0 && h("span.refused", {}, `, ${count(failed.length)} failed`),
-        [...batches].map(([label, hasPDFs]) => [" · ", h("a", { href: address("/batch", { name: label }) }, name(label)), " · ",
-          hasPDFs ? h("a", { href: address("/files", { batch: label }) }, "Download searchable PDFs") : "this batch makes no PDFs"])),
+        [...batches].map(([label, hasPDFs]) => [" · ", h("a", { href: address("./batch", { name: label }) }, name(label)), " · ",
+          hasPDFs ? h("a", { href: address("./files", { batch: label }) }, "Download searchable PDFs") : "this batch makes no PDFs"])),
       h("p.tools", {},
         queue.length > 0 && h("button", { type: "button", onclick: stop }, "Stop"),
         left === 0 && failed.length > 0 && h("button", { type: "button", onclick: retry }, "Retry failed uploads")),
@@ -184,7 +184,7 @@ async function send(item, settings) {
   const file = await item.read();
   for (let tries = 1; ; tries += 1) {
     try {
-      return await upload(address("/v1/jobs", { ...settings, name: file.name }), file);
+      return await upload(address("./v1/jobs", { ...settings, name: file.name }), file);
     } catch (error) {
       const seconds = error instanceof Complaint ? error.retrySeconds : null;
       if (seconds === null || tries === TRIES) throw error;

@@ -49,7 +49,7 @@ export function zoomControls(pane, sheet) {
 
 /** @param {any} place @param {string} sign @param {string} title @param {string} key */
 const link = (place, sign, title, key) => (place
-  ? h("a", { href: address("/page", place), "aria-label": title, title, "data-key": key }, sign)
+  ? h("a", { href: address("./page", place), "aria-label": title, title, "data-key": key }, sign)
   : h("span.end", { "aria-hidden": "true" }, sign));
 
 /**
@@ -59,7 +59,7 @@ const link = (place, sign, title, key) => (place
 export function pageControls(answer, word) {
   if (!answer.previous && !answer.next) return null;
   const to = (/** @type {any} */ place) => place && { ...place, word };
-  return h("form.pages", { action: "/page", "aria-label": "Pages of the file" },
+  return h("form.pages", { action: "./page", "aria-label": "Pages of the file" },
     link(to(answer.previous), "‹", "Previous page", "PageUp"),
     h("input", { type: "hidden", name: "job", value: answer.job.job }),
     word && h("input", { type: "hidden", name: "word", value: word }),

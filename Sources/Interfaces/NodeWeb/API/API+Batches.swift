@@ -63,6 +63,7 @@ extension API {
                 ("language", .text(batch.language)),
                 ("outputs", .array(batch.outputs.map(JSONValue.text))),
                 ("sink", batch.hasSink ? .text(batch.sink) : .null),
+                ("files", counts.hasFiles ? .unsigned(counts.files) : .null),
                 ("jobs", jobs), ("counts_complete", .bool(!counts.completeness.isIncomplete)),
             ])
         }
@@ -70,8 +71,9 @@ extension API {
     }
 
     func batchState(_ call: Call) async throws -> Response {
-        try await context.state(ofBatch: call.text("batch") ?? "", patience: .seconds(call.integer("wait") ?? 0)).json
-            .response()
+        let state: BatchState = try await context.state(
+            ofBatch: call.text("batch") ?? "", patience: .seconds(call.integer("wait") ?? 0))
+        return await context.countingFiles(of: state).json.response()
     }
 
     func deleteBatch(_ call: Call) async throws -> Response {

@@ -58,9 +58,10 @@ extension API {
         return paging.response(items, next: lines.first(where: \.hasNextFiles).map { Array($0.nextFiles) })
     }
 
-    func document(_ call: Call) async throws -> Response {
+    /// - Parameter usual: the format unless the caller names one.
+    func document(_ call: Call, as usual: DocumentFormat = .text) async throws -> Response {
         let file: FileJobs = try await file(of: call)
-        let format: DocumentFormat = call.text("format").flatMap(DocumentFormat.init) ?? .text
+        let format: DocumentFormat = call.text("format").flatMap(DocumentFormat.init) ?? usual
         guard file.result.outcome != .pending || call.flag("partial") else {
             throw OperationError.refused(
                 "pending", "the file is not finished", hint: "wait for it with GET /v1/jobs/ID?wait=30")

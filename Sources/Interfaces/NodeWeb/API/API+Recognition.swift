@@ -7,6 +7,7 @@ import ImageSources
 import NodeServices
 import Operations
 import Results
+import Synchronization
 import SystemSupport
 import Wire
 import WorkerPool
@@ -21,20 +22,22 @@ extension API {
     /// In place of a batch, in job keys.
     private static let noBatch = BatchID(name: "ocr")
 
-    func recognise(_ call: Call) async throws -> Response {
+    /// - Parameter usual: the format unless the caller names one.
+    func recognise(_ call: Call, as usual: DocumentFormat = .text) async throws -> Response {
         try requireServing()
         var call: Call = call
         let files: [IncomingFile] = try await incoming.receive(&call)
         guard files.count == 1, let file = files.first else {
             throw OperationError.badUsage("this route takes one file", hint: "upload several with POST /v1/jobs")
         }
-        let format: DocumentFormat = call.text("format").flatMap(DocumentFormat.init) ?? .text
+        let start: ContinuousClock.Instant = .now
+        let format: DocumentFormat = call.text("format").flatMap(DocumentFormat.init) ?? usual
         var options: [String: String] = call.options
         options["outputs"] = (format.kind ?? .words).preferredOutput.rawValue
-        let (language, profile) = try await service.localRecognition(language: call.text("language"), options: options)
+        let (language, profile) = try await service.localRecognition(language: call.language, options: options)
         let records: [ExportRecord] = try await records(of: file, language: language, profile: profile)
         let (acceptsPartial, isForExcel): (Bool, Bool) = (call.flag("partial"), call.flag("excel"))
-        let (bytes, warnings): ([UInt8], [String]) = try await BlockingQueue("document").run { [assemblers] in
+        let (bytes, warnings): ([UInt8], [String]) = try await Self.blocking { [assemblers] isCancelled in
             let output = BufferedOutput()
             // For a PDF this only checks that no page is missing.
             let document = try SingleDocument(
@@ -43,16 +46,32 @@ extension API {
             do { try document.finish() } catch let error as OperationError where error.code == "pages-missing" {
                 throw OperationError.refused("unprocessable", error.message, hint: error.hint)
             }
-            let made = format == .pdf ? try Self.pdf(of: file, records, with: assemblers) : (output.bytes, [])
+            guard format == .pdf else { return (output.bytes, document.warnings) }
+            let made = try Self.pdf(of: file, records, with: assemblers, until: isCancelled)
             return (made.0, document.warnings + made.1)
         }
+        let pageCount: Int = records.compactMap(\.result).map { $0.pages.count - $0.unreadPageCount }.reduce(0, +)
+        meter.noteDocument(pageCount: pageCount, taking: .now - start)
         return Response(bytes, type: format.mediaType).warning(warnings)
     }
 
+    /// Runs work that blocks, and that can ask whether the task has been cancelled.
+    private static func blocking<Value: Sendable>(
+        _ work: @escaping @Sendable (_ isCancelled: () -> Bool) throws -> Value
+    ) async throws -> Value {
+        let isCancelled = Atomic<Bool>(false)
+        return try await withTaskCancellationHandler {
+            try await BlockingQueue("document").run { try work { isCancelled.load(ordering: .relaxed) } }
+        } onCancel: {
+            isCancelled.store(true, ordering: .relaxed)
+        }
+    }
+
     /// The upload with its text layer, and what the caller should know about it. Blocks.
-    private static func pdf(of file: IncomingFile, _ records: [ExportRecord], with workers: WorkerPoolConfiguration)
-        throws -> ([UInt8], [String])
-    {
+    private static func pdf(
+        of file: IncomingFile, _ records: [ExportRecord], with workers: WorkerPoolConfiguration,
+        until isCancelled: () -> Bool
+    ) throws -> ([UInt8], [String]) {
         let held = HeldRecords()
         for record in records { try held.add(record) }
         var bytes: [UInt8] = []
@@ -61,6 +80,7 @@ extension API {
                 with: AssemblyPool(workers),
                 original: { _ throws(Failure) in try FileSource.openFile(file.path, maximumBytes: .max).get() },
                 take: { piece throws(Failure) in
+                    guard !isCancelled() else { throw Failure(.interrupted, "the caller has disconnected") }
                     bytes += piece
                     guard bytes.count <= pdfByteLimit else {
                         throw Failure(
@@ -99,7 +119,7 @@ extension API {
             job: key.description, source: SourceReference(path: file.name), batch: "", outcome: .done,
             language: language, attempts: 1)
         if case .pages(let first, let last) = pages { (record.page, record.lastPage) = (first, last) }
-        switch try await workers.work(on: job, as: key, profile: profile) {
+        switch try await meter.countingPart({ try await workers.work(on: job, as: key, profile: profile) }) {
         case .recognised(let stored), .recognisedInPart(let stored, _):
             record.result = try ResultCodec.decode(stored.body)
             return record

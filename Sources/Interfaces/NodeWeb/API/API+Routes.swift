@@ -21,7 +21,7 @@ private enum Parameter {
         "wait", .integer(0...waitSeconds), "Seconds to wait for a final state before responding.")
     static let partial: Schema.Field = .optional("partial", .flag, "Accept a result that lacks pages or files.")
     static let language: Schema.Field = .optional(
-        "language", .text(1...Limits.languageByteCount), "Such as deu, deu+eng or auto. In a URL, write + as %2B.")
+        "language", .text(1...Limits.languageByteCount), "Such as deu, deu+eng or auto.")
     static let format: Schema.Field = .optional(
         "format", .choice(DocumentFormat.allCases.map(\.rawValue)), "The default is text.")
     static let excel: Schema.Field = .optional(
@@ -35,7 +35,7 @@ private enum Parameter {
     ]
     static let webhook: [Schema.Field] = [
         .required("url", .text(1...2_048), "Its host must be in [api] webhooks."),
-        .required("secret", .text(16...256), "The key of the signature."),
+        .required("secret", .text(16...256), "The key of the signature: whsec_ and Base64."),
     ]
     static let submission: [Schema.Field] =
         [
@@ -45,6 +45,8 @@ private enum Parameter {
             .optional("sink", .text(1...Limits.sourceByteCount), "A folder or S3 prefix in [api] sinks."),
         ] + options
     static let options: [Schema.Field] = Profile.options.map(Schema.Field.init)
+    /// The options that apply without a batch.
+    static let localOptions: [Schema.Field] = options.filter { $0.name != "outputs" && $0.name != "reader" }
     static let named: [Schema.Field] = [
         batch, .required("source", .text()), .required("bytes", .integer()), .required("fingerprint", .integer()),
     ]
@@ -73,7 +75,7 @@ extension API {
     private func seats(for route: Route) -> Seats? {
         switch route.body {
         case .none: route.role == nil ? nil : queries
-        case .json, .files: transfers
+        case .json, .file, .files: transfers
         }
     }
 
@@ -84,9 +86,15 @@ extension API {
                 summary: "Recognise one file ahead of batch work, and return its document.", role: .operating,
                 parameters: [
                     Parameter.format, Parameter.language, Parameter.fileName, Parameter.partial, Parameter.excel,
-                ]
-                    + Parameter.options.filter { $0.name != "outputs" && $0.name != "reader" },
-                body: .files, reply: .media(Self.documentTypes), handle: { try await recognise($0) }),
+                ] + Parameter.localOptions, body: .file, reply: .media(Self.documentTypes), endsWithCaller: true,
+                handle: { try await recognise($0) }),
+            Route(
+                method: .post, path: "/v1/ocr/json", name: "recogniseJson",
+                summary: "The same with format=json, for clients that parse a response by its operation.",
+                role: .operating,
+                parameters: [Parameter.language, Parameter.fileName, Parameter.partial] + Parameter.localOptions,
+                body: .file, reply: .json(.document), endsWithCaller: true,
+                handle: { try await recognise($0, as: .json) }),
             Route(
                 method: .get, path: "/v1/search", name: "search",
                 summary: "Find pages, exact matches and best file first.",
@@ -180,6 +188,11 @@ extension API {
                 reply: .media(Self.documentTypes),
                 handle: { try await document($0) }),
             Route(
+                method: .get, path: "/v1/jobs/{id}/document/json", name: "getDocumentJson",
+                summary: "The same with format=json, for clients that parse a response by its operation.",
+                role: .reading, parameters: [Parameter.job, Parameter.partial], reply: .json(.document),
+                handle: { try await document($0, as: .json) }),
+            Route(
                 method: .post, path: "/v1/jobs/{id}/retry", name: "retryJob",
                 summary: "Run the failed and cancelled parts of a file again.", role: .operating,
                 parameters: [Parameter.job],
@@ -219,10 +232,10 @@ extension API {
             Route(
                 method: .put, path: "/v1/rpc/upload", summary: "Store a file.", role: .operating,
                 parameters: Parameter.named,
-                body: .files, handle: { try await storeUpload($0) }),
+                body: .file, handle: { try await storeUpload($0) }),
             Route(
                 method: .post, path: "/v1/rpc/{method}", summary: "Call the admin interface.", role: .reading,
-                parameters: [.required("method", .text())], handle: { try await tunnel($0) }),
+                parameters: [.required("method", .text())], endsWithCaller: true, handle: { try await tunnel($0) }),
         ]
     }
 }

@@ -35,7 +35,7 @@ extension API {
                 hint: "check that they are mounted and hold scans")
         }
         if let webhook, let batch = receipt.batch { try await service.webhooks.register(webhook, for: batch) }
-        return receipt.response
+        return receipt.response(to: call, warnings: webhook.map { WebhookSecret($0.secret).warnings } ?? [])
     }
 
     /// `POST /v1/jobs`.
@@ -53,7 +53,7 @@ extension API {
         }
         let receipt = Receipt()
         try await submit(files.map(\.path), call, UploadFilter(api: self, receipt: receipt, files: named), receipt)
-        return receipt.response
+        return receipt.response(to: call)
     }
 
     /// "/uploads/scan.3fa9c1d07b2e4411.png". The digits come from the content, so that no file replaces another of its name.
@@ -78,7 +78,7 @@ extension API {
     {
         var request = SubmitRequest(
             SourceList(sources.map(\.bytes), rules: try LanguageRules([[UInt8]]())),
-            RecognitionRequest(language: call.text("language"), options: call.options))
+            RecognitionRequest(language: call.language, options: call.options))
         request.batch = call.text("batch") ?? receipt.batch
         request.priority = Int32(clamping: call.integer("priority") ?? 0)
         request.sink = call.text("sink")
@@ -91,8 +91,11 @@ extension API {
     /// `POST /v1/batches/NAME/webhooks`.
     func addWebhook(_ call: Call) async throws -> Response {
         let batch: String = call.text("batch") ?? ""
-        try await service.webhooks.register(try webhook(url: call["url"], secret: call["secret"]), for: batch)
-        return try await context.state(ofBatch: batch, patience: .zero).json.response(.accepted)
+        let webhook: Webhook = try webhook(url: call["url"], secret: call["secret"])
+        try await service.webhooks.register(webhook, for: batch)
+        let state: BatchState = try await context.state(ofBatch: batch, patience: .zero)
+        return await context.countingFiles(of: state).json.response(.accepted)
+            .warning(WebhookSecret(webhook.secret).warnings)
     }
 
     private func webhook(url: JSONValue?, secret: JSONValue?) throws -> Webhook {
@@ -135,10 +138,11 @@ private final class Receipt: Sendable {
         }
     }
 
-    var response: Response {
+    /// - Parameter more: warnings besides those of the submissions.
+    func response(to call: Call, warnings more: [String] = []) -> Response {
         let state: State = state.withLock { $0 }
         func sum(_ count: (SubmissionTally) -> UInt64) -> JSONValue { .unsigned(state.tallies.map(count).reduce(0, +)) }
-        let warnings: [String] = state.tallies.compactMap(\.languageWarning)
+        let warnings: [String] = state.tallies.compactMap(\.languageWarning).map(call.spell) + more
         return JSONValue.object([
             ("batch", JSONValue(batch)), ("new", sum(\.new)), ("changed", sum(\.changed)), ("known", sum(\.known)),
             ("failed", sum(\.failed)), ("skipped", sum(\.skippedTotal)), ("replicas", JSONValue(state.replicas)),

@@ -43,27 +43,38 @@ extension API {
         let body = ResponseBody { writer in
             defer { withExtendedLifetime(seat) {} }
             let frames = Conduit<ByteBuffer>(limit: 4)
-            let tasks = [Task { await relay(method, call.request.body, to: frames) }, Task { await frames.beat() }]
+            let progress = ReadProgress()
+            let tasks = [
+                Task { await relay(method, call.request.body, progress, to: frames) }, Task { await frames.beat() },
+            ]
             defer {
                 for task in tasks { task.cancel() }
                 frames.close()
             }
             let stream: AsyncThrowingStream<ByteBuffer, any Error> = frames.stream
-            let pieces = AsyncThrowingStream { try await stream.first { _ in true }.map { Array(buffer: $0) } }
+            let pieces = AsyncThrowingStream {
+                try await stream.first { _ in true }.map { progress.takeReceipt() + $0.readableBytesView }
+            }
             try await Delivery(connection: call.connection).body(of: Download(pieces: pieces)).write(writer)
         }
         var headers: HTTPFields = [.contentType: "application/octet-stream"]
-        // Tells nginx to pass each frame on at once.
-        if let name = HTTPField.Name("X-Accel-Buffering") { headers[name] = "no" }
+        for (name, value) in [(TunnelFrame.nginxHeader, "no"), (TunnelFrame.receiptsHeader, "yes")] {
+            if let name = HTTPField.Name(name) { headers[name] = value }
+        }
         return Response(status: .ok, headers: headers, body: body)
     }
 
-    private func relay(_ method: String, _ body: RequestBody, to frames: Conduit<ByteBuffer>) async {
+    private func relay(_ method: String, _ body: RequestBody, _ progress: ReadProgress, to frames: Conduit<ByteBuffer>)
+        async
+    {
         let refusal = Mutex<OperationError?>(nil)
         let request = StreamingClientRequest<[UInt8]> { writer in
             do {
                 var reader = TunnelReader(byteLimit: Self.requestByteLimit)
                 for try await piece in body {
+                    progress.add(piece.readableBytes)
+                    // The receipt goes with the next frame, so there has to be one.
+                    frames.offer(TunnelFrame.heartbeat.bytes)
                     for case .message(let bytes) in try reader.frames(after: piece) {
                         try await writer.write(method == "Submit" ? try await checked(submission: bytes) : bytes)
                     }
@@ -158,6 +169,21 @@ extension API {
             _ = try uploads.store(file, as: source, fingerprint, in: batch)
         }
         return Response(Array("stored".utf8), type: "text/plain")
+    }
+}
+
+/// How much of a request has been read, and whether its sender knows.
+private final class ReadProgress: Sendable {
+    private let state = Mutex<(count: UInt64, isTold: Bool)>((0, true))
+
+    func add(_ count: Int) { state.withLock { $0 = ($0.count + UInt64(count), false) } }
+
+    /// The bytes of a frame, or none if nothing is new.
+    func takeReceipt() -> [UInt8] {
+        state.withLock { state in
+            defer { state.isTold = true }
+            return state.isTold ? [] : Array(buffer: TunnelFrame.receipt(state.count).bytes)
+        }
     }
 }
 

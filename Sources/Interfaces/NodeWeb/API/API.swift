@@ -26,6 +26,7 @@ struct API: Sendable {
     let uploads: Uploads
     let incoming: IncomingFiles
     let workers: VerifyWorkers
+    let meter: APIMeter
     /// How the workers are started that put PDFs together.
     let assemblers: WorkerPoolConfiguration
 
@@ -48,6 +49,7 @@ struct API: Sendable {
         incoming = try await IncomingFiles(in: node.options.dataDirectory, byteLimit: node.options.workers.limits.bytes)
         workers = VerifyWorkers(
             aheadOf: node.options.workers, node: node.engine.facts.id, resolver: node.engine.sources.resolver)
+        meter = APIMeter(slots: node.options.workers.slots)
         assemblers = node.options.workers
     }
 

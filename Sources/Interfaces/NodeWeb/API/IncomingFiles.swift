@@ -63,7 +63,9 @@ final class IncomingFiles: Sendable {
     /// What a form may have besides its files.
     private static let formByteCount: Int = 1 << 20
     private static let fieldByteLimit: Int = 16 << 10
-    private static let partLimit: Int = Limits.submissionChunkCount
+    private static let fileLimit: Int = Limits.submissionChunkCount
+    /// Above the parameters of any route.
+    private static let fieldLimit: Int = 100
     /// Of all requests together, unless two files of the largest size need more.
     private static let totalByteLimit: Int = 2 << 30
     /// Stays free for the ledger.
@@ -96,10 +98,15 @@ final class IncomingFiles: Sendable {
         let reception = Reception(self)
         if form == nil { try await reception.take([.part(field: "", fileName: call.text("name") ?? "")]) }
         var received: Int = 0
-        for try await piece in call.request.body {
-            received += piece.readableBytes
-            guard received <= limit else { throw Call.tooLarge(limit, hint: Self.hint) }
-            try await reception.take(try form?.events(after: piece.readableBytesView) ?? [.bytes(Array(buffer: piece))])
+        do {
+            for try await piece in call.request.body {
+                received += piece.readableBytes
+                guard received <= limit else { throw Call.tooLarge(limit, hint: Self.hint) }
+                try await reception.take(
+                    try form?.events(after: piece.readableBytesView) ?? [.bytes(Array(buffer: piece))])
+            }
+        } catch {
+            throw error as? OperationError ?? Call.brokenBody
         }
         try form?.finish()
         let (files, fields) = reception.parts.withLock { ($0.files, $0.fields) }
@@ -142,11 +149,13 @@ final class IncomingFiles: Sendable {
         private func take(_ event: MultipartReader.Event, _ parts: inout Parts) throws {
             switch event {
             case .part(let field, let fileName):
-                guard parts.files.count + parts.fields.count < partLimit else {
-                    throw OperationError.refused("too-large", "a form has at most \(partLimit) parts")
-                }
                 parts.files.last?.close()
                 parts.isInFile = fileName != nil || field == "file"
+                guard parts.isInFile ? parts.files.count < fileLimit : parts.fields.count < fieldLimit else {
+                    throw OperationError.refused(
+                        "too-large", "a form has at most \(fileLimit) files and \(fieldLimit) other fields",
+                        hint: "send several requests with the same batch")
+                }
                 guard parts.isInFile else { return parts.fields.append((field, [])) }
                 let number: UInt64 = owner.count.add(1, ordering: .relaxed).newValue
                 parts.files.append(try IncomingFile(path: "\(owner.folder)/\(number)", name: fileName))

@@ -1,6 +1,7 @@
 // multipart/form-data (RFC 7578), read as it arrives. It has no I/O, and keeps at most one piece and one header.
 
 import ClusterModel
+import FoundationEssentials
 
 /// Splits a form into its parts.
 struct MultipartReader: Sendable {
@@ -85,7 +86,29 @@ struct MultipartReader: Sendable {
         let lines: [String] = header.split { lineEnd.contains($0) }.map { String(decoding: $0, as: UTF8.self) }
         let named = lines.first { $0.lowercased().hasPrefix("content-disposition:") }.map { parameters(of: $0[...]) }
         guard let field = named?["name"] else { throw .badUsage("a multipart part has no name") }
-        return .part(field: field, fileName: named?["filename"])
+        let plain: String? = named?["filename"]
+        return .part(
+            field: field, fileName: named?["filename*"].flatMap(extendedValue) ?? plain.flatMap(encodedWord) ?? plain)
+    }
+
+    /// Reads `utf-8''M%C3%BCller` (RFC 8187). RFC 7578 forbids it, but .NET sends it for a name that is not ASCII.
+    private static func extendedValue(_ value: String) -> String? {
+        let fields: [Substring] = value.split(separator: "'", maxSplits: 2, omittingEmptySubsequences: false)
+        guard fields.count == 3 else { return nil }
+        let bytes: [UInt8] = PercentEncoding.decode(fields[2].utf8)
+        return switch fields[0].lowercased() {
+        case "utf-8": String(validating: bytes, as: UTF8.self)
+        case "iso-8859-1": String(String.UnicodeScalarView(bytes.map { Unicode.Scalar($0) }))
+        default: nil
+        }
+    }
+
+    /// Reads `=?utf-8?B?…?=` (RFC 2047), which .NET puts into the plain parameter.
+    private static func encodedWord(_ value: String) -> String? {
+        let opening: String = "=?utf-8?b?"
+        guard value.lowercased().hasPrefix(opening), value.hasSuffix("?=") else { return nil }
+        return Data(base64Encoded: String(value.dropFirst(opening.count).dropLast(2)))
+            .flatMap { String(validating: $0, as: UTF8.self) }
     }
 
     /// The parameters of a header's value, by their lowercase names.

@@ -29,6 +29,8 @@ enum OpenAPI {
         return .object([
             ("openapi", .text("3.1.0")),
             ("info", .object([("title", .text("ocr-cluster")), ("version", .text(NodeFacts.version))])),
+            // Relative to this document, which a proxy may serve under a path.
+            ("servers", .array([.object([("url", .text("."))])])),
             ("paths", .object(paths.map { ($0.path, .object($0.operations)) })),
             ("webhooks", .object([("batch.ended", .object([("post", webhook)]))])),
             (
@@ -53,9 +55,11 @@ enum OpenAPI {
         switch route.body {
         case .none: break
         case .json(let fields): bodies["application/json"] = json(.object(fields), &schemas)
-        case .files:
-            bodies["application/octet-stream"] = json(.file, &schemas)
-            bodies["multipart/form-data"] = json(.object([.required("file", .file)]), &schemas)
+        case .file, .files:
+            var field: Schema = .file
+            if case .files = route.body { field = .array(.file, 1...Limits.submissionChunkCount) }
+            bodies[Route.Reply.bytes] = json(.file, &schemas)
+            bodies["multipart/form-data"] = json(.object([.required("file", field)]), &schemas)
         }
         if !bodies.isEmpty {
             members.append(("requestBody", .object([("required", .bool(true)), ("content", content(bodies))])))
@@ -81,6 +85,7 @@ enum OpenAPI {
         case .json(let schema, let code): (status, bodies["application/json"]) = (code, json(schema, &schemas))
         case .media(let types):
             for type in types { bodies[type] = type == "application/json" ? json(.document, &schemas) : .object([]) }
+            bodies[Route.Reply.bytes] = json(.file, &schemas)
         }
         var errors: [(Int, String)] = [(400, "The request is malformed."), (403, "The caller may not do this.")]
         if route.role != nil {
@@ -93,7 +98,7 @@ enum OpenAPI {
         switch route.body {
         case .none: break
         case .json: errors += [(413, "The body is too large."), (422, "The sources contain no file.")]
-        case .files:
+        case .file, .files:
             errors += [
                 (413, "The file is too large."), (415, "The file's format is not supported."),
                 (422, "The file is empty or damaged."),
@@ -108,8 +113,10 @@ enum OpenAPI {
                 })
     }
 
+    /// Plain bytes come first: a generated client reads every response as the first type that it knows.
     private static func content(_ bodies: [String: JSONValue]) -> JSONValue {
-        .object(bodies.sorted { $0.key < $1.key }.map { ($0.key, .object([("schema", $0.value)])) })
+        func rank(_ type: String) -> String { type == Route.Reply.bytes ? "" : type }
+        return .object(bodies.sorted { rank($0.key) < rank($1.key) }.map { ($0.key, .object([("schema", $0.value)])) })
     }
 
     /// - Parameter isOpen: objects may have further members, as responses will in later releases.

@@ -46,7 +46,8 @@ extension Schema {
                 "state", .choice(BatchState.Verdict.allCases.map(\.rawValue)),
                 "Only succeeded means that every page has its text."),
             .required("final", .flag), .required("summary", .text()),
-            .required("jobs", counts, "A long file counts as several jobs."),
+            .required("files", .nullable(.integer()), "Submitted files; null while they cannot be counted."),
+            .required("jobs", counts, "The parts of the files: a long file has several."),
             .required("jobs_with_unread_pages", .nullable(.integer())),
             .required("jobs_without_pdf", .nullable(.integer()), "Their PDF could not be made for the sink."),
             .required(
@@ -55,14 +56,19 @@ extension Schema {
         ]))
 
     static let event: Schema = .named(
-        "Event", .object([.required("type", .choice(["batch.ended"])), .required("data", batch)]))
+        "Event",
+        .object([
+            .required("type", .choice(["batch.ended"])),
+            .required("timestamp", .text(), "When the sending node saw that the batch had ended, in ISO 8601."),
+            .required("data", batch),
+        ]))
 
     static let listedBatch: Schema = .named(
         "ListedBatch",
         .object([
             .required("name", .text()), .required("created", .integer(), "Seconds since 1970."),
             .required("language", .text()), .required("outputs", .array(.text())),
-            .required("sink", .nullable(.text())),
+            .required("sink", .nullable(.text())), .required("files", .nullable(.integer())),
             .required("jobs", counts), .required("counts_complete", .flag, "Whether the counts cover every job."),
         ]))
 
@@ -77,7 +83,7 @@ extension Schema {
                 "jobs", .array(.object([.required("id", .text()), .required("source", .text())])),
                 "The first 1,000, in the order of the request, without the objects of prefixes. GET /v1/jobs lists all."
             ),
-            .required("warnings", .array(.text()), "What was asked for and not applied."),
+            .required("warnings", .array(.text()), "What was asked for and not applied, or may not work."),
         ]))
 
     static let job: Schema = .named(

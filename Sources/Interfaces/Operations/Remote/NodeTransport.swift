@@ -7,6 +7,7 @@ import GRPCNIOTransportHTTP2
 import NIOCore
 import NIOHTTP1
 import NodeSupport
+import Synchronization
 import Wire
 
 /// The transport of `AdminClient`.
@@ -64,12 +65,15 @@ extension Conduit<ByteBuffer> {
 }
 
 /// One call as one HTTP request.
-private struct TunnelCall: ClosableRPCWriterProtocol {
+private final class TunnelCall: ClosableRPCWriterProtocol {
     typealias Element = RPCRequestPart<NodeTransport.Bytes>
 
     let server: RemoteServer
     let sent = Conduit<ByteBuffer>(limit: 4)
     let received = Conduit<RPCResponsePart<NodeTransport.Bytes>>(limit: 4)
+    private let isSent = Atomic<Bool>(false)
+
+    init(server: RemoteServer) { self.server = server }
 
     func write(_ element: Element) async throws {
         guard case .message(let bytes) = element else { return }
@@ -80,22 +84,35 @@ private struct TunnelCall: ClosableRPCWriterProtocol {
         for element in elements { try await write(element) }
     }
 
-    func finish() async { sent.finish(.success(())) }
+    func finish() async {
+        isSent.store(true, ordering: .relaxed)
+        sent.finish(.success(()))
+    }
 
     func finish(throwing error: any Error) async { sent.finish(.failure(error)) }
 
     func exchange(_ method: String) async {
         var end: OperationError??
+        let (receipts, reading) = AsyncStream.makeStream(of: UInt64.self, bufferingPolicy: .bufferingNewest(1))
+        defer { reading.finish() }
+        // Any other request is one message, which a proxy may as well collect first.
+        if method != Ocr_V1_Admin.Method.Submit.descriptor.method { reading.finish() }
         do {
-            let response = try await server.send(
-                .POST, "/v1/rpc/\(method)", body: .stream(sent.stream, length: .unknown))
+            let body = PacedBody(frames: sent.stream, receipts: receipts)
+            let response = try await server.stream(
+                "/v1/rpc/\(method)", body: .stream(body, length: .unknown),
+                isSent: { self.isSent.load(ordering: .relaxed) })
+            let isBehindNginx: Bool = !response.headers.contains(name: TunnelFrame.nginxHeader)
+            if !isBehindNginx || !response.headers.contains(name: TunnelFrame.receiptsHeader) { reading.finish() }
             try await received.send(.metadata([:]))
             var reader = TunnelReader(byteLimit: NodeClient.messageByteLimit)
             for try await piece in response.body {
                 for frame in try reader.frames(after: piece) {
                     if case .message(let bytes) = frame { try await received.send(.message(.init(bytes))) }
+                    if case .receipt(let count) = frame { reading.yield(count) }
                     guard case .end(let error) = frame else { continue }
                     end = .some(error)
+                    reading.finish()
                     sent.finish(.success(()))
                 }
             }

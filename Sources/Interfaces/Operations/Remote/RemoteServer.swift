@@ -5,7 +5,6 @@ import ClusterModel
 import FoundationEssentials
 import NIOCore
 import NIOHTTP1
-import NIOSSL
 import ObjectStorage
 import Results
 
@@ -18,7 +17,11 @@ package final class RemoteServer: Sendable {
 
     /// Several heartbeats.
     private static let silenceLimit: TimeAmount = .seconds(120)
+    /// A stream has stalled if it has no response after so many later requests had theirs, with a pause around each.
+    private static let stallProbeCount: Int = 2
+    private static let stallPause: Duration = .seconds(2)
     private static let problemByteLimit: Int = 64 << 10
+    private static let proxyGuide: String = "docs/guides/dashboard.md#reverse-proxy-and-tls"
 
     /// - Parameter environment: NODE_TOKEN is the bearer token, and SSL_CERT_FILE has custom CA certificates.
     package init(_ text: String, environment: [String: String]) throws(OperationError) {
@@ -33,11 +36,7 @@ package final class RemoteServer: Sendable {
         configuration.httpVersion = .http1Only
         configuration.connectionPool.retryConnectionEstablishment = false
         configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 2 * FileUploader.concurrency
-        if let file = environment["SSL_CERT_FILE"], !file.isEmpty {
-            var security = TLSConfiguration.makeClientConfiguration()
-            security.additionalTrustRoots = [.file(file)]
-            configuration.tlsConfiguration = security
-        }
+        configuration.trustAuthorities(and: environment["SSL_CERT_FILE"].flatMap { $0.isEmpty ? nil : $0 })
         http = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
     }
 
@@ -61,6 +60,44 @@ package final class RemoteServer: Sendable {
         return response
     }
 
+    /// Sends a POST whose body may wait for parts of the response. A node begins that at once, but a proxy that collects
+    /// the whole request first would keep both sides waiting for ever.
+    ///
+    /// - Parameter isSent: whether the body has ended.
+    func stream(_ target: String, body: HTTPClientRequest.Body, isSent: @escaping @Sendable () -> Bool) async throws
+        -> HTTPClientResponse
+    {
+        try await withThrowingTaskGroup(of: HTTPClientResponse?.self) { group in
+            group.addTask { try await self.send(.POST, target, body: body) }
+            group.addTask {
+                try await self.watchForStall(until: isSent)
+                return nil
+            }
+            defer { group.cancelAll() }
+            for try await case let response? in group { return response }
+            throw CancellationError()
+        }
+    }
+
+    /// Tells a stall from a busy node by whether other requests are answered meanwhile.
+    private func watchForStall(until isSent: () -> Bool) async throws {
+        for count in 0...Self.stallProbeCount {
+            try await Task.sleep(for: Self.stallPause)
+            if isSent() { return }
+            guard count < Self.stallProbeCount else { break }
+            do {
+                _ = try await http.execute(HTTPClientRequest(url: address + "/healthz"), deadline: .distantFuture)
+            } catch {
+                try Task.checkCancellation()
+                throw lost(error)
+            }
+        }
+        throw OperationError(
+            "\(address) responds, but not to a streamed request: a reverse proxy seems to buffer it",
+            hint: "for nginx, set proxy_http_version 1.1 and proxy_request_buffering off; see \(Self.proxyGuide)",
+            kind: .configuration, code: "proxy-buffers")
+    }
+
     /// The error for a connection that failed.
     func lost(_ error: any Error) -> OperationError {
         OperationError(
@@ -78,10 +115,14 @@ package final class RemoteServer: Sendable {
         let body: ByteBuffer = (try? await response.body.collect(upTo: Self.problemByteLimit)) ?? ByteBuffer()
         let status: UInt = response.status.code
         guard let problem = try? JSONDecoder().decode(Problem.self, from: Data(body.readableBytesView)) else {
+            guard status != 413 else {
+                return .refused(
+                    "too-large", "a proxy at \(address) limits the size of requests (nginx: client_max_body_size)",
+                    hint: "see \(Self.proxyGuide)")
+            }
             return OperationError(
                 "\(address) responded with status \(status)",
-                hint: "it must be the HTTP port of a node of 0.2 or later",
-                kind: .unavailable, code: status == 413 ? "too-large" : nil)
+                hint: "it must be the HTTP port of a running node of 0.2 or later", kind: .unavailable)
         }
         let kind: OperationError.Kind =
             status == 404 ? .notFound : status == 429 || status >= 500 ? .unavailable : .refused

@@ -15,7 +15,13 @@ package enum TunnelFrame: Hashable, Sendable {
     case end(OperationError?)
     /// Keeps a quiet connection open.
     case heartbeat
+    /// How many bytes of the request the node has read (see `PacedBody`). To 0.2 it is a heartbeat.
+    case receipt(UInt64)
 
+    /// The header of a response that has receipts.
+    package static let receiptsHeader: String = "OCR-Receipts"
+    /// Tells nginx to pass each frame on at once. nginx removes it, so its absence reveals one.
+    package static let nginxHeader: String = "X-Accel-Buffering"
     /// Shorter than the idle timeouts of the node and of common proxies.
     package static let heartbeatInterval: Duration = .seconds(20)
     fileprivate static let headerByteCount: Int = 5
@@ -28,6 +34,7 @@ package enum TunnelFrame: Hashable, Sendable {
             case .end(nil): (1, [])
             case .end(let error?): (2, Array((try? JSONEncoder().encode(error)) ?? Data()))
             case .heartbeat: (3, [])
+            case .receipt(let count): (3, withUnsafeBytes(of: count.bigEndian) { Array($0) })
             }
         var buffer = ByteBuffer()
         buffer.writeMultipleIntegers(kind, UInt32(payload.count))
@@ -66,7 +73,7 @@ package struct TunnelReader: Sendable {
             case 2:
                 let error = try? JSONDecoder().decode(OperationError.self, from: Data(payload))
                 frames.append(.end(error ?? OperationError("the node reported an error that this version cannot read")))
-            default: frames.append(.heartbeat)
+            default: frames.append(ByteBuffer(bytes: payload).getInteger(at: 0).map(TunnelFrame.receipt) ?? .heartbeat)
             }
         }
         pending.discardReadBytes()

@@ -24,20 +24,28 @@ package struct BatchState: Sendable {
     package let progress: Ocr_V1_WaitProgress
     /// Nil until all jobs have ended.
     let result: WaitResult?
+    /// Nil unless `countingFiles` could count them.
+    var fileCount: UInt64?
 
     /// The verdict on all files.
     package var files: FileVerdict { result?.verdict ?? .unfinished }
 
-    /// The counts of `wait` in words.
+    /// The counts of `wait` in words. They are of parts, which callers would take for files.
     package var summary: String {
-        progress.summary + (result?.damaged.counts.map { "; \($0)" } ?? "")
+        let parts: UInt64 = progress.pending + progress.running + progress.done + progress.failed + progress.cancelled
+        var opening: String = ""
+        if let fileCount, (1..<max(parts, 1)).contains(fileCount) {
+            opening =
+                "\(HumanText.count(fileCount)) file\(fileCount == 1 ? "" : "s") in \(HumanText.count(parts)) parts: "
+        }
+        return opening + progress.summary + (result?.damaged.counts.map { "; \($0)" } ?? "")
     }
 
     /// The body of `GET /v1/batches/NAME` and of a webhook.
     package var json: JSONValue {
         .object([
             ("name", .text(name)), ("state", .text(verdict.rawValue)), ("final", .bool(verdict != .running)),
-            ("summary", .text(summary)),
+            ("summary", .text(summary)), ("files", fileCount.map(JSONValue.unsigned) ?? .null),
             (
                 "jobs",
                 .object([
@@ -63,6 +71,14 @@ private final class LatestProgress: Sendable {
 extension OperationContext {
     /// How much longer a batch without pending jobs has to become final.
     private static let confirmationTime: Duration = .seconds(3)
+
+    /// A state with the number of its batch's files, if the cluster can tell it now.
+    package func countingFiles(of state: BatchState) async -> BatchState {
+        let batches: Ocr_V1_BatchesResponse? = try? await withNode { try await $0.batches(.init()) }
+        var counted: BatchState = state
+        if let counts = batches?.batch(named: state.name)?.counts, counts.hasFiles { counted.fileCount = counts.files }
+        return counted
+    }
 
     /// The state of a batch as soon as it is final, or after `patience`.
     package func state(ofBatch name: String, patience: Duration) async throws -> BatchState {

@@ -29,7 +29,7 @@ extension StoreClient {
         return ObjectTransfer(self, request, gates: webGates, expected: expected)
     }
 
-    /// Sends one POST, without retries or redirects. Throws unless the status is 2xx.
+    /// Sends one POST, without retries or redirects. Throws unless the status is 2xx: `missing` for 410 Gone.
     package func post(
         _ body: [UInt8], to target: SourceReference, headers: [(name: String, value: String)], timeout: Duration
     ) async throws(StoreError) {
@@ -43,7 +43,8 @@ extension StoreClient {
             throw StoreError(.unavailable, "\(url.base.origin) does not answer: \(StoreFault(error).reason)")
         }
         guard (200..<300).contains(status) else {
-            throw StoreError(.unavailable, "\(url.base.origin) responded with status \(status)")
+            throw StoreError(
+                status == 410 ? .missing : .unavailable, "\(url.base.origin) responded with status \(status)")
         }
     }
 }
