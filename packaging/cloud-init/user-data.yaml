@@ -49,7 +49,7 @@ write_files:
       QUALITY_BEST=no
       READER_PADDLE=no
       MODEL_BEST=""
-      PATH="$PATH:/usr/local/bin:/snap/bin"
+      PATH="$PATH:/snap/bin"
       again() {
           what=$1
           shift
