@@ -33,6 +33,13 @@ status=$(ocr-node status --json)
 # Root runs this again as the service's user.
 ocr-node doctor >doctor.txt || fail "doctor: $(cat doctor.txt)"
 
+# The archive's engine, built on another release, in this system's Tesseract.
+NODE_ACCELERATE_LOG=accelerate.log ocr-node accelerate tesseract "$share/scans/eng_letter.png" fast txt hocr 2>fast.log
+OMP_THREAD_LIMIT=1 tesseract "$share/scans/eng_letter.png" plain txt hocr 2>plain.log
+grep -q '^accelerate: fast' accelerate.log || fail "$(cat accelerate.log fast.log)"
+for kind in txt hocr log; do cmp {plain,fast}."$kind" || fail "accelerate has changed the $kind"; done
+grep -q '^ok  *accelerate  *active' doctor.txt || fail "doctor: $(cat doctor.txt)"
+
 mv /opt/ocr-cluster /root/hidden
 if /root/hidden/share/ocr-cluster/install-service.sh 2>refusal.txt; then fail "an unreadable archive became the service"; fi
 grep -q "the user ocr cannot run" refusal.txt || fail "$(cat refusal.txt)"

@@ -29,7 +29,7 @@ test_archive() {
     local archives=("$root"/dist/ocr-cluster-*-portable-*.tar.gz) other=$work/trixie
     local archive=${ARCHIVE:-${archives[-1]}} test=("$root/.build/test-tools/bin/python" -B "$root/scripts/test-package-portable.py")
     # Newer libraries and name services than the archive's, which it must not depend on.
-    local include=libjxl0.11,libheif1,libnss-myhostname,libnss-systemd,mount,passwd,systemd
+    local include=libjxl0.11,libheif1,libnss-myhostname,libnss-systemd,mount,passwd,systemd,tesseract-ocr
     # It is only the host, so it is kept for later runs.
     local cache=$root/.build/systems/trixie,$include.tar
     [ -f "$archive" ] || fail "$archive is not there: make package"
