@@ -14,8 +14,8 @@ TABLES = ROOT / "Tests/Fixtures/tables"
 GROUND = "0.1 g 0 0 360 340 re f 0.85 g"
 
 
-def render(content: str) -> bytes:
-    return tool("pdftoppm", "-r", "250", "-gray", "-png", "-", given=pdf(content, size="360 340"))
+def render(content: str, size: str = "360 340") -> bytes:
+    return tool("pdftoppm", "-r", "250", "-gray", "-png", "-", given=pdf(content, size=size))
 
 
 class QualityTest(DocumentTest):
@@ -51,3 +51,12 @@ class QualityTest(DocumentTest):
         [row] = self.rows(scan, "--quality", "better")
         self.assertEqual(row["text"].count("and its owner"), 20)
         self.assertEqual(row["readings"], 2)
+
+    def test_lines_that_begin_alike_are_no_table(self) -> None:
+        [row] = self.rows(self.write("litany.png", render(prose())), "--quality", "better")
+        self.assertEqual((row["text"].count("The register of the port lists"), "\t" in row["text"]), (20, False))
+
+    def test_the_gaps_in_heavy_type_are_not_taken_for_light_letters(self) -> None:
+        headline = "q BT 2 Tr 2.2 w /F 22 Tf 30 TL 12 490 Td" + " (Commemorate common members) '" * 5 + " ET Q"
+        [row] = self.rows(self.write("heavy.png", render(headline, size="360 1000")), "--quality", "better")
+        self.assertEqual((row["text"].count("common"), row.get("readings", 1)), (5, 1))

@@ -83,10 +83,13 @@ struct Cells {
     }
 };
 
-// Whether light strokes stand inside a dark ground. The edge of the paper on a dark surround does not count.
-bool has_light_strokes(const Cells &cells) {
+// Whether light strokes stand inside a dark ground that is taken for `paper` somewhere. The gaps in heavy type and the edge of
+// the paper on a dark surround do not count.
+bool has_light_strokes(const Cells &cells, Pix *paper) {
     const PixOwner dark = owned(pixThresholdToBinary(cells.means.get(), darkest_light_ground));
-    const PixOwner ground = owned(pixErodeBrick(nullptr, owned(pixCloseBrick(nullptr, dark.get(), 3, 3)).get(), 5, 5));
+    const PixOwner inner = owned(pixErodeBrick(nullptr, owned(pixCloseBrick(nullptr, dark.get(), 3, 3)).get(), 5, 5));
+    const PixOwner dark_paper = owned(pixThresholdToBinary(paper, darkest_light_ground));
+    const PixOwner ground = owned(pixSeedfillBinary(nullptr, dark_paper.get(), inner.get(), 8));
     const PixOwner even = owned(pixThresholdToBinary(cells.leanings.get(), 128 + least_leaning));
     l_int32 count = 0;
     pixCountPixels(owned(pixSubtract(nullptr, ground.get(), even.get())).get(), &count, nullptr);
@@ -128,8 +131,8 @@ PixOwner ocr::flattened(Pix *page, bool &has_light_letters) {
     pixSetInputFormat(grey.get(), IFF_UNKNOWN);
     if (std::min(pixGetWidth(page), pixGetHeight(page)) < 2 * reduction) return grey;
     const Cells cells(grey.get());
-    has_light_letters = has_light_strokes(cells);
     const PixOwner paper = paper_of(cells.means.get());
+    has_light_letters = has_light_strokes(cells, paper.get());
     const int byte_count = 4 * pixGetWpl(grey.get());
     PaperRow above(paper.get(), 0, byte_count), below = above;
     for (int y = 0; y < pixGetHeight(page); y++) {

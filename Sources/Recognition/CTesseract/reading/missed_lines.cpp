@@ -12,6 +12,8 @@ namespace {
 
 // Confidences, 0...100: of a new line, and below which Tesseract may have held a line the wrong way.
 constexpr double sure = 75, unreadable = 45;
+// A less certain line is still text if it has a sure word of so many letters.
+constexpr int telling_letters = 6;
 // The line model's mean probability of a new line's characters.
 constexpr double sure_probability = 0.88;
 constexpr size_t turned_line_limit = 12, inverted_line_limit = 3, unread_line_limit = 400;
@@ -30,6 +32,11 @@ bool has_word(const std::vector<Word> &words) {
         if (letters >= 3 || digits >= 2) return true;
     }
     return false;
+}
+
+bool is_credible(const std::vector<Word> &words) {
+    const auto is_telling = [](const Word &word) { return word.confidence >= sure && letter_count(word.text) >= telling_letters; };
+    return sureness(words).confidence() >= (std::any_of(words.begin(), words.end(), is_telling) ? unreadable : sure);
 }
 
 // Puts a line in the place of the words under it, if it is surer than they are.
@@ -207,7 +214,7 @@ bool ocr::add_unread_lines(PageText &text, ocr_survey &survey, StripReader &read
             line.words = reading.words(0, reading.text.size());
         } else {
             line = reader.read(survey.grey(), {snippet})[0];
-            if (sureness(line.words).confidence() < sure) continue;
+            if (!is_credible(line.words)) continue;
         }
         const auto is_read = [&](const Word &word) { return read.contains(word.box.middle()); };
         line.words.erase(std::remove_if(line.words.begin(), line.words.end(), is_read), line.words.end());

@@ -84,6 +84,7 @@ bool ocr_survey_add_rules(ocr_survey *survey, const ocr_rule *rules, size_t coun
     const auto add = [&] {
         survey->has_dense_table = count > 0;
         std::vector<Rule> &all = survey->ink.vertical_rules;
+        survey->printed_rules = all;
         for (const ocr_rule *rule = rules; rule != rules + count; rule++) all.push_back({rule->begin, rule->end, rule->at_begin, rule->at_end});
         std::stable_sort(all.begin(), all.end(), [](const Rule &a, const Rule &b) { return a.begin < b.begin; });
     };

@@ -143,6 +143,20 @@ bool is_credible(const Block &table, bool is_marked, double least_confidence) {
         && static_cast<double>(whole_rows) >= (is_marked ? least_marked_share : least_plain_share) * table.paragraphs.back().row;
 }
 
+// Lines that begin alike, as in a litany or a list of receipts, have their spaces below each other too.
+bool are_mostly_words(const std::vector<Block> &tables) {
+    int balance = 0;
+    for (const Block &table : tables) {
+        for (const Paragraph &cell : table.paragraphs) {
+            if (cell.lines.empty()) continue;
+            const std::string text = joined(cell.lines[0].words);
+            const bool has_digit = text.find_first_of("0123456789") != std::string::npos;
+            balance += has_digit ? -2 : is_readable(cell) && letter_count(text) > 1 ? 1 : 0;
+        }
+    }
+    return balance > 0;
+}
+
 // A row with a doubtful cell is read in both ways, and each cell keeps the surer reading.
 std::vector<Line> read_row(const std::vector<Snippet> &snippets, Pix *grey, StripReader &reader) {
     const auto confidence = [](const Line &line) { return line.words.empty() ? -1 : sureness(line.words).confidence(); };
@@ -258,8 +272,16 @@ void ocr_survey::read_tables(StripReader &reader) {
     for (const Table &table : found) {
         for (const Piece &filler : table.fillers) whiten(bare.get(), grown(filler.box, 1));
     }
+    std::vector<Block> blocks;
+    for (const Table &table : found) blocks.push_back(read_table(table, bare.get(), ink, reader));
+    if (has_dense_table && are_mostly_words(blocks)) {
+        has_dense_table = false;
+        ink.vertical_rules = std::move(printed_rules);
+        proposed.reset();
+        return read_tables(reader);
+    }
     for (const Table &table : found) {
-        PageText text{{read_table(table, bare.get(), ink, reader)}};
+        PageText text{{std::move(blocks[&table - found.data()])}};
         const Area area = trim(text.blocks[0], table);
         text.tidy();
         if (text.blocks.empty() || !is_credible(text.blocks[0], table.is_marked, has_dense_table ? dense_confidence : table_confidence)) continue;

@@ -21,6 +21,8 @@ struct ocr_survey {
     ocr::RegionGrid regions;
     // Many rows of gaps line up. That shows a table better than the confidence of its numbers, which read nearly as well upside down.
     bool has_dense_table = false;
+    // The vertical rules of `ink` without those that such a table implies.
+    std::vector<ocr::Rule> printed_rules;
     // The tables that were read, their areas, and `flat` without them; null without any.
     std::vector<ocr::Block> tables;
     std::vector<ocr::Area> table_areas;
