@@ -34,6 +34,13 @@ class RemarkTests(DocumentTest):
         self.assertIn("remark", self.ocr("export", *self.batch, "--format", "text", "-o", "out/").stderr)
         self.assertEqual(json.loads((self.folder / "out/manifest.json").read_text())["remark_pages"], 1)
 
+    def test_show_names_attachments_beside_the_text_and_in_the_details(self) -> None:
+        source = self.write("in.pdf", scanned("anchor", stream("", b"x"), catalog=ATTACHMENT))
+        self.rows(source)
+        self.assertRegex(self.ocr("show", source, *self.batch).stdout, "remark .*deed.pdf")
+        shown = self.ocr("show", source, "--text", *self.batch)
+        self.assertEqual(("deed.pdf" in shown.stdout, "deed.pdf" in shown.stderr), (False, True))
+
     def test_a_page_that_cannot_be_read_hides_nothing_else(self) -> None:
         huge = self.write("huge.pdf", pdf("", b"null", stream("", b"x"), catalog=ATTACHMENT, size="14000 14000"))
         book = tool("qpdf", huge, "--pages", ".", self.write("small.pdf", typeset("anchor")), "--", "-")
@@ -52,6 +59,15 @@ class RemarkTests(DocumentTest):
         members = {"1.pdf": typeset("anchor"), "2.pdf": scanned("barrel", stream("", b"x"), catalog=ATTACHMENT)}
         (row,) = self.rows(self.write("in.zip", archive(members)), "--outputs", "pdf")
         self.assertRegex(row["remark"], "not copied.*deed.pdf")
+
+    def test_a_search_names_the_batches_whose_text_is_in_a_sink(self) -> None:
+        sink = self.folder / "sink"
+        sink.mkdir()
+        self.rows(self.write("in.png", image("anchor")), "--sink", sink)
+        name = self.batch[1]
+        self.assertRegex(self.ocr("search", "absent", *self.batch, status=1).stderr, f"not searched.*{name}")
+        self.assertIn(name, self.node.call("GET", f"/v1/search?q=anchor&batch={name}").headers["OCR-Warning"])
+        self.assertIn(name, self.node.call("GET", f"/api/search?q=anchor&batch={name}").json()["incomplete_reason"])
 
     def test_the_sink_has_the_warnings_about_its_pdfs(self) -> None:
         sink = self.folder / "sink"

@@ -291,7 +291,8 @@ struct AdminAnswers: Answers {
                 question.query, in: question.batch, limit: question.limit, options: Self.options)
             if let gap = result.gap, !question.isPartial { throw gap }
             var answer = SearchAnswer(hits: result.hits.map(FoundPage.init))
-            (answer.hasMore, answer.incompleteReason) = (result.hasMore, result.gap?.description ?? "")
+            answer.hasMore = result.hasMore
+            answer.incompleteReason = result.gap?.description ?? result.warnings.joined(separator: "; ")
             (answer.suggestions, answer.suggestedQuery) = (result.suggestions, result.suggestedQuery)
             return answer
         }

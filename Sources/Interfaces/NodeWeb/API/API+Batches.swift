@@ -145,6 +145,6 @@ extension API {
                 ("suggestions", .array(result.suggestions.map(JSONValue.text))),
                 ("suggested_query", JSONValue(result.suggestedQuery)),
             ]
-        ).warning(result.gap.map { [$0.message] } ?? [])
+        ).warning((result.gap.map { [$0.message] } ?? []) + result.warnings)
     }
 }

@@ -10,6 +10,8 @@ package struct SearchResult: Sendable {
     package fileprivate(set) var hits: [Ocr_V1_SearchHit] = []
     /// Why other pages may match too; nil if all were searched.
     package fileprivate(set) var gap: OperationError?
+    /// What no search covers: the batches whose text is in a sink.
+    package fileprivate(set) var warnings: [String] = []
     /// Without hits: words on the searched pages that are near those of the query, and the query that finds them.
     package fileprivate(set) var suggestions: [String] = []
     package fileprivate(set) var suggestedQuery: String?
@@ -38,6 +40,7 @@ extension AdminClient {
                         whileIndexing(hit.indexing)
                     } else if hit.hasSummary {
                         (hasSummary, result.suggestions) = (true, hit.summary.suggestions)
+                        result.warnings = hit.summary.gaps
                         if hit.summary.hasSuggestedQuery { result.suggestedQuery = hit.summary.suggestedQuery }
                     } else {
                         result.hits.append(hit)

@@ -59,6 +59,7 @@ package struct SearchCommand: AsyncParsableCommand {
                 Output.message(
                     HumanText.printable("no page matches; did you mean \(words)? To find them, search for: \(query)"))
             }
+            for warning in result.warnings { Output.message(HumanText.printable(warning)) }
             if let gap = result.gap { throw gap }
             return count > 0 ? 0 : 1
         }

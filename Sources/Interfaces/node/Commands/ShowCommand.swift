@@ -120,12 +120,15 @@ package struct ShowCommand: AsyncParsableCommand {
         return code
     }
 
-    /// Says which text is missing or damaged. Returns the exit status.
+    /// Says which text is missing or damaged, and prints the remarks. Returns the exit status.
     private func reportGaps(in file: ShownFile) -> Int32 {
         var problems: [String] = []
         for record in file.records {
             if let damage = record.result?.damage(firstPage: record.page ?? 1) {
                 Output.message("damaged: \(HumanText.printable(damage))")
+            }
+            for remark in record.result?.pages.compactMap(\.notes.remark) ?? [] {
+                Output.message("remark: \(HumanText.printable(remark))")
             }
             guard record.result?.isWhole != true else { continue }
             let outcome: String =
@@ -261,6 +264,7 @@ package struct ShowCommand: AsyncParsableCommand {
             if let damage = result.damage(firstPage: line.hasFirstPage ? Int(line.firstPage) : 1) {
                 rows.append(("damaged", damage))
             }
+            rows += result.pages.compactMap(\.notes.remark).map { ("remark", $0) }
             if let failure = result.pdfFailure { rows.append(("no PDF", failure)) }
             if !result.isWhole { rows.append(("text", "in the batch's sink: node show --text")) }
             if let language = result.foundLanguage { rows.append(("detected language", language)) }

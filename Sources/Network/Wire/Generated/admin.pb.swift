@@ -4147,7 +4147,7 @@ package nonisolated struct Ocr_V1_SearchSummary: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// Between nodes: why other pages may match too, a sentence for each reason.
+  /// Why other pages may match too, a sentence for each reason. For a client these are warnings, not failures.
   package var gaps: [String] = []
 
   /// Of a search without hits: words on the searched pages that are near its own, and the query that finds those pages.

@@ -53,10 +53,21 @@ extension ClusterQuestions {
         if request.wantsSummary {
             var end = Ocr_V1_SearchHit()
             end.summary = hits.isEmpty ? await suggestions(for: request.query, in: batch, nodes) : .init()
+            end.summary.gaps = try await unsearchedSinks(in: batch)
             try await response.write(end)
         }
         try survey.requireComplete(batch, "the search may have missed pages")
         if part.hasNearQuery { try Self.requireAllNearMatches(parts, from: nodes.map(\.node)) }
+    }
+
+    /// Names the batches whose text is in a sink, and therefore not in the index.
+    private func unsearchedSinks(in batch: BatchID?) async throws -> [String] {
+        let names: [String] = try await own.batches(named: nil)
+            .filter { $0.sink != nil && (batch == nil || $0.id == batch) }.map(\.id.name).sorted()
+        guard !names.isEmpty else { return [] }
+        let rest: [String] = names.count > Self.gapCount ? ["and \(names.count - Self.gapCount) more"] : []
+        let list: String = (names.prefix(Self.gapCount) + rest).joined(separator: ", ")
+        return ["results in a sink are not searched (batch \(list)): export them to search their text"]
     }
 
     /// Each list has its best first. Distances can be compared between nodes, but ranks cannot.
