@@ -206,11 +206,11 @@ def add_pdf_rows(settings: Settings, report: Report) -> None:
     report.rows.append(download_row("PDFs in a sink", rounds))
     say(f"delivery: {CLUSTER_NODES} nodes")
     what = f"PDFs in a sink, {CLUSTER_NODES} nodes"
-    rounds = [measure(settings, tessdata, images, CLUSTER_NODES, TEXT, DELIVERED)]
+    rounds = [measure(settings, tessdata, images, CLUSTER_NODES, TEXT, DELIVERED) for _ in rounds]
     report.rows += cpu_rows(what, rounds, DELIVERED, share, ADDED_CPU_TARGET)
     report.rows.append(download_row(what, rounds, needs_stealing=True))
-    again = rounds[0][DELIVERED].repeated_pdfs
-    report.rows.append(Row(f"{what}: PDFs made twice", str(again), str(len(images)), again / len(images), "≤", 0))
+    again, made = sum(one[DELIVERED].repeated_pdfs for one in rounds), len(images) * len(rounds)
+    report.rows.append(Row(f"{what}: PDFs made twice", str(again), str(made), again / made, "≤", 0))
 
 
 def add_journal_row(settings: Settings, report: Report) -> None:
