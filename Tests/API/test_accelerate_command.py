@@ -56,6 +56,7 @@ class CommandTests(AcceleratedTest):
         for words, status, text in (
             ([], 64, "Missing the command"), (["--fast", "true"], 64, "--fast"), (["--help"], 0, "--print-directory"),
             (["no-such-program"], 127, "cannot run no-such-program"), ([str(LINES)], 126, "permission denied"),
+            (["--version"], 0, self.call(BINARY, "--version").out.decode()),
         ):
             ran = self.call(*ACCELERATE, *words)
             self.assertEqual(ran.status, status, ran)

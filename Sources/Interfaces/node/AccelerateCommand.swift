@@ -3,6 +3,7 @@
 import ArgumentParser
 import ClusterModel
 import Glibc
+import NodeSupport
 import Operations
 import Results
 import SystemPackage
@@ -55,7 +56,9 @@ struct AccelerateCommand: ParsableCommand {
             if printDirectory { return }
             throw ValidationError("Missing the command to run.")
         }
+        // The parser leaves these to a command that passes its arguments on.
         if ["-h", "--help"].contains(word) { throw CleanExit.helpRequest(self) }
+        if word == "--version" { throw CleanExit.message(NodeFacts.version) }
         throw ValidationError(
             word.hasPrefix("-") ? "Unknown option '\(word)'" : "--print-directory runs no command; leave one out.")
     }
