@@ -168,8 +168,8 @@ struct ReverseProxyTests {
         let site = try Site(try Self.documented().root.joined(separator: "\n"))
         #expect(site.remote("pause").exitCode == 0)
         let list: String = site.node.directory + "/list"
-        try (0..<10_000).map { "\(site.address)/\(String(repeating: "x", count: 900))/\($0).png\n" }.joined()
-            .write(toFile: list, atomically: true, encoding: .utf8)
+        let sources: [String] = (0..<10_000).map { "\(site.address)/\(String(repeating: "x", count: 900))/\($0).png" }
+        try (["source"] + sources).joined(separator: "\n").write(toFile: list, atomically: true, encoding: .utf8)
         let submitted: CommandResult = site.remote("submit", "--manifest", list, "--json")
         #expect(submitted.json["new"] as? Int == 10_000, "\(submitted.errors)")
     }

@@ -40,6 +40,7 @@ import Testing
         ("Sources/Node/NodeServices/Admin/AdminService+DrainGroup.swift", "Task.sleep", "rate of checks of the sinks"),
         ("Sources/Interfaces/Operations/Backup/BackupOperation.swift", "Task.sleep", "polls an unsettled batch"),
         ("Sources/Interfaces/node/IdleCommand.swift", "Task.sleep", "pause before a failed command is run again"),
+        ("Sources/Interfaces/Operations/Remote/RemoteServer.swift", "Task.sleep", "a stalled request has no event"),
         ("Sources/Node/NodeEngine/Sources/SpoolSweeper.swift", "Task.sleep", "rate of sweeps"),
         ("Sources/Node/NodeRuntime/Node.swift", "Task.sleep", "gives open streams a bounded time to end"),
         ("Sources/Node/NodeServices/Admin/AdminService+Drain.swift", "Task.sleep", "rate of the progress messages"),
