@@ -8,7 +8,7 @@ root=$(cd "$(dirname "$0")/.." && pwd)
 build=(libtesseract-dev libleptonica-dev libsqlite3-dev libtiff-dev libjpeg-dev libwebp-dev libpoppler-cpp-dev
     zlib1g-dev libzstd-dev libqpdf-dev libarchive-dev liblcms2-dev libfribidi-dev
     libutf8proc-dev libtomlplusplus-dev tesseract-ocr-eng tesseract-ocr-deu tesseract-ocr-fra
-    tesseract-ocr-osd)
+    tesseract-ocr-osd fonts-dejavu-core)
 # What the portable archive is made with and carries. libjxl's own package has its version in its name.
 portable=(binutils ca-certificates fontconfig-config fonts-dejavu-core fonts-urw-base35 gcc libc6-dev libdjvulibre21 libheif1
     libjxl-tools poppler-data)
