@@ -74,6 +74,6 @@ malloc=glibc.malloc
 export GLIBC_TUNABLES=$malloc.hugetlb=1:$malloc.top_pad=$((64 << 20)):$malloc.mmap_threshold=$((32 << 20)):$malloc.tcache_count=2000
 # SwiftPM passes some flags in the order of a set, and another order would rebuild their target.
 env -u SHLVL SWIFT_DETERMINISTIC_HASHING=1 "$swift" build "${flags[@]}" "${headers[@]}" "${@:2}" 2>&1 | condense
-if [[ " ${*:2} " != *" --product "* || " ${*:2} " =~ " --product "(node|ocr-clusterPackageTests)" " ]]; then
+if [[ ! " ${*:2} " =~ " --"(product|target)" " || " ${*:2} " =~ " --product "(node|ocr-clusterPackageTests)" " ]]; then
     SWIFT=$swift scripts/build-accelerator.sh "$products"
 fi
