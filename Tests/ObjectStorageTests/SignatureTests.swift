@@ -189,6 +189,7 @@ struct PercentEncodingTests {
         #expect(PercentEncoding.decode(encoded.utf8) == all)
         #expect(encoded.hasPrefix("%00%01") && encoded.contains("%2F0123456789%3A") && encoded.contains("%7D~%7F%80"))
         #expect(PercentEncoding.encode("a/ b+".utf8, keepsSlash: true) == "a/%20b%2B")
-        #expect(PercentEncoding.decode("a+b%zz%2".utf8) == Array("a b%zz%2".utf8))
+        #expect(PercentEncoding.decode(form: "a+b%2B%zz%2".utf8) == Array("a b+%zz%2".utf8))
+        #expect(PercentEncoding.decode("a+b".utf8) == Array("a+b".utf8))
     }
 }

@@ -22,8 +22,12 @@ package enum PercentEncoding {
         return String(decoding: encoded, as: UTF8.self)
     }
 
-    /// Undoes an encoding, `+` for a space included (a plus itself is `%2B` in all that S3 writes). An escape that is none
-    /// stays as it is.
+    /// The same as `decode`, but `+` is a space, as in a query and in the keys that S3 writes.
+    package static func decode(form bytes: some Collection<UInt8>) -> [UInt8] {
+        decode(bytes.map { $0 == UInt8(ascii: "+") ? UInt8(ascii: " ") : $0 })
+    }
+
+    /// Undoes the encoding of a path or of an account. An escape that is none stays as it is.
     package static func decode(_ bytes: some Collection<UInt8>) -> [UInt8] {
         func value(_ digit: UInt8) -> UInt8? {
             switch digit {
@@ -46,7 +50,7 @@ package enum PercentEncoding {
                 position += 3
                 continue
             }
-            decoded.append(byte == UInt8(ascii: "+") ? UInt8(ascii: " ") : byte)
+            decoded.append(byte)
             position += 1
         }
         return decoded

@@ -31,9 +31,7 @@ struct ManifestPlace {
     /// The source that a location names. It is a URL, although many programs write a plain path.
     func source(_ location: [UInt8]) -> [UInt8] {
         guard !SourceFeed.isRemote(location), !Self.isAbsolute(location) else { return location }
-        // In a path a plus is no space.
-        let decoded: [UInt8] = PercentEncoding.decode(
-            location.flatMap { $0 == UInt8(ascii: "+") ? Array("%2B".utf8) : [$0] })
+        let decoded: [UInt8] = PercentEncoding.decode(location)
         guard isRemote else { return decoded != location && !exists(location) && exists(decoded) ? decoded : location }
         var parts: [ArraySlice<UInt8>] = folder.split(separator: RawPath.slash, omittingEmptySubsequences: false)
         // The scheme, an empty part, and the bucket or host.

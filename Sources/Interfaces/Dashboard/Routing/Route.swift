@@ -93,11 +93,11 @@ package struct Call: Sendable {
         self.spell = spell
         (self.request, self.route, self.role, self.connection) = (request, route, role, connection)
         let query: [(String, [UInt8])] = (request.uri.query ?? "").split(separator: "&").map { pair in
-            let bytes: [UInt8] = pair.utf8.map { $0 == UInt8(ascii: "+") ? 0x20 : $0 }
+            let bytes: [UInt8] = Array(pair.utf8)
             let name = bytes.prefix { $0 != UInt8(ascii: "=") }
             return (
-                String(decoding: PercentEncoding.decode(name), as: UTF8.self),
-                PercentEncoding.decode(bytes.dropFirst(name.count + 1))
+                String(decoding: PercentEncoding.decode(form: name), as: UTF8.self),
+                PercentEncoding.decode(form: bytes.dropFirst(name.count + 1))
             )
         }
         try add(path + (Audience(of: route.path) == .dashboard ? known(query) : query))

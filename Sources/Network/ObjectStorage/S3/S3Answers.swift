@@ -69,7 +69,7 @@ package struct ListedPage: Hashable, Sendable {
             else { return nil }
             let modified = fields["LastModified"].flatMap { ServerTime.iso8601(String(decoding: $0, as: UTF8.self)) }
             return ListedObject(
-                key: isEncoded ? PercentEncoding.decode(key) : key,
+                key: isEncoded ? PercentEncoding.decode(form: key) : key,
                 fingerprint: SourceFingerprint(
                     byteCount: byteCount, modifiedNanoseconds: modified ?? 0, tag: fields["ETag"]),
                 storageClass: StorageClass(listed: String(decoding: fields["StorageClass"] ?? [], as: UTF8.self)))

@@ -105,7 +105,7 @@ extension S3Client {
         let answer = try await change(
             "GET", bucket,
             [("uploads", ""), ("encoding-type", "url"), ("prefix", String(decoding: location.key, as: UTF8.self))], [])
-        let keys = XMLFields.texts("Key", in: answer.body).map { PercentEncoding.decode(Array($0.utf8)) }
+        let keys = XMLFields.texts("Key", in: answer.body).map { PercentEncoding.decode(form: $0.utf8) }
         let ids = XMLFields.texts("UploadId", in: answer.body)
         return zip(keys, ids).filter { $0.0 == location.key }.map(\.1)
     }

@@ -43,10 +43,7 @@ enum StoreEvents {
         guard let bucket = parts["bucket"]?["name"]?.text, let key = parts["object"]?["key"]?.text, !key.isEmpty else {
             return nil
         }
-        // As in a form: a blank is a plus sign.
-        let bytes =
-            keyIsEncoded
-            ? PercentEncoding.decode(Array(key.utf8.map { $0 == UInt8(ascii: "+") ? 0x20 : $0 })) : Array(key.utf8)
+        let bytes = keyIsEncoded ? PercentEncoding.decode(form: key.utf8) : Array(key.utf8)
         let source = SourceReference(bytes: Array("s3://\(bucket)/".utf8) + bytes)
         return source.bytes.count <= Limits.sourceByteCount ? S3Location(source) : nil
     }
