@@ -207,6 +207,15 @@ class PortableTests(unittest.TestCase):
         text = self.ocr("run", write("helvetica.pdf", typeset("barrel")), "--existing-text", "ignore")
         self.assertEqual(words_in(text), ["barrel"])
 
+    def test_a_pdf_for_which_there_is_no_font_says_so(self) -> None:
+        if outside("/usr/share/fonts").exists():
+            tool("mount", "-t", "tmpfs", "none", outside("/usr/share/fonts"))
+            self.addCleanup(tool, "umount", "--lazy", outside("/usr/share/fonts"))
+        fonts = outside(f"{PREFIX}/share/ocr-cluster/fonts")
+        for font in [*fonts.glob("*.otf"), *fonts.glob("*.ttf")]:
+            self.addCleanup(font.rename(system / font.name).rename, font)
+        self.assertIn("text cannot be drawn", inside("ocr-node", "run", write("bare.pdf", typeset("barrel"))).stderr)
+
     def test_japanese_text_is_decoded_with_the_carried_character_maps(self) -> None:
         font = (
             "/Type0/BaseFont/J/Encoding/90ms-RKSJ-H/DescendantFonts[<</Type/Font/Subtype/CIDFontType0/BaseFont/J"
@@ -217,6 +226,11 @@ class PortableTests(unittest.TestCase):
         file = pdf(content, f"<</Font<</F<</Type/Font/Subtype{font}>>>>>>".encode())
         file = re.sub(rb"/Resources<<.*>>(?=>>\n)", lambda old: b"/Resources 5 0 R".ljust(len(old[0])), file)
         self.assertIn(text, self.ocr("run", write("japanese.pdf", file)))
+        maps = outside(f"{PREFIX}/share/ocr-cluster/poppler")
+        hidden = maps.rename(maps.with_name("hidden"))
+        maps.mkdir()
+        self.addCleanup(hidden.rename, maps)
+        self.assertIn("poppler-data", self.ocr("run", write("unmapped.pdf", file + b"\n"), status=1))
 
     def test_members_of_an_archive_keep_their_names(self) -> None:
         book = write("book.zip", archive({"a.png": image("cargo"), "Müller.png": image("cargo")[:12]}))
@@ -245,7 +259,7 @@ class PortableTests(unittest.TestCase):
         tool("mount", "--bind", "-o", "ro", outside(PREFIX), outside(PREFIX))
         self.addCleanup(tool, "umount", "--lazy", outside(PREFIX))
         self.assertIn(f"fra in {HOME}/.local/share/", self.ocr("models", "install", "fast", "fra"))
-        self.addCleanup(shutil.rmtree, outside(".local/share/ocr-cluster/models/tessdata"))
+        self.addCleanup(shutil.rmtree, outside(".local/share/ocr-cluster/models/tessdata-portable"))
         page = write("french.png", image("ensign"))
         self.assertEqual(words_in(self.ocr("run", page, "--language", "fra+eng", "--rotate-pages")), ["ensign"])
 

@@ -39,7 +39,9 @@ void note(const std::string &message, void *) {
         first_message.clear();
         return;
     }
-    if (first_message.empty()) first_message = message.substr(0, 300);
+    // These mean that text is not drawn, which the caller must hear of.
+    const bool loses_text = message.find("Missing language pack") != std::string::npos || message.find("Couldn't find a font") != std::string::npos;
+    if (first_message.empty() || loses_text) first_message = message.substr(0, 300);
 }
 
 void begin() {

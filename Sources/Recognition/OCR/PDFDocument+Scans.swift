@@ -47,7 +47,8 @@ extension PDFDocument {
     /// What is damaged or missing on a page that poppler has drawn; nil if nothing is. An image that would fail by itself counts as
     /// lost.
     ///
-    /// - Throws: `undecodable` if that is more than the tolerated part of the page.
+    /// - Throws: `undecodable` if that is more than the tolerated part of the page; `unsupportedFormat` if text cannot be
+    ///   drawn on this machine.
     func damage(
         ofPage number: Int, _ look: pdf_look, complaint: String?, limits: RecognitionLimits
     ) throws(Failure) -> String? {
@@ -58,6 +59,16 @@ extension PDFDocument {
             remarks.append(
                 (look.missing_count == 1 ? "an image is" : "\(look.missing_count) images are")
                     + " missing in the file\(said)")
+        }
+        if let complaint, !textKinds(ofPage: number).isDisjoint(with: .painted) {
+            guard !complaint.contains("Missing language pack") else {
+                throw Failure(
+                    .unsupportedFormat,
+                    "PDF: a font needs Poppler's character maps (\(complaint)); install poppler-data")
+            }
+            if complaint.contains("Couldn't find a font") {
+                remarks.append("text cannot be drawn (\(complaint)); install fonts-urw-base35")
+            }
         }
         for index in 0..<min(Int(look.image_count), Self.examinedImageCount) {
             var share = 0.0
