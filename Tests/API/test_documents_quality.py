@@ -52,6 +52,14 @@ class QualityTest(DocumentTest):
         self.assertEqual(row["text"].count("and its owner"), 20)
         self.assertEqual(row["readings"], 2)
 
+    def test_white_letters_on_a_coloured_banner_are_read(self) -> None:
+        for grey in (0.25, 0.45, 0.6):
+            banner = f"q {grey} g 10 345 340 45 re f 1 g 1 G BT 2 Tr 0.6 w /F 22 Tf 24 360 Td (Danger keep out) Tj ET Q"
+            body = "BT /F 11 Tf 12 310 Td (The harbour office received the goods on Monday morning) Tj ET"
+            self.write(f"banners/{grey}.png", render(f"{banner} {body}", size="360 420"))
+        rows = self.rows(self.folder / "banners", "--quality", "better")
+        self.assertEqual(["Danger keep out" in row["text"] for row in rows], [True] * 3)
+
     def test_lines_that_begin_alike_are_no_table(self) -> None:
         [row] = self.rows(self.write("litany.png", render(prose())), "--quality", "better")
         self.assertEqual((row["text"].count("The register of the port lists"), "\t" in row["text"]), (20, False))

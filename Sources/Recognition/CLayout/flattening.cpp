@@ -19,6 +19,11 @@ constexpr int least_closing = 5;
 constexpr float darkest_paper = 100;
 // Grey levels: a darker ground may carry light letters, which lean their cells by at least so much.
 constexpr int darkest_light_ground = 128, least_leaning = 20;
+// Grey levels: the cells of a banner's ground span no more than the first, and the darkest pixel beside its letters is within the
+// second of that ground.
+constexpr int even_span = 32, ground_tolerance = 12;
+// In cells: wider than the strokes of a headline.
+constexpr int banner_reach = 9;
 // About three words.
 constexpr int least_light_cells = 80;
 
@@ -50,14 +55,13 @@ PixOwner grey_copy(Pix *page) {
 
 // A page in cells of `reduction` pixels each way.
 struct Cells {
-    PixOwner means;
+    PixOwner means, darkest, lightest;
     // By how much the middle of a cell's range is above its mean, plus 128. Thin light strokes raise it and dark ones lower it.
     PixOwner leanings;
 
     explicit Cells(Pix *grey) {
         const int width = pixGetWidth(grey) / reduction, height = pixGetHeight(grey) / reduction;
-        means = owned(pixCreate(width, height, 8));
-        leanings = owned(pixCreate(width, height, 8));
+        for (PixOwner *image : {&means, &darkest, &lightest, &leanings}) *image = owned(pixCreate(width, height, 8));
         const size_t count = static_cast<size_t>(width) * reduction;
         std::vector<uint16_t> sums;
         std::vector<uint8_t> lows, highs;
@@ -75,7 +79,10 @@ struct Cells {
             }
             for (int x = 0; x < width; x++, sum += reduction, low += reduction, high += reduction) {
                 const int mean = std::accumulate(sum, sum + reduction, 0) / (reduction * reduction);
-                const int middle = (*std::min_element(low, low + reduction) + *std::max_element(high, high + reduction)) / 2;
+                const uint8_t least = *std::min_element(low, low + reduction), most = *std::max_element(high, high + reduction);
+                const int middle = (least + most) / 2;
+                bytes_of(darkest.get(), y)[x ^ byte_order] = least;
+                bytes_of(lightest.get(), y)[x ^ byte_order] = most;
                 bytes_of(means.get(), y)[x ^ byte_order] = static_cast<uint8_t>(mean);
                 bytes_of(leanings.get(), y)[x ^ byte_order] = static_cast<uint8_t>(std::clamp(128 + middle - mean, 0, 255));
             }
@@ -93,6 +100,32 @@ bool has_light_strokes(const Cells &cells, Pix *paper) {
     const PixOwner even = owned(pixThresholdToBinary(cells.leanings.get(), 128 + least_leaning));
     l_int32 count = 0;
     pixCountPixels(owned(pixSubtract(nullptr, ground.get(), even.get())).get(), &count, nullptr);
+    return count >= least_light_cells;
+}
+
+// Whether white letters stand on an even colour that is taken for `paper`. They may be bold, and the colour need not be dark.
+bool has_banner(const Cells &cells, Pix *paper) {
+    const auto below = [](Pix *grey, int level) { return owned(pixThresholdToBinary(grey, level)); };
+    const auto alike = [&](Pix *one, Pix *other, int span) { return below(owned(pixAbsDifference(one, other)).get(), span + 1); };
+    float white = 0;
+    pixGetRankValueMasked(paper, nullptr, 0, 0, 1, 0.9f, &white, nullptr);
+    const int coloured = static_cast<int>(white) * 3 / 4;
+    const PixOwner tinted = below(cells.means.get(), coloured);
+    const PixOwner ground = owned(pixSeedfillBinary(nullptr, below(paper, coloured).get(), tinted.get(), 8));
+    const PixOwner filled = owned(pixDilateBrick(nullptr, ground.get(), banner_reach - 2, banner_reach - 2));
+    const PixOwner edges = owned(pixErodeBrick(nullptr, filled.get(), banner_reach + 2, banner_reach + 2));
+    l_int32 count = 0;
+    pixCountPixels(edges.get(), &count, nullptr);
+    if (count < least_light_cells) return false;
+    const PixOwner even = alike(cells.lightest.get(), cells.darkest.get(), even_span);
+    pixAnd(even.get(), even.get(), tinted.get());
+    const PixOwner stretches = owned(pixErodeBrick(nullptr, even.get(), 5, 1));
+    pixAnd(edges.get(), edges.get(), owned(pixDilateBrick(nullptr, stretches.get(), banner_reach, banner_reach)).get());
+    pixAnd(edges.get(), edges.get(), below(cells.darkest.get(), coloured).get());
+    pixSubtract(edges.get(), edges.get(), below(cells.lightest.get(), static_cast<int>(white) * 7 / 8).get());
+    const PixOwner colour = owned(pixOpenGray(cells.means.get(), banner_reach, banner_reach));
+    pixAnd(edges.get(), edges.get(), alike(cells.darkest.get(), colour.get(), ground_tolerance).get());
+    pixCountPixels(edges.get(), &count, nullptr);
     return count >= least_light_cells;
 }
 
@@ -132,7 +165,7 @@ PixOwner ocr::flattened(Pix *page, bool &has_light_letters) {
     if (std::min(pixGetWidth(page), pixGetHeight(page)) < 2 * reduction) return grey;
     const Cells cells(grey.get());
     const PixOwner paper = paper_of(cells.means.get());
-    has_light_letters = has_light_strokes(cells, paper.get());
+    has_light_letters = has_light_strokes(cells, paper.get()) || has_banner(cells, paper.get());
     const int byte_count = 4 * pixGetWpl(grey.get());
     PaperRow above(paper.get(), 0, byte_count), below = above;
     for (int y = 0; y < pixGetHeight(page); y++) {
