@@ -170,6 +170,14 @@ class InstallTests(ModelTest):
         self.ocr("models", "install", "fast", "eng", "--from", standard)
         self.assertEqual(self.listed("fast"), {"name": "fast", "directory": str(self.models), "models": ["eng"]})
 
+    def test_a_whole_folder_goes_where_the_environment_says_with_its_orientation_model(self) -> None:
+        standard = Path(self.listed("fast")["directory"])
+        source = self.source({f"{name}.traineddata": standard / f"{name}.traineddata" for name in ("eng", "osd")})
+        target = self.folder / "empty"
+        target.mkdir()
+        ran = command("models", "install", "fast", "--from", source, cwd=self.folder, TESSDATA_PREFIX=str(target))
+        self.assertIn(f"eng osd in {target}", ran.stdout, ran.stderr)
+
     def test_models_bring_those_that_they_load_and_are_found_by_their_published_names(self) -> None:
         english = Path(self.listed("fast")["directory"]) / "eng.traineddata"
         files: dict[str, bytes | Path] = {

@@ -48,6 +48,8 @@ package struct InstalledLanguages: LanguageCatalogue {
         let cures = [
             question.isEmpty ? nil : "did you mean \(question)?",
             absent.isEmpty ? nil : models.installHint(for: absent, in: directory),
+            absent.isEmpty || models == .best || ModelDirectory.isWritable(directory)
+                ? nil : "restart the node if that installs into another directory",
             "installed: \(installed.sorted().prefix(Self.shownCount).joined(separator: ", "))"
                 + (installed.count > Self.shownCount ? ", …" : ""),
         ]

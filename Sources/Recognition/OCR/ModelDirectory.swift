@@ -44,10 +44,13 @@ package enum ModelDirectory {
         return fromEnvironment ?? own.lazy.compactMap(withModels).first ?? standard
     }
 
-    /// The directory that `TESSDATA_PREFIX` names, if it has models.
-    package static var fromEnvironment: String? {
-        getenv("TESSDATA_PREFIX").map { String(cString: $0) }.flatMap { $0.isEmpty ? nil : withModels($0) }
+    /// The directory that `TESSDATA_PREFIX` names, whether or not it has models.
+    package static var namedByEnvironment: String? {
+        getenv("TESSDATA_PREFIX").map { String(cString: $0) }.flatMap { $0.isEmpty ? nil : $0 }
     }
+
+    /// The same, if it has models.
+    package static var fromEnvironment: String? { namedByEnvironment.flatMap(withModels) }
 
     /// The directory that came with the program or the system, if it has models.
     static var standard: String? {
@@ -112,6 +115,9 @@ package enum ModelDirectory {
             .languageUnavailable,
             "\(purpose) needs the model osd in \(directory); \(installHint(for: ["osd"], in: directory))")
     }
+
+    /// Whether this user can add models to a directory.
+    package static func isWritable(_ directory: String) -> Bool { access(directory, W_OK) == 0 }
 
     /// The command that adds models to the standard ones in a directory, or replaces damaged ones.
     ///

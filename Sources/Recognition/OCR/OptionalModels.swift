@@ -1,6 +1,8 @@
 // Where the models are that `node models install` adds. Every question looks at the disk again, so that a running node
 // finds what was installed after its start.
 
+import SystemSupport
+
 #if canImport(Glibc)
     import Glibc
 #else
@@ -32,7 +34,10 @@ package struct OptionalModels: Sendable {
     ///
     /// - Parameter directory: `[ocr] model_dir`.
     package static func ownTessdata(directory: String) -> [String] {
-        directories(configured: directory).map { $0 + "/tessdata" }
+        // A copy of the archive's two models must not hide the distribution's from another installation.
+        directories(configured: directory).map {
+            $0 + (Installation.current.isPortable ? "/tessdata-portable" : "/tessdata")
+        }
     }
 
     private static func directories(configured: String) -> [String] {

@@ -256,7 +256,7 @@ private struct ModelInstaller: Sendable {
 
     private func languages(_ asked: [String]) async throws -> [String] {
         var specifications: [String] = asked.isEmpty ? [defaultLanguage] : asked
-        if asked.isEmpty, let folder { specifications = await disk.run { Array(ModelDirectory.installed(in: folder)) } }
+        if asked.isEmpty, let folder { specifications = await disk.run { ModelDirectory.all(in: folder) } }
         var languages: Set<String> = []
         for specification in specifications {
             guard let names = LanguageSpecification.names(in: specification) else {

@@ -2,7 +2,6 @@
 
 import ClusterConfiguration
 import ClusterModel
-import Glibc
 import OCR
 
 /// The directory that receives models of a set. Workers use one directory per set, so a new one takes over the models of the old.
@@ -25,9 +24,11 @@ struct TessdataTarget: Sendable {
         }
         let (configured, models): (String, String) = (configuration.ocr.tessdata, configuration.ocr.modelDirectory)
         let used: String? = try? NodeSettings.tessdata(configuration)
-        if !configured.isEmpty || ModelDirectory.fromEnvironment != nil {
+        if !configured.isEmpty {
             directory = used ?? configured
-        } else if let used, models.isEmpty, access(used, W_OK) == 0 {
+        } else if let named = ModelDirectory.namedByEnvironment {
+            directory = ModelDirectory.fromEnvironment ?? named
+        } else if let used, models.isEmpty, ModelDirectory.isWritable(used) {
             directory = used
         } else {
             directory = OptionalModels.ownTessdata(directory: models)[0]
