@@ -100,8 +100,8 @@ again=$(cd "$share/scans" && ocr-node run --manifest manifest.csv --to /root/tex
 [ "$(value written <<<"$again")" -eq 0 ] || fail "the second run wrote again: $again"
 
 step "The tesseract command gets the fast engine, also for a user without a home"
-exits 0 "no tesseract command" ocr-node doctor
 apt install tesseract-ocr
+exits 0 "accelerate     active" ocr-node doctor
 exits 0 "accelerate: fast" setpriv --reuid=nobody --regid=nogroup --clear-groups --reset-env env NODE_ACCELERATE_LOG=- \
     ocr-node accelerate tesseract "$share/scans/eng_letter.png" /tmp/accelerated
 OMP_THREAD_LIMIT=1 tesseract "$share/scans/eng_letter.png" - 2>/dev/null | cmp - /tmp/accelerated.txt ||

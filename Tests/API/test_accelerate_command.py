@@ -107,6 +107,10 @@ class CommandTests(AcceleratedTest):
             (other / "engine.so").write_bytes(engine.replace(needed, missing))
             self.assert_read(self.call(other / "tesseract", LINES, "-"), f"^unmodified: .*{missing[-5:].decode()}")
 
+    def test_a_launcher_in_a_folder_with_a_space_keeps_the_callers_descriptors(self) -> None:
+        launcher = shutil.copytree(ACCELERATOR, self.folder / "a space") / "tesseract"
+        self.assert_read(self.call("sh", "-c", '"$0" /dev/fd/9 - 9<"$1"', launcher, LINES), "^fast")
+
     def test_the_preloaded_library_needs_no_version_of_any_library(self) -> None:
         self.assertNotIn(b"GLIBC_", (ACCELERATOR / "preload.so").read_bytes())
         for name in (b"libswift", b"libtesseract.so", b"liblept", b"libjpeg.so"):
