@@ -6,6 +6,7 @@ import base64
 import importlib
 import io
 import json
+import shutil
 import subprocess
 import sys
 import tarfile
@@ -137,9 +138,9 @@ class Clients(APITest):
         encoded = base64.b64encode(bytes(range(200, 232))).decode()
         # With what a receiver may give to the library, which takes bytes as the key itself.
         secrets: dict[str, list[str | bytes]] = {f"whsec_{encoded}": [f"whsec_{encoded}"]}
-        for secret in (f"whsec_{encoded.rstrip('=')}", encoded, encoded.rstrip("="), "5a" * 32, "abcdef0123456789ab"):
-            secrets[secret] = [secret.encode(), secret]
-        for secret in ("correct horse, battery staple", "whsec_not-base64!"):
+        unpadded = f"whsec_{encoded.rstrip('=')}"
+        secrets[unpadded] = [unpadded.encode(), unpadded]
+        for secret in (encoded, encoded.rstrip("="), "5a" * 32, "correct horse, battery staple", "whsec_not-base64!"):
             secrets[secret] = [secret.encode()]
         for secret, keys in secrets.items():
             with self.subTest(secret):
@@ -160,11 +161,31 @@ class Clients(APITest):
         receipt = self.node.json(
             "POST", "/v1/batches", json={"sources": [f"{self.receiver.url}/b.gif"], "webhook": webhook}
         )
-        self.assertIn("two signatures", receipt["warnings"][0])
+        self.assertIn("raw bytes", receipt["warnings"][0])
         self.receiver.posts.get(timeout=LIMIT_SECONDS)
         log = self.node.folder / "log"
         until("the failure is logged", lambda: "status 410" in log.read_text())
         self.assertIn("failed permanently", log.read_text())
+
+    def test_a_variable_that_is_joined_to_a_flag_by_a_comma_is_refused(self) -> None:
+        query = {"variables": "preserve_interword_spaces=1,tessedit_char_blacklist=e"}
+        self.assertEqual(self.node.call("POST", "/v1/ocr", params=query, data=SCAN).status_code // 100, 4)
+        query = {"variables": "preserve_interword_spaces=1\ntessedit_char_blacklist=e"}
+        self.assertRegex(self.node.call("POST", "/v1/ocr", params=query, data=SCAN).text, r"^Lighthous[^e]")
+
+    def test_a_request_fails_if_no_worker_can_start(self) -> None:
+        folder = scratch(self.addCleanup)
+        program = Path(shutil.copy(BINARY, folder))
+        node = Node(folder / "stuck", self.addCleanup, program=program)
+        program.chmod(0o600)
+        response = node.call("POST", "/v1/ocr", data=SCAN)
+        self.assertEqual((response.status_code, "no worker can be started" in response.text), (503, True))
+
+    def test_a_plus_in_a_path_is_no_space(self) -> None:
+        for batch in ("deu eng", "deu+eng"):
+            self.node.json("POST", "/v1/jobs", params={"batch": batch}, files={"file": ("a.gif", SCAN)})
+        for written, name in (("deu+eng", "deu+eng"), ("deu%2Beng", "deu+eng"), ("deu%20eng", "deu eng")):
+            self.assertEqual(self.node.json("GET", f"/v1/batches/{written}")["name"], name)
 
     def test_file_names_from_dotnet_keep_their_letters(self) -> None:
         word = '"=?utf-8?B?TcO8bGxlci5naWY=?="'

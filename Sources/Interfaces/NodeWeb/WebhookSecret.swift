@@ -1,7 +1,7 @@
 // The signatures of a webhook (docs/guides/api.md#webhooks).
 //
-// The libraries of Standard Webhooks decode every secret from Base64, with or without "whsec_" and padding. Release 0.2 decoded
-// only the complete form, and used any other as it stood. Where the two differ, a delivery carries both signatures.
+// The libraries of Standard Webhooks decode every secret from Base64. Receivers written for release 0.2 expect one signature,
+// with the text itself unless it is "whsec_" and padded Base64. Only a secret that merely lacks the padding gets both.
 
 import Crypto
 import FoundationEssentials
@@ -12,15 +12,15 @@ struct WebhookSecret: Sendable {
 
     /// The text itself, unless it has the standard form.
     private let literal: Data?
-    /// Nil if it is not Base64.
+    /// Nil unless it is the prefix and Base64.
     private let decoded: Data?
 
     init(_ text: String) {
-        let hasPrefix: Bool = text.hasPrefix(Self.prefix)
-        let encoded = String(text.dropFirst(hasPrefix ? Self.prefix.count : 0))
-        let complete: Data? = Data(base64Encoded: encoded)
-        decoded = complete ?? Data(base64Encoded: encoded + String(repeating: "=", count: -encoded.utf8.count & 3))
-        literal = hasPrefix && complete != nil ? nil : Data(text.utf8)
+        let encoded: String? = text.hasPrefix(Self.prefix) ? String(text.dropFirst(Self.prefix.count)) : nil
+        let complete: Data? = encoded.flatMap { Data(base64Encoded: $0) }
+        decoded =
+            complete ?? encoded.flatMap { Data(base64Encoded: $0 + String(repeating: "=", count: -$0.utf8.count & 3)) }
+        literal = complete == nil ? Data(text.utf8) : nil
     }
 
     /// For the caller who registers it; none for the standard form.
@@ -28,7 +28,7 @@ struct WebhookSecret: Sendable {
         guard literal != nil else { return [] }
         let effect: String =
             decoded == nil
-            ? "the webhook secret is not Base64, so a Standard Webhooks library needs it as raw bytes"
+            ? "the webhook secret is used as it stands, so a Standard Webhooks library needs it as raw bytes"
             : "the webhook will have two signatures, for its secret as text and as Base64"
         return [effect + "; prefer whsec_ followed by padded Base64"]
     }

@@ -88,7 +88,8 @@ bool ocr_is_variable(const char *name, const char *value) {
         char *end = nullptr;
         if (api.GetIntVariable(name, &integer)) return std::strtol(value, &end, 10), end != value && *end == 0;
         if (api.GetDoubleVariable(name, &number)) return std::strtod(value, &end), end != value && *end == 0;
-        if (api.GetBoolVariable(name, &flag)) return *value != 0 && std::strchr("01TtFfYyNn", *value) != nullptr;
+        // Tesseract reads only the first character, and would ignore a second assignment behind it.
+        if (api.GetBoolVariable(name, &flag)) return *value != 0 && std::strchr("01TtFfYyNn", *value) != nullptr && std::strchr(value, '=') == nullptr;
         return api.GetStringVariable(name) != nullptr;
     } catch (...) {
         return false;

@@ -28,6 +28,8 @@ package final class SampleWorkers: Sendable {
         let assignment: Assignment
         let end: End
         var isCancelled = false
+        /// Why its worker cannot start.
+        var startFailure: Failure?
 
         func isOf(_ other: Assignment) -> Bool { assignment.key == other.key && assignment.epoch == other.epoch }
     }
@@ -39,6 +41,9 @@ package final class SampleWorkers: Sendable {
         /// Nil before the start and after the stop.
         var pool: WorkerPool?
     }
+
+    /// Failed starts of a worker in a row, after which its requests fail: unlike jobs, they have no other node to go to.
+    private static let startLimit: Int = 4
 
     private let configuration: WorkerPoolConfiguration
     private let product: Product
@@ -83,7 +88,13 @@ package final class SampleWorkers: Sendable {
                 return (try? ResultCodec.decode(stored.body)).map { ResultCodec.digest(of: $0) == stored.digest }
                     ?? false
             },
-            onOutcome: { [self] slot, assignment, outcome, _ in end(assignment, outcome, on: slot) }, onEvent: { _ in },
+            onOutcome: { [self] slot, assignment, outcome, _ in end(assignment, outcome, on: slot) },
+            onEvent: { [self] event in
+                guard case .startFailed(let slot, let failure, let count, _) = event, count >= Self.startLimit else {
+                    return
+                }
+                fail(on: slot, because: Failure(.workerCrashed, "no worker can be started: \(failure.detail)"))
+            },
             onPicture: { [secondReaders] in secondReaders?.take($0, page: $1, $2) },
             complete: { [secondReaders] in secondReaders?.complete($0, $1) ?? $1 })
         state.withLock { $0.pool = pool }
@@ -134,6 +145,17 @@ package final class SampleWorkers: Sendable {
         if let slot, let running = pool?.interrupt(slot) { prefetcher.discard(running) }
     }
 
+    /// Ends the request of a slot whose worker cannot start, and the waiting ones, which it gets one after the other.
+    private func fail(on slot: SlotIndex, because failure: Failure) {
+        for _ in 0...state.withLock({ $0.waiting.count }) {
+            let pool: WorkerPool? = state.withLock { state in
+                state.running[slot]?.startFailure = failure
+                return state.running[slot] == nil ? nil : state.pool
+            }
+            _ = pool?.interrupt(slot)
+        }
+    }
+
     /// Hands what waits to workers that are free.
     private func advance() {
         while true {
@@ -158,13 +180,13 @@ package final class SampleWorkers: Sendable {
             let request = state.running.removeValue(forKey: slot)
             state.free.append(slot)
             // Interrupted while the one that was meant had just ended.
-            if let request, outcome == .returned, !request.isCancelled, state.pool != nil {
+            if let request, outcome == .returned, !request.isCancelled, request.startFailure == nil, state.pool != nil {
                 state.waiting.insert(request, at: 0)
                 return nil
             }
             return request
         }
-        ended?.end(slot, outcome)
+        ended?.end(slot, outcome == .returned ? ended?.startFailure.map(WorkOutcome.failed) ?? outcome : outcome)
         advance()
     }
 }
