@@ -266,7 +266,7 @@ package struct ShowCommand: AsyncParsableCommand {
             }
             rows += result.pages.compactMap(\.notes.remark).map { ("remark", $0) }
             if let failure = result.pdfFailure { rows.append(("no PDF", failure)) }
-            if !result.isWhole { rows.append(("text", "in the batch's sink: node show --text")) }
+            if !result.isWhole { rows.append(("text", "in the batch's sink: \(ProgramName.current) show --text")) }
             if let language = result.foundLanguage { rows.append(("detected language", language)) }
             rows += Self.findings(result.pages, first: line.hasFirstPage ? Int(line.firstPage) : 1)
             for output in result.outputs {
