@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import http.client
 import importlib
 import io
 import json
@@ -186,6 +187,13 @@ class Clients(APITest):
             self.node.json("POST", "/v1/jobs", params={"batch": batch}, files={"file": ("a.gif", SCAN)})
         for written, name in (("deu+eng", "deu+eng"), ("deu%2Beng", "deu+eng"), ("deu%20eng", "deu eng")):
             self.assertEqual(self.node.json("GET", f"/v1/batches/{written}")["name"], name)
+
+    def test_a_caller_who_sends_all_before_reading_gets_its_refusal(self) -> None:
+        # As urllib does, with more than the sockets' buffers hold.
+        connection = http.client.HTTPConnection("127.0.0.1", self.node.port, timeout=LIMIT_SECONDS)
+        self.addCleanup(connection.close)
+        connection.request("POST", "/v1/ocr?unknown=1", bytes(48 << 20), {"Connection": "close"})
+        self.assertIn(connection.getresponse().status, (400, 401))
 
     def test_file_names_from_dotnet_keep_their_letters(self) -> None:
         word = '"=?utf-8?B?TcO8bGxlci5naWY=?="'

@@ -64,6 +64,8 @@ private final class CallerWatch: ChannelDuplexHandler {
     private var unanswered: [HTTPRequest] = []
     /// The body of a response is its own probe.
     private var isResponding: Bool = false
+    /// After the last response, Hummingbird reads no more. A caller who is still sending a refused body would wait for ever.
+    private var isDiscarding: Bool = false
     private var nextProbe: Scheduled<Void>?
 
     init(
@@ -75,8 +77,14 @@ private final class CallerWatch: ChannelDuplexHandler {
     private var mayBeAbandoned: Bool { !unanswered.isEmpty && !unanswered.contains(where: outlivesCaller) }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        guard !isDiscarding else { return }
         if case .head(let request) = unwrapInboundIn(data) { unanswered.append(request) }
         context.fireChannelRead(data)
+    }
+
+    func channelReadComplete(context: ChannelHandlerContext) {
+        if isDiscarding { context.read() }
+        context.fireChannelReadComplete()
     }
 
     func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
@@ -86,7 +94,10 @@ private final class CallerWatch: ChannelDuplexHandler {
         case .end:
             isResponding = false
             // Bytes that are no request get a response, too.
-            if !unanswered.isEmpty { unanswered.removeFirst() }
+            if !unanswered.isEmpty, unanswered.removeFirst().headerFields[.connection] == "close" {
+                (isDiscarding, unanswered) = (true, [])
+                context.read()
+            }
         }
         context.write(data, promise: promise)
     }
