@@ -15,15 +15,17 @@ import WorkerPool
         content.events.compactMap { if case .started(_, _, _, let engine) = $0 { engine } else { nil } }
     }
 
-    @Test func `a first attempt is read by the fast functions and a second by the library's own`() throws {
+    @Test(arguments: [(0, "fast"), (1, "library")] as [(UInt32, String)])
+    func `a second attempt is read by the library only after a failure`(failures: UInt32, use: String) throws {
         let harness = try PoolHarness { $0.comparedJobInterval = 0 }
         #expect(try harness.report("engine", 1)["use"] == "fast")
         harness.pool.assign(
-            PoolHarness.assignment("engine", 2, source: harness.place.image, attempt: 2), to: SlotIndex(0))
+            PoolHarness.assignment("engine", 2, source: harness.place.image, attempt: 2, failures: failures),
+            to: SlotIndex(0))
         guard case .recognised(let result) = try harness.outcome(of: 2) else {
             throw Failure(.engineError, "no result")
         }
-        #expect(String(decoding: result.body, as: UTF8.self).hasPrefix("use=library"))
+        #expect(String(decoding: result.body, as: UTF8.self).hasPrefix("use=\(use)"))
     }
 
     @Test func `a job now and then is read both ways, and a difference ends the fast functions for all`() throws {

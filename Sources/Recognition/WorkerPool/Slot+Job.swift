@@ -184,8 +184,8 @@ extension Slot {
 
     /// Whose functions read a job. Chosen by its key, so that it does not depend on who runs it.
     private func engineUse(for assignment: Assignment) -> EngineUse {
-        // A second attempt does not die of the same fault again.
-        guard engineSwitch.offReason == nil, assignment.attempt % 2 == 1 else { return .library }
+        // A retry does not die of the same fault again. Attempts also count jobs that were only stolen or interrupted.
+        guard engineSwitch.offReason == nil, assignment.failures % 2 == 0 else { return .library }
         let interval = configuration.comparedJobInterval
         return interval > 0 && assignment.key.bits.low % interval == 0 ? .both : .fast
     }

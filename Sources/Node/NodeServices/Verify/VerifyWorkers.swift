@@ -77,8 +77,7 @@ package final class VerifyWorkers: Sendable {
         try Task.checkCancellation()
         let (workers, number) = try enter()
         defer { leave() }
-        // The epoch distinguishes this call from another for the same job. Each is a first attempt: a retry would get the
-        // slower library engine.
+        // The epoch distinguishes this call from another for the same job.
         let assignment = Assignment(key: key, epoch: number, attempt: 1, specification: specification, profile: profile)
         let outcome = await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
