@@ -1,9 +1,8 @@
-"""Measures the product against other ways to do the same, and prints one table of ratios with their targets.
+"""Measures the product against other ways to do the same, and prints the ratios of each part as it ends.
 
     Benchmarks/run.sh [--only PART,…] [FOLDER]
 
-Parts: images, smallest, speed, accelerate, exact, engine, cluster, submit, pages, s3, reuse, outputs, quality, tables,
-pdf, documents, delivery, export, search, names, web, api, fleet.
+`--help` lists the parts.
 FOLDER holds the images (default: those of fetch_pages.py, else Samples). Settings come from the environment, see
 Benchmarks/README.md.
 Exit codes: 0 all measured · 1 something could not be measured, or with BENCH_STRICT=1 a target is missed.
@@ -15,6 +14,10 @@ import argparse
 import math
 import os
 import sys
+import time
+import traceback
+from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
 import accelerated_commands
@@ -25,6 +28,7 @@ import engine_jobs
 import exact_pages
 import export_jobs
 import fleet_jobs
+import mixed_fleet
 import output_jobs
 import page_jobs
 import pdf_delivery
@@ -173,51 +177,92 @@ def ratio_rows(label: str, measured: dict[str, list[Measured]], why: dict[str, s
         f"of the commands submit and wait {median(run.client_cpu_seconds for run in fast):.2f} s")
 
 
-def add_image_rows(settings: Settings, report: Report, parts: list[str]) -> None:
+def add_image_rows(part: str, settings: Settings, report: Report) -> None:
     try:
         tessdata = tessdata_folder()
-        folder, everything = load_images(settings, installed_languages(tessdata), ", ".join(parts))
+        folder, everything = load_images(settings, installed_languages(tessdata), part)
     except (Unavailable, Failed) as error:
         say(str(error))
-        for part in parts:
-            for (own, name), targets in PAIRS.items():
-                report.rows.append(Row(f"{part}: {own} against {name}", "–", "–", None, "≥",
-                                       targets[part == "smallest"], str(error)))
+        for (own, name), targets in PAIRS.items():
+            report.rows.append(Row(f"{part}: {own} against {name}", "–", "–", None, "≥",
+                                   targets[part == "smallest"], str(error)))
         return
     tools, missing = available(settings, tessdata)
     warm_page_cache(everything, tessdata)
-    for part in parts:
-        with Scratch() as scratch:
-            label = part
-            try:
-                if part == "images":
-                    chosen = within_budget(everything, settings.corpus_cpu_seconds)
-                    times = settings.corpus_repeat
-                    if folder == "Samples" and "BENCH_CORPUS_REPEAT" not in os.environ:
-                        times = QUICK_SAMPLE_COPIES if settings.quick else SAMPLE_COPIES
-                    if times > 1:
-                        chosen = copies(chosen, times, scratch / "set")
-                        warm_page_cache(chosen, tessdata)
-                    label = f"{folder}, {len(chosen)} images, {page_count(chosen)} pages"
-                elif tools:
-                    ten = smallest(everything)
-                    times = repetitions(tools, ten, settings, scratch)
-                    chosen = copies(ten, times, scratch / "set")
-                    label = f"{len(ten)} smallest images × {times}"
-                    warm_page_cache(chosen[:len(ten)], tessdata)
-                measured, failed = rounds_of(tools, chosen, settings, scratch, label) if tools else ({}, {})
-            except (Failed, OSError) as error:
-                say(f"{label}: {error}")
-                measured, failed = {}, {name: str(error) for pair in PAIRS for name in pair}
-        ratio_rows(label, measured, {**missing, **failed}, 0 if part == "images" else 1, report)
-        shortest = min((run.seconds for runs in measured.values() for run in runs), default=math.inf)
-        if part == "smallest" and shortest < 0.8 * settings.smallest_seconds:
-            report.notes.append(f"{label}: the shortest run took {shortest:.1f} s, less than asked for")
+    with Scratch() as scratch:
+        label = part
+        try:
+            if part == "images":
+                chosen = within_budget(everything, settings.corpus_cpu_seconds)
+                times = settings.corpus_repeat
+                if folder == "Samples" and "BENCH_CORPUS_REPEAT" not in os.environ:
+                    times = QUICK_SAMPLE_COPIES if settings.quick else SAMPLE_COPIES
+                if times > 1:
+                    chosen = copies(chosen, times, scratch / "set")
+                    warm_page_cache(chosen, tessdata)
+                label = f"{folder}, {len(chosen)} images, {page_count(chosen)} pages"
+            elif tools:
+                ten = smallest(everything)
+                times = repetitions(tools, ten, settings, scratch)
+                chosen = copies(ten, times, scratch / "set")
+                label = f"{len(ten)} smallest images × {times}"
+                warm_page_cache(chosen[:len(ten)], tessdata)
+            measured, failed = rounds_of(tools, chosen, settings, scratch, label) if tools else ({}, {})
+        except (Failed, OSError) as error:
+            say(f"{label}: {error}")
+            measured, failed = {}, {name: str(error) for pair in PAIRS for name in pair}
+    ratio_rows(label, measured, {**missing, **failed}, 0 if part == "images" else 1, report)
+    shortest = min((run.seconds for runs in measured.values() for run in runs), default=math.inf)
+    if part == "smallest" and shortest < 0.8 * settings.smallest_seconds:
+        report.notes.append(f"{label}: the shortest run took {shortest:.1f} s, less than asked for")
 
 
-PARTS = ["images", "smallest", "speed", "accelerate", "exact", "engine", "cluster", "submit", "pages", "s3", "reuse",
-         "outputs", "quality", "tables", "pdf", "documents", "delivery", "export", "search", "names", "web", "api",
-         "fleet"]
+#: In the order in which they run.
+PARTS: dict[str, Callable[[Settings, Report], None]] = {
+    "images": partial(add_image_rows, "images"),
+    "smallest": partial(add_image_rows, "smallest"),
+    "speed": speed_ratios.add_rows,
+    "accelerate": accelerated_commands.add_rows,
+    "exact": exact_pages.add_rows,
+    "engine": engine_jobs.add_rows,
+    "cluster": cluster_jobs.add_rows,
+    "mixed": mixed_fleet.add_rows,
+    "submit": submit_lines.add_rows,
+    "pages": page_jobs.add_rows,
+    "s3": s3_jobs.add_rows,
+    "reuse": reuse_jobs.add_rows,
+    "outputs": output_jobs.add_rows,
+    "quality": text_quality.add_rows,
+    "tables": table_costs.add_rows,
+    "pdf": pdf_documents.add_rows,
+    "documents": document_costs.add_rows,
+    "delivery": pdf_delivery.add_rows,
+    "export": export_jobs.add_rows,
+    "search": search_jobs.add_rows,
+    "names": surnames.add_rows,
+    "web": web_pages.add_rows,
+    "api": api_requests.add_rows,
+    "fleet": fleet_jobs.add_rows,
+}
+
+
+def run_part(part: str, settings: Settings) -> Report:
+    """Measures a part and publishes its rows at once. A part that crashes or is interrupted keeps the rows that it has,
+    beside one that marks it as incomplete; only an interrupt ends the run."""
+    facts, report, begin = machine_facts(settings), Report(), time.monotonic()
+    PAGE_NOTES.clear()
+    try:
+        PARTS[part](settings, report)
+    except BaseException as error:
+        is_crash = isinstance(error, Exception)
+        report.rows.append(Row(f"the rest of {part}", "–", "–", note=repr(error) if is_crash else "interrupted"))
+        if not is_crash:
+            raise
+        traceback.print_exc()
+    finally:
+        report.notes += PAGE_NOTES
+        report.publish([*facts, ("duration", f"{time.monotonic() - begin:.0f} s")], part)
+    return report
 
 
 def main() -> int:
@@ -226,7 +271,7 @@ def main() -> int:
     parser.add_argument("--only", default=os.environ.get("BENCH_ONLY", ""),
                         help="parts, with commas: " + ", ".join(PARTS))
     arguments = parser.parse_args()
-    parts = [part.strip() for part in arguments.only.split(",") if part.strip()] or PARTS
+    parts = [part.strip() for part in arguments.only.split(",") if part.strip()] or list(PARTS)
     unknown = [part for part in parts if part not in PARTS]
     if unknown:
         parser.error(f"no part {', '.join(unknown)}; there are {', '.join(PARTS)}")
@@ -234,56 +279,7 @@ def main() -> int:
     settings = Settings.from_environment(arguments.folder)
     if settings.corpus and not settings.corpus.is_dir():
         parser.error(f"{settings.corpus} is not a folder")
-    facts = machine_facts(settings)
-    report = Report()
-    image_parts = [part for part in PARTS[:2] if part in parts]
-    if image_parts:
-        add_image_rows(settings, report, image_parts)
-    if "speed" in parts:
-        speed_ratios.add_rows(settings, report)
-    if "accelerate" in parts:
-        accelerated_commands.add_rows(settings, report)
-    if "exact" in parts:
-        exact_pages.add_rows(settings, report)
-    if "engine" in parts:
-        engine_jobs.add_rows(settings, report)
-    if "cluster" in parts:
-        cluster_jobs.add_rows(settings, report)
-    if "submit" in parts:
-        submit_lines.add_rows(settings, report)
-    if "pages" in parts:
-        page_jobs.add_rows(settings, report)
-    if "s3" in parts:
-        s3_jobs.add_rows(settings, report)
-    if "reuse" in parts:
-        reuse_jobs.add_rows(settings, report)
-    if "outputs" in parts:
-        output_jobs.add_rows(settings, report)
-    if "quality" in parts:
-        text_quality.add_rows(settings, report)
-    if "tables" in parts:
-        table_costs.add_rows(settings, report)
-    if "pdf" in parts:
-        pdf_documents.add_rows(settings, report)
-    if "documents" in parts:
-        document_costs.add_rows(settings, report)
-    if "delivery" in parts:
-        pdf_delivery.add_rows(settings, report)
-    if "export" in parts:
-        export_jobs.add_rows(settings, report)
-    if "search" in parts:
-        search_jobs.add_rows(settings, report)
-    if "names" in parts:
-        surnames.add_rows(settings, report)
-    if "web" in parts:
-        web_pages.add_rows(settings, report)
-    if "api" in parts:
-        api_requests.add_rows(settings, report)
-    if "fleet" in parts:
-        fleet_jobs.add_rows(settings, report)
-    report.notes += PAGE_NOTES
-    report.publish(facts, "bench.md")
-    verdicts = [row.verdict for row in report.rows]
+    verdicts = [row.verdict for part in PARTS if part in parts for row in run_part(part, settings).rows]
     missed = any("missed" in verdict for verdict in verdicts) and os.environ.get("BENCH_STRICT", "") not in ("", "0")
     return 1 if missed or "not measured" in verdicts else 0
 

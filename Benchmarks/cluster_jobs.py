@@ -99,7 +99,11 @@ class Cluster:
         return begin
 
     def start_all(self, count: int, *flags: str) -> None:
-        for number in range(1, count + 1):
+        self.start_each([flags] * count)
+
+    def start_each(self, flags_by_node: list[tuple[str, ...]]) -> None:
+        """Starts a node for each entry, and returns when they share the shards."""
+        for number, flags in enumerate(flags_by_node, 1):
             self.start(number, *flags)
             self.wait_until(f"n{number} is ready", 60, partial(self.stamps, number, r"is ready"))
         self.wait_until("all nodes know each other", 60, self.is_whole)
@@ -202,13 +206,7 @@ def rate(settings: Settings, size: int, replicas: int, jobs: int) -> Rate:
 def steals(settings: Settings) -> list[dict[str, Any]]:
     """A slow node among three fast ones, which steal from it when their own shares are done: their round trips."""
     with Cluster(settings, 3) as cluster:
-        cluster.start(1, "--job-milliseconds", "200")
-        for number in range(2, 5):
-            cluster.wait_until("the node before it is ready", 60,
-                               partial(cluster.stamps, number - 1, "is ready"))
-            cluster.start(number, "--job-milliseconds", "10")
-        cluster.wait_until("all nodes know each other", 60, cluster.is_whole)
-        cluster.wait_until("each shard has its nodes", 60, cluster.is_settled)
+        cluster.start_each([("--job-milliseconds", duration) for duration in ("200", "10", "10", "10")])
         cluster.work(4_000 if settings.quick else 12_000)
         found = [node for node in cluster.nodes() if node.get("steal_answers")]
     if not found:

@@ -1,5 +1,5 @@
-"""The CPU time of digital PDFs against recognising them, of scanned PDFs against BENCH_DOCUMENTS_RELEASE, and of a page
-in a long archive against one in a short archive."""
+"""The CPU time of digital PDFs against recognising them, of scanned PDFs against BENCH_RELEASE, and of a page in a
+long archive against one in a short archive."""
 
 from __future__ import annotations
 
@@ -9,16 +9,15 @@ import tarfile
 import zipfile
 from pathlib import Path
 
-from fleet_jobs import released_binary
+from earlier_release import earlier_release
 from harness import Failed, Report, Row, Scratch, Settings, Unavailable, run, say, system_tool
 from images import installed_languages, load_images, tessdata_folder, within_budget
 from node_process import Node
 from page_jobs import pdf_of
 from pdf_documents import LIMIT_SECONDS, scanned_pdf
 
-RELEASE = "0.2.0"
 DIGITAL = ("CPU of a digital PDF, against recognising it", "≤", 0.5)
-SCANNED = (f"CPU of scanned PDFs, against {RELEASE}", "≤", 1.1)
+SCANNED = ("CPU of scanned PDFs, against the earlier release", "≤", 1.1)
 ARCHIVE_TARGET = 1.2
 ARCHIVE_PAGES = (150, 1_500)
 DIGITAL_PAGES = 8
@@ -83,20 +82,20 @@ def digital_row(settings: Settings, node: Node, scratch: Path) -> Row:
 
 def scanned_row(settings: Settings, node: Node, scratch: Path, tessdata: str) -> Row:
     what, bound, target = SCANNED
-    binary = released_binary(scratch, "BENCH_DOCUMENTS_RELEASE", RELEASE)
-    if binary is None:
-        return Row(what, "–", "–", None, bound, target, "needs BENCH_DOCUMENTS_RELEASE", is_comparison=False)
-    _, images = load_images(settings, installed_languages(tessdata), "pdf")
+    earlier = earlier_release(scratch)
+    if earlier is None:
+        return Row(what, "–", "–", None, bound, target, "needs BENCH_RELEASE", is_comparison=False)
+    _, images = load_images(settings, installed_languages(tessdata), "documents")
     scans = [i for i in images if i.pages == 1 and i.language == "eng" and i.path.suffix.lower() in (".jpg", ".tif")]
     if not scans:
         raise Unavailable("no English JPEG or TIFF file")
     path = scanned_pdf(within_budget(scans, SCANNED_CPU_SECONDS), scratch / "scanned.pdf")
     release = Node(settings, 1, tessdata)
-    release.binary = binary
+    release.binary = earlier.binary
     with release:
         seconds = in_turns(settings.rounds, {"ours": (node, [str(path)]), "release": (release, [str(path)])})
     ours, other = seconds["ours"], seconds["release"]
-    return Row(what, f"{ours:.2f} s", f"{other:.2f} s", ours / other, bound, target)
+    return Row(what, f"{ours:.2f} s", f"{earlier.version}: {other:.2f} s", ours / other, bound, target)
 
 
 def write_archive(path: Path, page: bytes, count: int) -> None:

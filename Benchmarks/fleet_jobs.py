@@ -11,6 +11,7 @@ from contextlib import closing
 from functools import partial
 from pathlib import Path
 
+from earlier_release import earlier_release
 from fleet_nodes import Fleet, ImageServer, until
 from harness import (
     Failed,
@@ -24,14 +25,12 @@ from harness import (
     median,
     proc_number,
     product_binary,
-    run,
     say,
-    system_tool,
 )
 
-#: The version that BENCH_FLEET_RELEASE is expected to name: the targets are relative to it.
-RELEASE = "0.1.0"
-IDLE_TARGET, JOB_TARGET, REMOVAL_TARGET = 1 / 5, 1 / 3, 3
+#: IDLE_TARGET and JOB_TARGET are gains over this version. Against a later one, LATER_TARGET holds for both.
+FIRST_RELEASE = "0.1.0"
+IDLE_TARGET, JOB_TARGET, LATER_TARGET, REMOVAL_TARGET = 1 / 5, 1 / 3, 1.1, 3
 PSS_TARGET_BYTES = 40_000_000
 #: After a cluster has formed, its nodes still finish gossip and close connections for a while.
 # The streams and connections of the joins close after 45 and 60 s without use; until then a cluster is not idle.
@@ -45,24 +44,9 @@ def size(settings: Settings, name: str, usual: int, quick: int) -> int:
     return int(environment_number(f"BENCH_FLEET_{name}", quick if settings.quick else usual))
 
 
-def released_binary(folder: Path, variable: str = "BENCH_FLEET_RELEASE", version: str = RELEASE) -> str | None:
-    """The binary of the earlier release, unpacked into the folder if it is compressed; None if none is named."""
-    if not (named := os.environ.get(variable)):
-        return None
-    path = Path(named)
-    if not path.is_file():
-        raise Unavailable(f"{path} does not exist: set {variable} to a binary of version {version}")
-    if path.suffix != ".zst":
-        return str(path.absolute())
-    binary = folder / "node"
-    run([system_tool("zstd", "zstd"), "-qdc", str(path)], 120, stdout=binary)
-    binary.chmod(0o755)
-    return str(binary)
-
-
 def idle_cost(settings: Settings, count: int, binary: str) -> float:
     """CPU milliseconds per second and node of an idle cluster."""
-    # The release saturates two cores when idle, and its `status` then never reports a complete cluster.
+    # Version 0.1.0 saturates two cores when idle, and its `status` then never reports a complete cluster.
     is_ours = binary == product_binary(settings, "node")
     with Fleet(binary, count, settings.limit_seconds, awaits_status=is_ours) as fleet:
         time.sleep(size(settings, "SETTLE_SECONDS", SETTLE_SECONDS, 5))
@@ -108,12 +92,13 @@ def compared(settings: Settings, what: str, unit: str, target: float, measure: C
     say(f"{what}: {ours:.2f} {unit}")
     try:
         with Scratch() as folder:
-            if not (release := released_binary(folder)):
+            if not (release := earlier_release(folder)):
                 return Row(what, f"{ours:.2f} {unit}", "–", is_comparison=False)
-            theirs = measure(release)
+            theirs = measure(release.binary)
     except (Unavailable, Failed) as error:
-        return Row(what, f"{ours:.2f} {unit}", "–", None, "≤", target, f"{RELEASE}: {error}")
-    return Row(f"{what}, against {RELEASE}", f"{ours:.2f} {unit}", f"{theirs:.2f} {unit}", ours / theirs, "≤", target)
+        return Row(what, f"{ours:.2f} {unit}", "–", None, "≤", target, f"the earlier release: {error}")
+    return Row(f"{what}, against {release.version}", f"{ours:.2f} {unit}", f"{theirs:.2f} {unit}", ours / theirs, "≤",
+               target if release.version == FIRST_RELEASE else LATER_TARGET)
 
 
 def idle_row(settings: Settings) -> Row:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import atexit
 import contextlib
+import json
 import math
 import os
 import platform
@@ -20,12 +21,14 @@ import sys
 import tempfile
 import time
 from collections.abc import Iterable
-from dataclasses import dataclass, field
+from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import IO, Any
 
 ROOT = Path(__file__).resolve().parent.parent
 TICKS_PER_SECOND = os.sysconf("SC_CLK_TCK")
+#: By their flags in /proc/cpuinfo, best first. The speed of recognition depends on them.
+VECTOR_UNITS = {"avx512_vnni": "AVX-512 VNNI", "avx512bw": "AVX-512", "avx2": "AVX2", "asimd": "NEON"}
 
 
 class Unavailable(Exception):
@@ -128,6 +131,11 @@ def system_tool(name: str, package: str, group: str = "bench") -> str:
         raise Unavailable(
             f"{name} is not installed: run scripts/install-packages.sh {group} (Debian package {package})")
     return path
+
+
+def results_folder() -> Path:
+    """Where the results of each part are kept, until that part runs again."""
+    return Path(os.environ.get("BENCH_RESULTS") or ROOT / ".build" / "bench")
 
 
 def mount_of(path: Path) -> tuple[str, str, str]:
@@ -276,8 +284,9 @@ def last_words(file: IO[bytes], count: int = 400) -> str:
 
 
 def recogniser_environment() -> dict[str, str]:
-    """One thread per page for every tool; locale fixed, so that sorting and messages are the same everywhere."""
-    return {**os.environ, "OMP_THREAD_LIMIT": "1", "LC_ALL": "C.UTF-8"}
+    """One thread per page for every tool; locale fixed, so that sorting and messages are the same everywhere. Nodes
+    do not look for a cloud's metadata service."""
+    return {**os.environ, "OMP_THREAD_LIMIT": "1", "LC_ALL": "C.UTF-8", "NODE_CLOUD_PROVIDER": "none"}
 
 
 def free_port() -> int:
@@ -353,8 +362,10 @@ def memory_peak_bytes(pid: int) -> int | None:
 
 
 def machine_facts(settings: Settings) -> list[tuple[str, str]]:
-    model = "unknown"
-    for line in Path("/proc/cpuinfo").read_text().splitlines():
+    model, processor = "unknown", Path("/proc/cpuinfo").read_text()
+    flags = set(processor.split())
+    vectors = next((f", {name}" for flag, name in VECTOR_UNITS.items() if flag in flags), "")
+    for line in processor.splitlines():
         if line.startswith("model name"):
             model = line.split(":", 1)[1].strip()
             break
@@ -362,7 +373,7 @@ def machine_facts(settings: Settings) -> list[tuple[str, str]]:
     device, _, kind = mount_of(scratch_base())
     return [
         ("cores", f"{os.cpu_count()} (slots: {settings.cores})"),
-        ("CPU", f"{model}, {platform.machine()}"),
+        ("CPU", f"{model}, {platform.machine()}{vectors}"),
         ("memory", f"{memory:.1f} GiB"),
         ("kernel", f"{platform.system()} {platform.release()}"),
         ("file system", f"{kind} on {device} ({scratch_base()})"),
@@ -403,6 +414,8 @@ class Row:
 class Report:
     rows: list[Row] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
+    # Unrounded measurements for scripts; they are only in the JSON file.
+    values: dict[str, Any] = field(default_factory=dict)
 
     def unmeasured(self, what: str, bound: str, target: float, why: str) -> None:
         self.rows.append(Row(what, "–", "–", None, bound, target, why))
@@ -429,17 +442,18 @@ class Report:
             lines += [""] + [f"- {note}" for note in notes]
         return "\n".join(lines) + "\n"
 
-    def publish(self, facts: list[tuple[str, str]], name: str) -> None:
-        """Prints the report, and keeps it under a name in .build."""
-        text = self.markdown(facts)
-        print(text, end="", flush=True)
-        target = ROOT / ".build" / name
+    def publish(self, facts: list[tuple[str, str]], part: str) -> None:
+        """Keeps the report as PART.md and PART.json in the results folder, and prints it."""
+        text = f"## {part}\n\n{self.markdown(facts)}\n"
+        target = results_folder() / f"{part}.md"
         try:
-            target.parent.mkdir(exist_ok=True)
+            target.parent.mkdir(parents=True, exist_ok=True)
             target.write_text(text, encoding="utf-8")
+            target.with_suffix(".json").write_text(json.dumps({"facts": dict(facts), **asdict(self)}, indent=1) + "\n")
             say(f"also in {target}")
         except OSError as error:
             say(f"not written to {target}: {error.strerror}")
+        print(text, end="", flush=True)
 
 
 def significant(value: float) -> str:

@@ -14,7 +14,7 @@ from harness import ROOT, Settings, Unavailable, run, say, system_tool
 SUFFIXES = {".png", ".jpg", ".jpeg", ".tif", ".tiff", ".gif", ".bmp", ".webp", ".jp2", ".pbm", ".pgm", ".ppm", ".pnm"}
 # Where fetch_pages.py puts the sets of public scans.
 FETCHED = ROOT / ".build" / "pages"
-# Which pages each part of this run has loaded; the report ends with these lines.
+# Which pages the running part has loaded; its report ends with these lines.
 PAGE_NOTES: list[str] = []
 
 

@@ -233,7 +233,7 @@ def main() -> int:
               f"{extent.idle_seconds:.0f} s idle and {extent.load_seconds:.0f} s beside {extent.busy_loops} busy loops "
               "in each round")
     facts.append(("agents", agents))
-    report.publish(facts, "bench-membership.md")
+    report.publish(facts, "membership")
     missed = any("missed" in row.verdict for row in report.rows)
     strict = os.environ.get("BENCH_STRICT", "") not in ("", "0")
     return 1 if ("ours" in wanted and "ours" not in measured) or (missed and strict) else 0

@@ -1,9 +1,11 @@
-"""Searchable PDFs against OCRmyPDF, and the cost of a page in a long book."""
+"""Searchable PDFs against OCRmyPDF, the text of the same pages against `tesseract`, and the cost of a page in a long
+book. draw_chart.py draws the CPU times."""
 
 from __future__ import annotations
 
 import hashlib
 import itertools
+from dataclasses import dataclass
 from pathlib import Path
 
 from harness import (
@@ -14,6 +16,7 @@ from harness import (
     Settings,
     Unavailable,
     median,
+    product_binary,
     recogniser_environment,
     run,
     say,
@@ -30,6 +33,24 @@ BOOK_PAGES = (60, 600)
 LIMIT_SECONDS = 3_600
 
 
+@dataclass(frozen=True)
+class Document:
+    """Scans in one language, and the PDF that wraps them."""
+
+    path: Path
+    pages: list[Image]
+
+
+@dataclass
+class Costs:
+    """The CPU seconds of each way to process the same pages."""
+
+    our_text: float = 0
+    tesseract: float = 0
+    our_pdf: float = 0
+    ocrmypdf: float = 0
+
+
 def scanned_pdf(pages: list[Image], path: Path) -> Path:
     """Wraps images at 300 dpi, without re-encoding, as a scanner does."""
     names = [str(page.path) for page in pages]
@@ -43,45 +64,86 @@ def rendering(document: Path) -> bytes:
     return hashlib.sha256(pixels).digest()
 
 
-def our_cpu_seconds(settings: Settings, tessdata: str, documents: dict[Path, str]) -> float:
-    """Writes NAME.ours.pdf for each document and its language. Counts a new node, its workers and the commands."""
-    with Node(settings, settings.cores, tessdata) as node:
-        seconds = 0.0
-        for path, language in documents.items():
-            arguments = ["run", str(path), "-l", language, "-o", str(path.with_suffix(".ours.pdf"))]
-            seconds += node.command(*arguments, limit_seconds=LIMIT_SECONDS).cpu_seconds
-        times = node.times()
-        return seconds + times.own + times.children
+def lifetime_cpu_seconds(node: Node) -> float:
+    """Of a node and its workers since its start."""
+    times = node.times()
+    return times.own + times.children
 
 
-def their_cpu_seconds(settings: Settings, documents: dict[Path, str]) -> float:
-    """Writes NAME.theirs.pdf, with OCRmyPDF's cheapest options: no PDF/A conversion and no optimisation."""
-    command = [system_tool("ocrmypdf", "ocrmypdf"), "--output-type", "pdf", "-O", "0", "-j", str(settings.cores)]
-    return sum(
-        run(
-            [*command, "-l", language, str(path), str(path.with_suffix(".theirs.pdf"))],
-            LIMIT_SECONDS,
-            env=recogniser_environment(),
-        ).cpu_seconds
-        for path, language in documents.items()
-    )
+def our_pdf_seconds(node: Node, document: Document) -> float:
+    """Writes NAME.ours.pdf. Returns the CPU time of the command alone."""
+    return node.command("run", str(document.path), "-l", document.pages[0].language, "-o",
+                        str(document.path.with_suffix(".ours.pdf")), limit_seconds=LIMIT_SECONDS).cpu_seconds
 
 
-def comparison_rows(settings: Settings, images: list[Image], scratch: Path, tessdata: str) -> list[Row]:
-    documents: dict[Path, str] = {}
-    for language, group in itertools.groupby(sorted(images, key=lambda i: i.language), lambda i: i.language):
+def our_text_seconds(node: Node, document: Document) -> float:
+    """Writes a text file for each scan. Returns the CPU time of the command alone."""
+    folder = document.path.with_suffix(".text")
+    ran = node.command("run", *(str(page.path) for page in document.pages), "-l", document.pages[0].language, "--to",
+                       str(folder), limit_seconds=LIMIT_SECONDS)
+    if (count := len(list(folder.rglob("*.txt")))) != len(document.pages):
+        raise Failed(f"`run` wrote {count} texts for {len(document.pages)} scans")
+    return ran.cpu_seconds
+
+
+def costs_of(settings: Settings, tessdata: str, documents: list[Document]) -> Costs:
+    """The four ways take turns on each document, so that other load slows them alike. Each of ours has a new node.
+    OCRmyPDF writes NAME.theirs.pdf with its cheapest options: no PDF/A conversion and no optimisation."""
+    tesseract = system_tool("tesseract", "tesseract-ocr")
+    ocrmypdf = [system_tool("ocrmypdf", "ocrmypdf"), "--output-type", "pdf", "-O", "0", "-j", str(settings.cores)]
+    environment, costs = {**recogniser_environment(), "TESSDATA_PREFIX": tessdata}, Costs()
+    with Node(settings, settings.cores, tessdata) as text_node, Node(settings, settings.cores, tessdata) as pdf_node:
+        for document in documents:
+            language = ["-l", document.pages[0].language]
+            costs.our_text += our_text_seconds(text_node, document)
+            for page in document.pages:
+                costs.tesseract += run([tesseract, str(page.path), "stdout", *language], LIMIT_SECONDS,
+                                       env=environment).cpu_seconds
+            costs.our_pdf += our_pdf_seconds(pdf_node, document)
+            files = [str(document.path), str(document.path.with_suffix(".theirs.pdf"))]
+            costs.ocrmypdf += run([*ocrmypdf, *language, *files], LIMIT_SECONDS, env=environment).cpu_seconds
+        costs.our_text += lifetime_cpu_seconds(text_node)
+        costs.our_pdf += lifetime_cpu_seconds(pdf_node)
+    return costs
+
+
+def version_of(program: str) -> str:
+    """The version that a program reports, without its name or commit."""
+    ran = run([program, "--version"], 60)
+    return (ran.out.decode() or ran.errors).splitlines()[0].split()[-1].partition("+")[0]
+
+
+def chart_values(settings: Settings, costs: Costs, pages: int) -> dict[str, object]:
+    """What draw_chart.py reads."""
+    ours = f"ocr-node {version_of(product_binary(settings, 'node'))}"
+    text, pdf = "Scans to text", "Scanned PDF to searchable PDF"
+    bars = [(text, ours, costs.our_text), (text, f"tesseract {version_of('tesseract')}", costs.tesseract),
+            (pdf, ours, costs.our_pdf), (pdf, f"OCRmyPDF {version_of('ocrmypdf')}", costs.ocrmypdf)]
+    return {"pages": pages, "is_quick": settings.quick,
+            "bars": [{"task": task, "tool": tool, "is_ours": tool == ours, "cpu_seconds_per_page": seconds / pages}
+                     for task, tool, seconds in bars]}
+
+
+def add_comparison(settings: Settings, report: Report, images: list[Image], scratch: Path, tessdata: str) -> None:
+    documents: list[Document] = []
+    for _, group in itertools.groupby(sorted(images, key=lambda i: i.language), lambda i: i.language):
         pages = list(group)
         for start in range(0, len(pages), PAGES_PER_DOCUMENT):
-            path = scanned_pdf(pages[start : start + PAGES_PER_DOCUMENT], scratch / f"{len(documents)}.pdf")
-            documents[path] = language
+            some = pages[start : start + PAGES_PER_DOCUMENT]
+            documents.append(Document(scanned_pdf(some, scratch / f"{len(documents)}.pdf"), some))
     say(f"{len(images)} pages in {len(documents)} PDFs")
-    ours, theirs = our_cpu_seconds(settings, tessdata, documents), their_cpu_seconds(settings, documents)
+    costs, paths = costs_of(settings, tessdata, documents), [document.path for document in documents]
+    ours, theirs = costs.our_pdf, costs.ocrmypdf
+    report.values = chart_values(settings, costs, len(images))
+    report.notes.append(f"pdf: {len(images)} pages in {len(documents)} PDFs")
     our_size, their_size = (
-        median(path.with_suffix(suffix).stat().st_size / path.stat().st_size for path in documents)
+        median(path.with_suffix(suffix).stat().st_size / path.stat().st_size for path in paths)
         for suffix in (".ours.pdf", ".theirs.pdf")
     )
-    same = sum(rendering(path) == rendering(path.with_suffix(".ours.pdf")) for path in documents)
-    return [
+    same = sum(rendering(path) == rendering(path.with_suffix(".ours.pdf")) for path in paths)
+    report.rows += [
+        Row("text of the same pages: tesseract's CPU time against ours", f"{costs.our_text:.1f} s",
+            f"{costs.tesseract:.1f} s", costs.tesseract / costs.our_text),
         Row(
             "PDFs: OCRmyPDF's CPU time against ours", f"{ours:.1f} s", f"{theirs:.1f} s", theirs / ours, "≥", CPU_TARGET
         ),
@@ -97,11 +159,17 @@ def comparison_rows(settings: Settings, images: list[Image], scratch: Path, tess
     ]
 
 
+def book_cpu_seconds(settings: Settings, tessdata: str, book: Document) -> float:
+    """Of a new node, its workers and the command."""
+    with Node(settings, settings.cores, tessdata) as node:
+        return our_pdf_seconds(node, book) + lifetime_cpu_seconds(node)
+
+
 def book_row(settings: Settings, page: Image, scratch: Path, tessdata: str) -> Row:
     counts = [count // 5 if settings.quick else count for count in BOOK_PAGES]
     books = [scanned_pdf([page] * count, scratch / f"book-{count}.pdf") for count in counts]
     short, long = (
-        our_cpu_seconds(settings, tessdata, {book: page.language}) / count
+        book_cpu_seconds(settings, tessdata, Document(book, [page] * count)) / count
         for book, count in zip(books, counts, strict=True)
     )
     say(f"the longer book has {books[1].stat().st_size / 1e6:.0f} MB")
@@ -119,9 +187,7 @@ def add_rows(settings: Settings, report: Report) -> None:
             raise Unavailable("no JPEG file")
         typical = sorted(photographs, key=lambda image: image.size_bytes)[len(photographs) // 2]
         with Scratch() as scratch:
-            report.rows += comparison_rows(
-                settings, within_budget(scans, settings.corpus_cpu_seconds), scratch, tessdata
-            )
+            add_comparison(settings, report, within_budget(scans, settings.corpus_cpu_seconds), scratch, tessdata)
             report.rows.append(book_row(settings, typical, scratch, tessdata))
     except (Unavailable, Failed, OSError) as error:
         say(str(error))

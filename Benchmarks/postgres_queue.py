@@ -20,7 +20,9 @@ import subprocess
 import sys
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
@@ -31,6 +33,12 @@ CLAIM = """UPDATE jobs SET state = 'running', attempts = attempts + 1
  RETURNING id \\gset
 UPDATE jobs SET state = 'done', result = '{result}' WHERE id = :id;
 """
+
+# One commit stores a result and claims the next job, so that a worker waits least. It returns 0 if none is left.
+EXCHANGE = """WITH stored AS (UPDATE jobs SET state = 'done', result = '{result}' WHERE id = $1),
+ claimed AS (UPDATE jobs SET state = 'running', attempts = attempts + 1
+  WHERE id = (SELECT id FROM jobs WHERE state = 'pending' ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED) RETURNING id)
+ SELECT coalesce(max(id), 0) FROM claimed"""
 
 SCHEMA = """CREATE TABLE jobs (id bigserial PRIMARY KEY, state text NOT NULL DEFAULT 'pending',
  attempts integer NOT NULL DEFAULT 0, payload text NOT NULL, result text);
@@ -69,9 +77,42 @@ def result_text(count: int) -> str:
     return " ".join(words)[:count]
 
 
+@dataclass(frozen=True)
+class Server:
+    """A running server: the folder of its programs, the arguments of its clients and the options of their processes."""
+
+    programs: Path
+    address: list[str]
+    options: dict[str, Any]
+    limit_seconds: float
+
+    @property
+    def psql(self) -> list[str]:
+        """The command of a client that prints bare values and exits at the first error."""
+        return [str(self.programs / "psql"), *self.address, "-d", "postgres", "-X", "-q", "-A", "-t", "-v",
+                "ON_ERROR_STOP=1"]
+
+    def sql(self, text: str) -> str:
+        """The output of one statement."""
+        return run([*self.psql, "-c", text], self.limit_seconds, **self.options).out.decode().strip()
+
+    def fill(self, jobs: int) -> None:
+        """Creates the queue with so many pending jobs, numbered from 1."""
+        for statement in [*SCHEMA.format(jobs=jobs).split(";\n"), "VACUUM ANALYZE jobs", "CHECKPOINT"]:
+            if statement.strip():
+                self.sql(statement)
+
+    def check_done(self, jobs: int, result_bytes: int) -> None:
+        """Raises Failed unless every job was claimed once and has its result."""
+        done = int(self.sql("SELECT count(*) FROM jobs WHERE state = 'done' AND length(result) = "
+                            f"{result_bytes} AND attempts = 1"))
+        if done != jobs:
+            raise Failed(f"PostgreSQL finished {done} of {jobs} jobs")
+
+
 @contextmanager
-def private_cluster(limit_seconds: float) -> Iterator[tuple[Path, list[str], dict[str, Any]]]:
-    """A new cluster, running; yields (folder of programs, arguments of its clients, options of their processes)."""
+def private_cluster(limit_seconds: float) -> Iterator[Server]:
+    """A new cluster, running."""
     programs = server_folder()
     pgbench = programs / "pgbench"
     if not pgbench.exists():
@@ -106,7 +147,7 @@ def private_cluster(limit_seconds: float) -> Iterator[tuple[Path, list[str], dic
                 if server.poll() is not None or time.monotonic() - begin > 60:
                     raise Failed(f"the PostgreSQL server did not start: {last_words(log)}")
                 time.sleep(0.1)
-            yield programs, address, common
+            yield Server(programs, address, common, limit_seconds)
         finally:
             end_process(server, signal.SIGINT, 20)
 
@@ -116,32 +157,59 @@ def measure(jobs: int, clients: int = 16, result_bytes: int = 3000, limit_second
     """Jobs a second from the first claim to the last completion. Raises when not every job ended as done."""
     per_client = max(1, jobs // clients)
     jobs = per_client * clients
-    with private_cluster(limit_seconds) as (programs, address, common):
-        def sql(text: str) -> str:
-            return run([str(programs / "psql"), *address, "-d", "postgres", "-X", "-q", "-A", "-t", "-v",
-                        "ON_ERROR_STOP=1", "-c", text], limit_seconds, **common).out.decode().strip()
-
-        for statement in SCHEMA.format(jobs=jobs).split(";\n"):
-            if statement.strip():
-                sql(statement)
-        sql("VACUUM ANALYZE jobs")
-        sql("CHECKPOINT")
+    with private_cluster(limit_seconds) as server:
+        server.fill(jobs)
         with Scratch(mode=0o755) as folder:
             script = folder / "claim.sql"
             script.write_text(CLAIM.format(result=result_text(result_bytes)))
             script.chmod(0o644)
-            ran = run([str(programs / "pgbench"), *address, "-n", "-M", "prepared", "-c", str(clients), "-j", "2", "-t",
-                       str(per_client), "-f", str(script), "postgres"], limit_seconds, **common)
-        done = int(sql("SELECT count(*) FROM jobs WHERE state = 'done' AND length(result) = "
-                       f"{result_bytes} AND attempts = 1"))
-        if done != jobs:
-            raise Failed(f"PostgreSQL finished {done} of {jobs} jobs")
+            ran = run([str(server.programs / "pgbench"), *server.address, "-n", "-M", "prepared", "-c", str(clients),
+                       "-j", "2", "-t", str(per_client), "-f", str(script), "postgres"], limit_seconds,
+                      **server.options)
+        server.check_done(jobs, result_bytes)
         rate = next((float(line.split("=")[1].split()[0]) for line in ran.out.decode().splitlines()
                      if line.startswith("tps =")), jobs / ran.seconds)
-        in_force = {name: sql(f"SHOW {name}") for name in ("server_version", "fsync", "synchronous_commit",
-                                                          "full_page_writes", "shared_buffers")}
+        in_force = {name: server.sql(f"SHOW {name}") for name in ("server_version", "fsync", "synchronous_commit",
+                                                                 "full_page_writes", "shared_buffers")}
         return {"jobs_per_second": rate, "jobs": jobs, "clients": clients, "seconds": ran.seconds,
-                "database_bytes": int(sql("SELECT pg_database_size('postgres')")), "settings": in_force}
+                "database_bytes": int(server.sql("SELECT pg_database_size('postgres')")), "settings": in_force}
+
+
+def ask(client: subprocess.Popen[bytes], statements: str) -> int:
+    """Sends statements to a running psql, and returns the one number that they print."""
+    assert client.stdin and client.stdout
+    client.stdin.write(f"{statements};\n".encode())
+    if not (line := client.stdout.readline()):
+        raise Failed("a worker lost its connection to PostgreSQL")
+    return int(line)
+
+
+def paced_seconds(speeds: list[float], job_seconds: list[float], result_bytes: int, limit_seconds: float) -> float:
+    """The time from releasing connected workers, one for each speed, until the last result is committed. A worker takes
+    the oldest job and sleeps for its seconds divided by the speed. Raises when not every job ended as done."""
+    def work(client: subprocess.Popen[bytes], speed: float) -> None:
+        job = 0
+        while job := ask(client, f"EXECUTE exchange({job})"):
+            time.sleep(job_seconds[job - 1] / speed)
+
+    with private_cluster(limit_seconds) as server, ThreadPoolExecutor(len(speeds)) as pool, ExitStack() as stack:
+        server.fill(len(job_seconds))
+        clients = []
+        for _ in speeds:
+            client = stack.enter_context(
+                spawn(server.psql, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0, **server.options))
+            # Before the pool waits for its threads, so that an interrupt ends them too.
+            stack.callback(end_process, client, signal.SIGKILL, 0)
+            ask(client, f"PREPARE exchange(bigint) AS {EXCHANGE.format(result=result_text(result_bytes))}; SELECT 0")
+            clients.append(client)
+        begin = time.monotonic()
+        try:
+            list(pool.map(work, clients, speeds, timeout=limit_seconds))
+        except TimeoutError:
+            raise Failed(f"PostgreSQL's workers did not finish within {limit_seconds:.0f} s") from None
+        seconds = time.monotonic() - begin
+        server.check_done(len(job_seconds), result_bytes)
+        return seconds
 
 
 def main() -> int:

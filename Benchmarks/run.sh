@@ -1,6 +1,6 @@
 #!/bin/sh
-# Runs every measurement whose tools are there and prints one table of ratios; called by `make bench`. With --membership
-# that of the cluster's membership instead, for `make bench-membership`.
+# Runs every measurement whose tools are there and prints its ratios; called by `make bench`. With --membership
+# those of the cluster's membership instead, for `make bench-membership`.
 # What is measured, and the settings: Benchmarks/README.md.
 set -eu
 here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)

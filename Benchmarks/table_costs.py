@@ -1,5 +1,5 @@
 """What finding and reading tables and columns costs at `--quality better`: on pages without a table, against
-BENCH_FLEET_RELEASE if it is set; on registers, against a plain reading of as many words on ordinary pages; and on pages
+BENCH_RELEASE if it is set; on registers, against a plain reading of as many words on ordinary pages; and on pages
 in columns, against a plain reading."""
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ from contextlib import ExitStack
 from dataclasses import replace
 from pathlib import Path
 
-from fleet_jobs import RELEASE, released_binary
+from earlier_release import earlier_release
 from harness import Failed, Report, Row, Scratch, Settings, Unavailable, say
 from images import Image, installed_languages, load_images, tessdata_folder, warm_page_cache, within_budget
 from node_process import Node
@@ -18,7 +18,7 @@ from recognisers import OurNode
 from speed_ratios import IMAGES_AT_ONCE, exported_texts
 
 BETTER = ("--quality", "better")
-WITHOUT_TABLES = (f"CPU of better on pages without a table, against {RELEASE}", "≤", 1.05)
+WITHOUT_TABLES = ("CPU of better on pages without a table, against the earlier release", "≤", 1.05)
 PER_WORD = ("CPU per word of better on registers, against plain on ordinary pages", "≤", 3.0)
 COLUMNS = ("CPU of better on pages in columns, against plain", "≤", 1.7)
 
@@ -37,7 +37,7 @@ def tabular(tool: OurNode, node: Node, images: list[Image], scratch: Path, batch
     return [image for image in images if "\t" in texts[str(image.path)]]
 
 
-def measure(settings: Settings) -> tuple[dict[str, float], Counter[str]]:
+def measure(settings: Settings, report: Report) -> tuple[dict[str, float], Counter[str]]:
     """CPU seconds and words of each way to read; the ways take turns on a few images at a time."""
     tessdata = tessdata_folder()
     languages, tool = installed_languages(tessdata), OurNode(settings, tessdata)
@@ -58,10 +58,11 @@ def measure(settings: Settings) -> tuple[dict[str, float], Counter[str]]:
             raise Unavailable(f"pages with and without tables are needed; {folder} has {len(registers)} with one")
         ways: list[tuple[str, Node, list[Image], tuple[str, ...]]] = [
             ("plain", ours, pages, ()), ("registers", ours, registers, BETTER)]
-        if binary := released_binary(scratch):
+        if earlier := earlier_release(scratch):
             release = Node(settings, 1, tessdata)
-            release.binary = binary
+            release.binary = earlier.binary
             stack.enter_context(release)
+            report.notes.append(f"tables: the earlier release is {earlier.version}")
             # Our node has loaded its models by now.
             read(tool, release, pages, scratch, "pages", *BETTER)
             ways += [("better", ours, pages, BETTER), ("release", release, pages, BETTER)]
@@ -100,7 +101,7 @@ def add_rows(settings: Settings, report: Report) -> None:
         say(str(error))
         report.unmeasured(*COLUMNS, str(error))
     try:
-        seconds, words = measure(settings)
+        seconds, words = measure(settings, report)
     except (Unavailable, Failed, OSError, KeyError, ValueError) as error:
         say(str(error))
         for what, bound, target in WITHOUT_TABLES, PER_WORD:

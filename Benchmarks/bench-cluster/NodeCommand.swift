@@ -12,7 +12,7 @@ internal import WorkerPool
 
 struct NodeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "node", abstract: "Run a node whose jobs take a fixed time.")
+        commandName: "node", abstract: "Run a node whose jobs take a given time.")
 
     @Option(help: "The node's data directory.") var dataDir: String
     @Option(help: "The node's name.") var name: String
@@ -22,11 +22,14 @@ struct NodeCommand: AsyncParsableCommand {
     @Option(help: "Copies of each record.") var replicas = 3
     @Option(help: "Slots.") var workers = 2
     @Option(help: "What a job takes; 0 ends it within the call that begins it.") var jobMilliseconds = 0
+    @Option(help: "The seconds of each job at speed 1, one per line; replaces --job-milliseconds.")
+    var jobSeconds: String?
+    @Option(help: "The factor by which the workers are faster than --job-seconds says.") var speed = 1.0
     @Option(help: "Bytes of each result's text.") var resultBytes = 3_000
     @Option(help: "A word a line, most frequent first: each result gets a text of its own from them.")
     var words: String?
     @Flag(help: "Take results into the full-text index as they come.") var index = false
-    @Flag(help: "Tell each beginning of a job.") var trace = false
+    @Flag(help: "Log when each job begins, and when it ends with a result.") var trace = false
 
     func run() async throws {
         try FileManager.default.createDirectory(atPath: dataDir, withIntermediateDirectories: true)
@@ -49,12 +52,17 @@ struct NodeCommand: AsyncParsableCommand {
             let text = texts.text(seed: assignment.key.bits.low, byteCount: byteCount)
             return (try? PacedExecutor.result(text: text)) ?? same
         }
-        let duration = Duration.milliseconds(jobMilliseconds)
+        let fixed = Duration.milliseconds(jobMilliseconds)
+        let plan = try jobSeconds.map { try JobPlan(secondsAt: $0, speed: speed) }
         let trace = trace
         let makeExecutor: SlotExecutorFactory = { slotCount, onOutcome in
             PacedExecutor(
-                slotCount: slotCount, duration: duration, result: result,
-                onBegin: { if trace { StampedLog.line("began \($0.key)") } }, onOutcome: onOutcome)
+                slotCount: slotCount, duration: { plan?.duration(of: $0.specification.source) ?? fixed },
+                result: result, onBegin: { if trace { StampedLog.line("began \($0.key)") } },
+                onOutcome: { slot, assignment, outcome in
+                    if trace, case .recognised = outcome { StampedLog.line("ended \(assignment.key)") }
+                    onOutcome(slot, assignment, outcome)
+                })
         }
         let logger = Logger(label: "node") { _ in StampedLog() }
         _ = try await Node(options, logger: logger, makeExecutor: makeExecutor).run()

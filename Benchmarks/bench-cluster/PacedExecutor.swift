@@ -1,4 +1,4 @@
-// Jobs that take a fixed time and no CPU.
+// Jobs that take a given time and no CPU.
 
 internal import ClusterModel
 import Dispatch
@@ -7,7 +7,7 @@ import NodeSupport
 import Synchronization
 internal import Wire
 
-/// Ends every assignment with a result that is made, not recognised: at once, or after a fixed time, one at a time in each slot.
+/// Ends every assignment with a result that is made, not recognised: at once, or after its duration, one at a time in each slot.
 ///
 /// What runs at `stop` is given back at once, whatever the deadline: a measurement has no use for its result.
 final class PacedExecutor: SlotExecutor {
@@ -21,14 +21,15 @@ final class PacedExecutor: SlotExecutor {
     }
 
     private let slots: Mutex<[Slot]>
-    private let duration: Duration
+    private let duration: @Sendable (Assignment) -> Duration
     private let result: @Sendable (Assignment) -> StoredResult
     private let onBegin: @Sendable (Assignment) -> Void
     private let onOutcome: @Sendable (SlotIndex, Assignment, WorkOutcome) -> Void
     private let clock = DispatchQueue(label: "jobs")
 
     init(
-        slotCount: Int, duration: Duration, result: @escaping @Sendable (Assignment) -> StoredResult,
+        slotCount: Int, duration: @escaping @Sendable (Assignment) -> Duration,
+        result: @escaping @Sendable (Assignment) -> StoredResult,
         onBegin: @escaping @Sendable (Assignment) -> Void,
         onOutcome: @escaping @Sendable (SlotIndex, Assignment, WorkOutcome) -> Void
     ) {
@@ -90,7 +91,7 @@ final class PacedExecutor: SlotExecutor {
     // MARK: JobExecutor
 
     func assign(_ assignment: Assignment, to slot: SlotIndex) {
-        guard duration > .zero else {
+        guard duration(assignment) > .zero else {
             slots.withLock { $0[slot.rawValue].jobsDone += 1 }
             onBegin(assignment)
             return onOutcome(slot, assignment, .recognised(result(assignment)))
@@ -130,7 +131,7 @@ final class PacedExecutor: SlotExecutor {
         }
         guard let begun else { return }
         onBegin(begun.0)
-        clock.asyncAfter(deadline: .now() + .nanoseconds(Int(duration.nanoseconds))) { [self] in
+        clock.asyncAfter(deadline: .now() + .nanoseconds(Int(duration(begun.0).nanoseconds))) { [self] in
             end(slot, turn: begun.turn)
         }
     }

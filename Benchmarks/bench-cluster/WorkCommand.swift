@@ -86,7 +86,7 @@ struct WorkCommand: AsyncParsableCommand {
             for start in stride(from: 0, to: jobs, by: Limits.submissionChunkCount) {
                 message.chunk.entries = (start..<min(jobs, start + Limits.submissionChunkCount)).map { number in
                     var entry = Ocr_V1_SubmitEntry()
-                    entry.source = Data("/scans/volume-\(number / 1_000)/page-\(number).tif".utf8)
+                    entry.source = Data(JobPlan.source(ofJob: number).utf8)
                     entry.byteCount = 450_000
                     entry.modifiedNanoseconds = Int64(number)
                     return entry
