@@ -187,6 +187,17 @@ import WorkerPool
         #expect(try harness.outcome(of: 1) == .returned)
     }
 
+    @Test func `on demand, one failed start makes slots without a job try as well`() throws {
+        let harness = try PoolHarness(slots: 2, arguments: ["cannot-start"]) { $0.startsOnDemand = true }
+        harness.assign("ok", 1)
+        try harness.mailbox.await("a failed start in the other slot") { content -> Void? in
+            content.events.contains { if case .startFailed(SlotIndex(1), _, _, _) = $0 { true } else { false } }
+                ? () : nil
+        }
+        harness.pool.stop(deadline: .zero)
+        #expect(try harness.outcome(of: 1) == .returned)
+    }
+
     @Test func `an executable that is not there is a failed start`() throws {
         let harness = try PoolHarness { $0.executable = "/nonexistent/node" }
         let detail = try harness.mailbox.await("a failed start") { content -> String? in

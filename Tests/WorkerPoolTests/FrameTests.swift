@@ -13,7 +13,8 @@ import WorkerPool
                 niceness: 10,
                 memoryLimitBytes: 4 << 30,
                 softDeadlineMs: 150_000, cpuLimitSeconds: 180, limits: .standard, sandbox: .enforced,
-                fastEngineOff: "the configuration says so", language: "deu", cachedSelfTests: "0123456789abcdef+\n")),
+                fastEngineOff: "the configuration says so", language: "deu", cachedSelfTests: "0123456789abcdef+\n",
+                loadsOptionalCodecs: false)),
         .job(
             WorkerRequest(
                 key: JobKey(Bits128(high: 1, low: 2)), language: "deu+eng",

@@ -15,6 +15,7 @@ import Readers
 import Results
 import SystemPackage
 import SystemSupport
+import WorkerPool
 
 package struct StartCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
@@ -50,6 +51,7 @@ package struct StartCommand: AsyncParsableCommand {
             var node = try options.nodeOptions(configuration, seeds: [], readersOf: readersOf)
             if let serves {
                 node.cloud = nil
+                node.workers.startsOnDemand = true
                 Self.endWhenReleased(serves)
             }
             return try await Self.leavingNothingOnFailure(node) {

@@ -63,8 +63,10 @@ package final class Recogniser {
     package static func openDebugOutput() { ocr_open_debug_output() }
 
     /// Loads what decoders would load at their first use. Call it before a sandbox forbids that.
-    package static func loadLibraries() {
-        OptionalFormat.loadLibraries()
+    ///
+    /// - Parameter optionalCodecs: whether those for JPEG XL, HEIF and DjVu are among them.
+    package static func loadLibraries(optionalCodecs: Bool = true) {
+        if optionalCodecs { OptionalFormat.loadLibraries() }
         book_archive_prepare()
         pdf_prepare(Installation.current.carried("poppler"))
     }

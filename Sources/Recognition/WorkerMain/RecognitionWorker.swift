@@ -43,7 +43,7 @@ package struct RecognitionWorker: WorkerRecogniser {
         Recogniser.openDebugOutput()
         let reason: String? = hello.fastEngineOff ?? FastEngine.prepare()
         // Afterwards, because a library may start a thread.
-        Recogniser.loadLibraries()
+        Recogniser.loadLibraries(optionalCodecs: hello.loadsOptionalCodecs)
         // The job that needs it fails with the reason.
         if let files = hello.lineModelFiles { try? LineModel.loadRuntime(files) }
         return reason

@@ -48,13 +48,7 @@ extension Slot {
             let death = bury(worker, patience: .seconds(2))
             callbacks.onEvent(
                 .died(slot: index, pid: worker.pid, job: nil, failure: death.failure(insideFrame: false)))
-            let isGivenBack = shared.withLock { shared in
-                defer { shared.isInterrupted = false }
-                shared.endJob()
-                if !shared.isInterrupted { shared.queue.insert(assignment, at: 0) }
-                return shared.isInterrupted
-            }
-            if isGivenBack { callbacks.onOutcome(index, assignment, .returned, 0) }
+            putBack(assignment)
             return .neverBegan
         }
         let answer = withExtendedLifetime(source) {

@@ -9,14 +9,21 @@ extension Slot {
         var child: WorkerChild?
         var failedStarts = 0
         var history = StartHistory()
+        var hasOptionalCodecs: Bool = !configuration.startsOnDemand
+        // Kept while a worker is replaced for its sake, so that it is not fetched again.
+        var opened: (job: Assignment, source: OpenedSource)?
+        if let startGate { awaitDemand(startGate) }
         while true {
-            guard let worker = child ?? startWorker(&failedStarts, &history) else {
+            let kept = opened.take()
+            guard let worker = child ?? startWorker(&failedStarts, &history, withCodecs: hasOptionalCodecs) else {
                 if stopDeadline != nil { break }
                 continue
             }
             child = worker
             if stopDeadline != nil { break }
             guard let assignment = shared.withLock({ $0.queue.first }) else {
+                // A job that was recalled meanwhile must not keep its source while the slot waits.
+                if kept != nil { continue }
                 if !waitIdle(worker) { child = nil }
                 continue
             }
@@ -26,7 +33,16 @@ extension Slot {
                 continue
             }
             guard take(assignment) else { continue }
-            switch work(assignment, source: callbacks.openSource(assignment), on: worker) {
+            let source: Result<OpenedSource, Failure> =
+                if let kept, kept.job == assignment { .success(kept.source) } else { callbacks.openSource(assignment) }
+            if !hasOptionalCodecs, case .success(let file) = source, file.mayNeedOptionalCodecs {
+                (hasOptionalCodecs, opened) = (true, (assignment, file))
+                putBack(assignment)
+                retire(worker)
+                child = nil
+                continue
+            }
+            switch work(assignment, source: source, on: worker) {
             case .survived: failedStarts = 0
             case .ended: child = nil
             case .neverBegan:
@@ -63,6 +79,17 @@ extension Slot {
         }
     }
 
+    /// Undoes `take`. A job that was interrupted meanwhile is given back.
+    func putBack(_ assignment: Assignment) {
+        let isGivenBack = shared.withLock { shared in
+            defer { shared.isInterrupted = false }
+            shared.endJob()
+            if !shared.isInterrupted { shared.queue.insert(assignment, at: 0) }
+            return shared.isInterrupted
+        }
+        if isGivenBack { callbacks.onOutcome(index, assignment, .returned, 0) }
+    }
+
     /// Waits for something to do; false when the worker ended meanwhile, which is nobody's fault.
     private func waitIdle(_ worker: WorkerChild) -> Bool {
         switch worker.wait(until: nil, wake: wake) {
@@ -85,7 +112,8 @@ extension Slot {
     // MARK: Starting and ending workers
 
     /// A worker that is ready, or nil after one failed attempt and its pause, or when the slot stops.
-    private func startWorker(_ failedStarts: inout Int, _ history: inout StartHistory) -> WorkerChild? {
+    private func startWorker(_ failedStarts: inout Int, _ history: inout StartHistory, withCodecs: Bool) -> WorkerChild?
+    {
         guard stopDeadline == nil else { return nil }
         let next = shared.withLock { shared in
             shared.statistics.state = .starting
@@ -103,7 +131,7 @@ extension Slot {
             cpuLimitSeconds: UInt32(clamping: Int64(configuration.cpuLimit.inSeconds.rounded(.up))),
             limits: configuration.limits, sandbox: configuration.sandbox, fastEngineOff: fastEngineOff,
             language: next.flatMap { $0.profile.models == .fast ? $0.specification.language : nil },
-            cachedSelfTests: configuration.cachedSelfTests())
+            cachedSelfTests: configuration.cachedSelfTests(), loadsOptionalCodecs: withCodecs)
         let reason: Failure
         switch WorkerChild.spawn(configuration, hello: hello) {
         case .failure(let failure): reason = failure
@@ -175,6 +203,7 @@ extension Slot {
             pause = min(pause * 2, configuration.startBackoffLimit)
         }
         shared.withLock { $0.statistics.state = .backingOff }
+        startGate?.open()
         callbacks.onEvent(
             .startFailed(slot: index, failure: failure, consecutive: consecutive, retryIn: pause))
         let end = MonotonicClock.deadline(after: pause)

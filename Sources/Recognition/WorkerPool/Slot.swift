@@ -5,6 +5,8 @@
 //        │ └── recycled ────┘             └── death, deadline, nonsense ──▶ starting (the job is answered first)
 //        └── backing-off ◀── start failed
 //
+// In a pool that starts on demand, a slot is idle without a worker until its first job.
+//
 // Invariants:
 // - every assignment is answered exactly once: it is in `queue`, or `running`, or answered;
 // - the thread that spawns workers lives as long as they do: the parent-death signal fires when the thread ends.
@@ -51,18 +53,21 @@ final class Slot: Sendable {
     let callbacks: WorkerPool.Callbacks
     /// Of the whole pool.
     let engineSwitch: EngineSwitch
+    /// Of the whole pool; nil unless it starts on demand.
+    let startGate: StartGate?
     let shared = Mutex(Shared())
     /// Readable when the queue or the stop deadline changed.
     let wake: CInt
 
     init(
         index: SlotIndex, configuration: WorkerPoolConfiguration, callbacks: WorkerPool.Callbacks,
-        engineSwitch: EngineSwitch
+        engineSwitch: EngineSwitch, startGate: StartGate?
     ) {
         self.index = index
         self.configuration = configuration
         self.callbacks = callbacks
         self.engineSwitch = engineSwitch
+        self.startGate = startGate
         wake = worker_wake_descriptor()
         precondition(wake >= 0, "no descriptors left for a worker slot")
     }

@@ -34,6 +34,7 @@ extension WorkerHello {
         writer.string(fastEngineOff ?? "")
         writer.string(language ?? "")
         writer.string(cachedSelfTests)
+        writer.flag(loadsOptionalCodecs)
     }
 
     init?(from reader: inout ByteReader) {
@@ -45,7 +46,8 @@ extension WorkerHello {
             let soft = reader.integer(UInt32.self), let cpu = reader.integer(UInt32.self),
             let limits = ImageLimits(from: &reader),
             let sandbox = reader.integer(UInt8.self).flatMap(SandboxPolicy.init(rawValue:)),
-            let fastEngineOff = reader.string(), let language = reader.string(), let cachedSelfTests = reader.string()
+            let fastEngineOff = reader.string(), let language = reader.string(), let cachedSelfTests = reader.string(),
+            let loadsOptionalCodecs = reader.flag()
         else { return nil }
         self.init(
             slot: Int(slot), parentPID: parentPID, tessdata: tessdata,
@@ -53,7 +55,7 @@ extension WorkerHello {
             niceness: Int(niceness), memoryLimitBytes: memory,
             softDeadlineMs: soft, cpuLimitSeconds: cpu, limits: limits, sandbox: sandbox,
             fastEngineOff: fastEngineOff.isEmpty ? nil : fastEngineOff, language: language.isEmpty ? nil : language,
-            cachedSelfTests: cachedSelfTests)
+            cachedSelfTests: cachedSelfTests, loadsOptionalCodecs: loadsOptionalCodecs)
         protocolVersion = version
     }
 }

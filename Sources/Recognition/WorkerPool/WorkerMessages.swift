@@ -26,7 +26,7 @@ package struct ImageLimits: Hashable, Sendable {
 /// The node's first message: everything that stays the same for the life of the worker.
 package struct WorkerHello: Hashable, Sendable {
     /// Of node and worker; both come from one binary, so that a difference means that it was replaced in between.
-    package static let protocolVersion: UInt16 = 11
+    package static let protocolVersion: UInt16 = 12
 
     package var protocolVersion: UInt16 = WorkerHello.protocolVersion
     package var slot: Int
@@ -52,12 +52,15 @@ package struct WorkerHello: Hashable, Sendable {
     package var language: String?
     /// Records of the self-tests of the fast functions that need not run again.
     package var cachedSelfTests: String
+    /// Whether to load the libraries for JPEG XL, HEIF and DjVu, which cannot be done inside the sandbox.
+    package var loadsOptionalCodecs: Bool
 
     package init(
         slot: Int, parentPID: Int32, tessdata: String, bestTessdata: String? = nil, lineModel: String? = nil,
         niceness: Int,
         memoryLimitBytes: UInt64, softDeadlineMs: UInt32, cpuLimitSeconds: UInt32, limits: ImageLimits,
-        sandbox: SandboxPolicy, fastEngineOff: String? = nil, language: String? = nil, cachedSelfTests: String = ""
+        sandbox: SandboxPolicy, fastEngineOff: String? = nil, language: String? = nil, cachedSelfTests: String = "",
+        loadsOptionalCodecs: Bool = true
     ) {
         self.slot = slot
         self.parentPID = parentPID
@@ -73,6 +76,7 @@ package struct WorkerHello: Hashable, Sendable {
         self.fastEngineOff = fastEngineOff
         self.language = language
         self.cachedSelfTests = cachedSelfTests
+        self.loadsOptionalCodecs = loadsOptionalCodecs
     }
 }
 

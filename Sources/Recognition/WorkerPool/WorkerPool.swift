@@ -53,8 +53,11 @@ package final class WorkerPool: Sendable {
             onEvent: onEvent, onDifference: onDifference, onPicture: onPicture, complete: complete)
         self.callbacks = callbacks
         let engineSwitch = EngineSwitch(off: configuration.fastEngineOff)
+        let startGate: StartGate? = configuration.startsOnDemand ? StartGate() : nil
         slots = (0..<configuration.slots).map {
-            Slot(index: SlotIndex($0), configuration: configuration, callbacks: callbacks, engineSwitch: engineSwitch)
+            Slot(
+                index: SlotIndex($0), configuration: configuration, callbacks: callbacks, engineSwitch: engineSwitch,
+                startGate: startGate)
         }
     }
 

@@ -1,0 +1,46 @@
+"""The workers that the temporary node of `run` starts."""
+
+from __future__ import annotations
+
+import unittest
+from pathlib import Path
+
+from api_nodes import SCAN, SCAN_WORD, command, scratch
+from documents import archive, image, tool, words_in
+
+
+class OnDemand(unittest.TestCase):
+    def setUp(self) -> None:
+        self.folder = scratch(self.addCleanup)
+        (self.folder / "cluster.conf").write_text('[log]\nlevel = "debug"\n[worker]\nnice = 0\n')
+
+    def read(self, source: Path, workers: int) -> tuple[str, int]:
+        """The text of a run, and how many workers became ready during it."""
+        log = self.folder / "data/node.log"
+        log.unlink(missing_ok=True)
+        options = ["--data-dir", "data", "--config", "cluster.conf", "-j", str(workers)]
+        ran = command("run", source, *options, cwd=self.folder)
+        self.assertEqual(ran.returncode, 0, ran.stderr)
+        return ran.stdout, sum(": worker " in line and " is ready (" in line for line in log.read_text().splitlines())
+
+    def test_one_image_starts_one_worker(self) -> None:
+        scan = self.folder / "scan.gif"
+        scan.write_bytes(SCAN)
+        text, started = self.read(scan, workers=3)
+        self.assertEqual((SCAN_WORD in text, started), (True, 1))
+
+    def test_a_worker_is_replaced_once_for_the_optional_codecs_whatever_files_are_called(self) -> None:
+        encoded = {}
+        for word in ("barrel", "cargo", "dinghy"):
+            (self.folder / "page.png").write_bytes(image(word))
+            tool("cjxl", self.folder / "page.png", self.folder / "page.jxl")
+            encoded[word] = (self.folder / "page.jxl").read_bytes()
+        scans = self.folder / "scans"
+        scans.mkdir()
+        for name, content in (("1.png", image("anchor")), ("2.png", encoded["barrel"]), ("3.jxl", encoded["cargo"])):
+            (scans / name).write_bytes(content)
+        text, started = self.read(scans, workers=1)
+        self.assertEqual((words_in(text), started), (["anchor", "barrel", "cargo"], 2))
+        book = self.folder / "book.zip"
+        book.write_bytes(archive({"1.jxl": encoded["dinghy"]}))
+        self.assertEqual(words_in(self.read(book, workers=1)[0]), ["dinghy"])
