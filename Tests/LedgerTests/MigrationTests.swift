@@ -15,6 +15,47 @@ struct MigrationTests {
     private let letters = BatchID(name: "letters")
     private let maps = BatchID(name: "maps", generation: 2)
 
+    /// The tables of version 1.
+    private static let version1: String = """
+        CREATE TABLE meta(name TEXT PRIMARY KEY, value ANY NOT NULL) STRICT, WITHOUT ROWID;
+        CREATE TABLE settings(name TEXT PRIMARY KEY, value TEXT NOT NULL) STRICT, WITHOUT ROWID;
+        CREATE TABLE batches(
+            id INTEGER PRIMARY KEY,
+            name TEXT NOT NULL, generation INTEGER NOT NULL,
+            page_segmentation INTEGER NOT NULL, dpi INTEGER, outputs TEXT NOT NULL, language TEXT NOT NULL,
+            version INTEGER NOT NULL, writer BLOB NOT NULL, created INTEGER NOT NULL, removed INTEGER NOT NULL,
+            pending INTEGER NOT NULL DEFAULT 0, failed INTEGER NOT NULL DEFAULT 0,
+            cancelled INTEGER NOT NULL DEFAULT 0, done INTEGER NOT NULL DEFAULT 0, owed INTEGER NOT NULL DEFAULT 0,
+            first_sequence INTEGER NOT NULL DEFAULT 0, last_sequence INTEGER NOT NULL DEFAULT -1,
+            UNIQUE(name, generation)) STRICT;
+        CREATE TABLE languages(id INTEGER PRIMARY KEY, specification TEXT NOT NULL UNIQUE) STRICT;
+        CREATE TABLE records(
+            sequence INTEGER PRIMARY KEY,
+            key BLOB NOT NULL UNIQUE,
+            batch INTEGER NOT NULL, language INTEGER NOT NULL,
+            first_page INTEGER, last_page INTEGER,
+            priority INTEGER NOT NULL, size INTEGER, modified INTEGER,
+            epoch INTEGER NOT NULL, outcome INTEGER NOT NULL, attempts INTEGER NOT NULL, failures INTEGER NOT NULL,
+            failed_attempt INTEGER, failure_code INTEGER,
+            result INTEGER, digest BLOB,
+            divergent INTEGER NOT NULL,
+            checksum INTEGER NOT NULL,
+            failure_detail TEXT, source BLOB NOT NULL) STRICT;
+        CREATE INDEX queue ON records(priority DESC) WHERE outcome = 0;
+        CREATE INDEX ended ON records(batch, outcome) WHERE outcome IN (1, 2);
+        CREATE TABLE results(
+            id INTEGER PRIMARY KEY, sequence INTEGER NOT NULL, checksum INTEGER NOT NULL, body BLOB NOT NULL) STRICT;
+        CREATE TABLE counts(
+            batch INTEGER NOT NULL, shard INTEGER NOT NULL,
+            pending INTEGER NOT NULL, failed INTEGER NOT NULL, cancelled INTEGER NOT NULL, done INTEGER NOT NULL,
+            PRIMARY KEY(batch, shard)) STRICT, WITHOUT ROWID;
+        CREATE TABLE targets(id INTEGER PRIMARY KEY, node BLOB NOT NULL UNIQUE) STRICT;
+        CREATE TABLE outbox(
+            sequence INTEGER PRIMARY KEY, record INTEGER NOT NULL, target INTEGER NOT NULL,
+            UNIQUE(record, target)) STRICT;
+        CREATE INDEX outbox_target ON outbox(target);
+        """
+
     /// What the program of that version wrote, row by row.
     private static let rows = """
         INSERT INTO batches VALUES(1,'letters',0,3,300,'text','deu',3,X'00000000000000070000000000000001',1700000000,0,
@@ -49,7 +90,7 @@ struct MigrationTests {
     private func makeFile(isClean: Bool = true) throws {
         let connection = try SQLConnection(path: directory.path + "/ledger.sqlite")
         try connection.execute("PRAGMA page_size = 8192; PRAGMA journal_mode = WAL")
-        try connection.execute(Schema.version1)
+        try connection.execute(Self.version1)
         try connection.execute(Self.rows)
         try connection.execute("PRAGMA application_id = \(Schema.applicationID); PRAGMA user_version = 1")
         if !isClean { try connection.execute("UPDATE meta SET value = 0 WHERE name = 'clean'") }
@@ -112,10 +153,16 @@ struct MigrationTests {
         _ = try SQLiteLedger(directory: directory.path, layout: layout)
         let fresh = TemporaryDirectory()
         _ = try SQLiteLedger(directory: fresh.path, layout: layout)
-        let schema = "SELECT group_concat(sql, char(10)) FROM (SELECT sql FROM sqlite_schema ORDER BY name)"
-        let migrated = try SQLConnection(path: directory.path + "/ledger.sqlite").text(schema)
-        #expect(try migrated == SQLConnection(path: fresh.path + "/ledger.sqlite").text(schema))
-        #expect(migrated?.contains("origins") == true)
+        let migrated: [Substring] = try Self.schemaWords(in: directory.path)
+        #expect(try migrated == Self.schemaWords(in: fresh.path))
+        #expect(migrated.contains("origins"))
+    }
+
+    /// The statements of a ledger's tables and indexes, without comments, quotes and white space.
+    private static func schemaWords(in directory: String) throws -> [Substring] {
+        let query = "SELECT group_concat(sql, char(10)) FROM (SELECT sql FROM sqlite_schema ORDER BY name)"
+        let text: String = try #require(try SQLConnection(path: directory + "/ledger.sqlite").text(query))
+        return text.replacing(#/--.*|"/#, with: "").matches(of: #/\w+|\S/#).map(\.output)
     }
 
     @Test("of version 2 opens with what it held, and takes tags from then on")

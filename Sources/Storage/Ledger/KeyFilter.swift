@@ -8,11 +8,18 @@ import ClusterModel
 /// every fourth.
 struct KeyFilter {
     private static let wordCount = 1 << 19
-    /// Empty until a key is added: most batches that a node hears of get no job here soon.
+    /// Up to so many keys are only listed, because clearing the filter costs more than a small batch.
+    private static let listedCount: Int = 64
+    private var listed: [JobKey] = []
+    /// Empty while the keys are listed.
     private var words: [UInt64] = []
 
     mutating func add(_ key: JobKey) {
-        if words.isEmpty { words = Array(repeating: 0, count: Self.wordCount) }
+        if words.isEmpty {
+            guard listed.count == Self.listedCount else { return listed.append(key) }
+            words = Array(repeating: 0, count: Self.wordCount)
+            while let earlier = listed.popLast() { add(earlier) }
+        }
         for part in 0..<4 {
             let (word, bit) = Self.position(key, part)
             words[word] |= bit
@@ -20,7 +27,7 @@ struct KeyFilter {
     }
 
     func mayContain(_ key: JobKey) -> Bool {
-        if words.isEmpty { return false }
+        if words.isEmpty { return listed.contains(key) }
         for part in 0..<4 {
             let (word, bit) = Self.position(key, part)
             if words[word] & bit == 0 { return false }

@@ -1,7 +1,4 @@
-// The tables of ledger.sqlite and how older files are brought forward.
-//
-// A record's row is found by `sequence` (order of arrival) everywhere but in `record(key)`: what is submitted together
-// lies together, so claiming and finishing jobs in queue order touch neighbouring pages. Only the key index is random.
+// The versions of ledger.sqlite, and how older files are brought forward.
 
 import ClusterModel
 import SQLite
@@ -35,13 +32,9 @@ package struct Schema: Sendable {
         self.migrations = migrations
     }
 
-    /// A new file is made by the same steps as an old one, so that there is one shape of each table.
+    /// A new version needs both a migration and the same change in `tables`; MigrationTests compares their results.
     package static let current = Schema(
-        version: 12,
-        creation: [
-            version1, version2, version3, version4, version5, version6, version7, version8, version9, version10,
-            version11, version12,
-        ].joined(separator: "\n"),
+        version: 12, creation: tables,
         migrations: [
             1: Migration(sql: version2, completion: addChecksums), 2: Migration(stringLiteral: version3),
             3: Migration(stringLiteral: version4), 4: Migration(stringLiteral: version5),
@@ -53,49 +46,6 @@ package struct Schema: Sendable {
 
     /// `PRAGMA application_id` of a ledger: "OCRl".
     static let applicationID: Int64 = 0x4F43_526C
-
-    static let version1 = """
-        CREATE TABLE meta(name TEXT PRIMARY KEY, value ANY NOT NULL) STRICT, WITHOUT ROWID;
-        CREATE TABLE settings(name TEXT PRIMARY KEY, value TEXT NOT NULL) STRICT, WITHOUT ROWID;
-        CREATE TABLE batches(
-            id INTEGER PRIMARY KEY,
-            name TEXT NOT NULL, generation INTEGER NOT NULL,
-            page_segmentation INTEGER NOT NULL, dpi INTEGER, outputs TEXT NOT NULL, language TEXT NOT NULL,
-            version INTEGER NOT NULL, writer BLOB NOT NULL, created INTEGER NOT NULL, removed INTEGER NOT NULL,
-            -- Exact in every transaction: how many records stand where, and how many outbox entries there are.
-            pending INTEGER NOT NULL DEFAULT 0, failed INTEGER NOT NULL DEFAULT 0,
-            cancelled INTEGER NOT NULL DEFAULT 0, done INTEGER NOT NULL DEFAULT 0, owed INTEGER NOT NULL DEFAULT 0,
-            -- No record of the batch has a sequence outside of this range.
-            first_sequence INTEGER NOT NULL DEFAULT 0, last_sequence INTEGER NOT NULL DEFAULT -1,
-            UNIQUE(name, generation)) STRICT;
-        CREATE TABLE languages(id INTEGER PRIMARY KEY, specification TEXT NOT NULL UNIQUE) STRICT;
-        CREATE TABLE records(
-            sequence INTEGER PRIMARY KEY,
-            key BLOB NOT NULL UNIQUE,
-            batch INTEGER NOT NULL, language INTEGER NOT NULL,
-            first_page INTEGER, last_page INTEGER,
-            priority INTEGER NOT NULL, size INTEGER, modified INTEGER,
-            epoch INTEGER NOT NULL, outcome INTEGER NOT NULL, attempts INTEGER NOT NULL, failures INTEGER NOT NULL,
-            failed_attempt INTEGER, failure_code INTEGER,
-            result INTEGER, digest BLOB,
-            divergent INTEGER NOT NULL,
-            checksum INTEGER NOT NULL,
-            -- Long values last, so that the columns before them are read without their overflow pages.
-            failure_detail TEXT, source BLOB NOT NULL) STRICT;
-        CREATE INDEX queue ON records(priority DESC) WHERE outcome = 0;
-        CREATE INDEX ended ON records(batch, outcome) WHERE outcome IN (1, 2);
-        CREATE TABLE results(
-            id INTEGER PRIMARY KEY, sequence INTEGER NOT NULL, checksum INTEGER NOT NULL, body BLOB NOT NULL) STRICT;
-        CREATE TABLE counts(
-            batch INTEGER NOT NULL, shard INTEGER NOT NULL,
-            pending INTEGER NOT NULL, failed INTEGER NOT NULL, cancelled INTEGER NOT NULL, done INTEGER NOT NULL,
-            PRIMARY KEY(batch, shard)) STRICT, WITHOUT ROWID;
-        CREATE TABLE targets(id INTEGER PRIMARY KEY, node BLOB NOT NULL UNIQUE) STRICT;
-        CREATE TABLE outbox(
-            sequence INTEGER PRIMARY KEY, record INTEGER NOT NULL, target INTEGER NOT NULL,
-            UNIQUE(record, target)) STRICT;
-        CREATE INDEX outbox_target ON outbox(target);
-        """
 
     private static let version2 = """
         ALTER TABLE targets RENAME TO nodes;
