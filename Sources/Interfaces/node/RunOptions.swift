@@ -91,11 +91,12 @@ package struct RunOptions: ParsableArguments {
     ) throws -> NodeOptions {
         let tessdata = try NodeSettings.tessdata(configuration)
         let environment = ProcessInfo.processInfo.environment
-        let slots = workers ?? configuration.workerCount(cores: MachineShare.current().workerCount)
+        let share = MachineShare.current()
+        let slots = workers ?? configuration.workerCount(cores: share.workerCount)
         let directory = dataDirectory(configuration)
         var options = NodeOptions(
             dataDirectory: directory, name: ownName(configuration),
-            workers: NodeSettings.workers(configuration, slotCount: slots, tessdata: tessdata))
+            workers: NodeSettings.workers(configuration, slotCount: slots, tessdata: tessdata, share: share))
         options.clusterName = configuration.cluster.name
         options.layout = configuration.shardLayout
         options.maximumFailures = UInt32(configuration.work.maxAttempts)
@@ -113,7 +114,7 @@ package struct RunOptions: ParsableArguments {
         options.spoolBytes = configuration.storage.spoolByteCount
         options.stores = try StoreAccess.stores(configuration, environment: environment)
         options.readers = ReaderSettings.definitions(
-            configuration, dataDirectory: readersOf ?? directory, slots: slots, share: MachineShare.current())
+            configuration, dataDirectory: readersOf ?? directory, slots: slots, share: share)
         options.readerConditions = ReaderSettings.conditions(environment)
         options.reusesResults = configuration.work.reuse == .on
         options.indexesResults = configuration.search.index

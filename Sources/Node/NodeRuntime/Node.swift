@@ -142,10 +142,13 @@ package struct Node: Sendable {
     /// Runs services until `end` returns, and then stops them one by one, the last first.
     private func serve(_ services: [any Service], until end: @escaping @Sendable () async -> Void) async throws {
         typealias Member = ServiceGroupConfiguration.ServiceConfiguration
+        // Unless it is named, the group describes a service by reflection, which takes a tenth of a node's startup.
+        func member(_ service: any Service, onReturn: Member.TerminationBehavior) -> Member {
+            Member(service: service, successTerminationBehavior: onReturn, serviceName: "\(type(of: service))")
+        }
         // A service with nothing to do on this node returns at once.
-        let members: [Member] = services.map { Member(service: $0, successTerminationBehavior: .ignore) }
-        let trigger = Member(
-            service: ClosureService { await end() }, successTerminationBehavior: .gracefullyShutdownGroup)
+        let members: [Member] = services.map { member($0, onReturn: .ignore) }
+        let trigger: Member = member(ClosureService { await end() }, onReturn: .gracefullyShutdownGroup)
         var quiet: Logger = logger
         quiet.logLevel = max(logger.logLevel, .warning)
         try await ServiceGroup(configuration: ServiceGroupConfiguration(services: members + [trigger], logger: quiet))
