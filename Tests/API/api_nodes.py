@@ -69,7 +69,7 @@ def command(*arguments: str | Path, cwd: Path, **variables: str) -> subprocess.C
 
 
 class Node:
-    """A node with one worker. It is killed by the cleanup of its test."""
+    """A node, by default with one worker. It is killed by the cleanup of its test."""
 
     def __init__(
         self,
@@ -79,6 +79,7 @@ class Node:
         seed: Node | None = None,
         has_tokens: bool = False,
         program: str | Path = BINARY,
+        workers: int = 1,
     ) -> None:
         self.folder, self.name = folder, folder.name
         self.data = folder / "data"
@@ -110,7 +111,7 @@ class Node:
                     "--name",
                     self.name,
                     "--workers",
-                    "1",
+                    str(workers),
                     "--listen",
                     self.peer,
                     "--http",

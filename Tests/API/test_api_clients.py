@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import base64
+import contextlib
 import http.client
 import importlib
 import io
 import json
+import os
 import shutil
+import signal
 import subprocess
 import sys
 import tarfile
@@ -181,6 +184,32 @@ class Clients(APITest):
         program.chmod(0o600)
         response = node.call("POST", "/v1/ocr", data=SCAN)
         self.assertEqual((response.status_code, "no worker can be started" in response.text), (503, True))
+
+    def test_a_request_waits_for_another_worker_if_its_own_cannot_start(self) -> None:
+        folder = scratch(self.addCleanup)
+        program = Path(shutil.copy(BINARY, folder))
+        node = Node(folder / "lame", self.addCleanup, program=program, workers=2)
+
+        def resident_sizes() -> dict[int, int]:
+            """Of the workers that have entered their sandbox, by process ID."""
+            sizes = {}
+            for file in Path("/proc").glob("[0-9]*/status"):
+                with contextlib.suppress(OSError):
+                    status = {name: value for name, *value in map(str.split, file.read_text().splitlines())}
+                    if (status["PPid:"], status["NoNewPrivs:"]) == ([str(node.process.pid)], ["1"]):
+                        sizes[int(file.parent.name)] = int(status["VmRSS:"][0])
+            return sizes
+
+        self.assertIn(SCAN_WORD, node.call("POST", "/v1/ocr", data=SCAN).text)
+        until("the queue and the API have two workers each", lambda: len(resident_sizes()) == 4)
+        # The next request goes to the slot of the last one, whose worker alone holds a model.
+        sizes = resident_sizes()
+        used = max(sizes, key=sizes.__getitem__)
+        program.chmod(0o600)
+        os.kill(used, signal.SIGKILL)
+        until("the worker is gone", lambda: not Path(f"/proc/{used}").exists())
+        response = node.call("POST", "/v1/ocr", data=NOTICE)
+        self.assertEqual((response.status_code, NOTICE_WORD in response.text), (200, True), response.text)
 
     def test_a_plus_in_a_path_is_no_space(self) -> None:
         for batch in ("deu eng", "deu+eng"):

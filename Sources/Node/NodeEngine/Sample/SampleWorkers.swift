@@ -3,7 +3,7 @@
 //
 //     waiting ──a worker is free──▶ running ──▶ ended
 //        │                            │ ▲
-//        └───────── cancelled ────────┘ └── interrupted in another one's place: waiting again
+//        └───────── cancelled ────────┘ └── interrupted in another one's place, or its slot closes: waiting again
 //
 // Invariant: every request is answered exactly once.
 
@@ -28,21 +28,21 @@ package final class SampleWorkers: Sendable {
         let assignment: Assignment
         let end: End
         var isCancelled = false
-        /// Why its worker cannot start.
-        var startFailure: Failure?
 
         func isOf(_ other: Assignment) -> Bool { assignment.key == other.key && assignment.epoch == other.epoch }
     }
 
     private struct State {
         var free: [SlotIndex]
+        /// Slots whose workers cannot start. They keep trying, but get no requests.
+        var closed: Set<SlotIndex> = []
         var waiting: [Request] = []
         var running: [SlotIndex: Request] = [:]
         /// Nil before the start and after the stop.
         var pool: WorkerPool?
     }
 
-    /// Failed starts of a worker in a row, after which its requests fail: unlike jobs, they have no other node to go to.
+    /// Failed starts of a worker in a row, after which its slot is closed.
     private static let startLimit: Int = 4
 
     private let configuration: WorkerPoolConfiguration
@@ -89,12 +89,7 @@ package final class SampleWorkers: Sendable {
                     ?? false
             },
             onOutcome: { [self] slot, assignment, outcome, _ in end(assignment, outcome, on: slot) },
-            onEvent: { [self] event in
-                guard case .startFailed(let slot, let failure, let count, _) = event, count >= Self.startLimit else {
-                    return
-                }
-                fail(on: slot, because: Failure(.workerCrashed, "no worker can be started: \(failure.detail)"))
-            },
+            onEvent: { [self] in note($0) },
             onPicture: { [secondReaders] in secondReaders?.take($0, page: $1, $2) },
             complete: { [secondReaders] in secondReaders?.complete($0, $1) ?? $1 })
         state.withLock { $0.pool = pool }
@@ -145,14 +140,32 @@ package final class SampleWorkers: Sendable {
         if let slot, let running = pool?.interrupt(slot) { prefetcher.discard(running) }
     }
 
-    /// Ends the request of a slot whose worker cannot start, and the waiting ones, which it gets one after the other.
-    private func fail(on slot: SlotIndex, because failure: Failure) {
-        for _ in 0...state.withLock({ $0.waiting.count }) {
-            let pool: WorkerPool? = state.withLock { state in
-                state.running[slot]?.startFailure = failure
-                return state.running[slot] == nil ? nil : state.pool
-            }
-            _ = pool?.interrupt(slot)
+    private func note(_ event: WorkerEvent) {
+        switch event {
+        case .started(let slot, _, _, _):
+            if state.withLock({ $0.closed.remove(slot) }) != nil { advance() }
+        case .startFailed(let slot, let failure, let count, _):
+            if count >= Self.startLimit { close(slot, because: failure) }
+        case .died, .recycled, .fastEngineTurnedOff: break
+        }
+    }
+
+    /// Lets the request of a slot wait for another. If all are closed, requests fail: unlike jobs, they have no other node to
+    /// go to.
+    private func close(_ slot: SlotIndex, because failure: Failure) {
+        let pool: WorkerPool? = state.withLock { state in
+            state.closed.insert(slot)
+            return state.pool
+        }
+        pool?.interrupt(slot)
+        let hopeless: [Request] = state.withLock { state in
+            guard state.closed.count == slotCount else { return [] }
+            defer { state.waiting = [] }
+            return state.waiting
+        }
+        for request in hopeless {
+            prefetcher.discard(request.assignment)
+            request.end(nil, .failed(Failure(.workerCrashed, "no worker can be started: \(failure.detail)")))
         }
     }
 
@@ -160,8 +173,11 @@ package final class SampleWorkers: Sendable {
     private func advance() {
         while true {
             let next = state.withLock { state -> (Assignment, SlotIndex, WorkerPool)? in
-                guard let pool = state.pool, !state.waiting.isEmpty, let slot = state.free.popLast() else { return nil }
-                let request = state.waiting.removeFirst()
+                guard let pool = state.pool, !state.waiting.isEmpty,
+                    let index = state.free.lastIndex(where: { [closed = state.closed] in !closed.contains($0) })
+                else { return nil }
+                let slot: SlotIndex = state.free.remove(at: index)
+                let request: Request = state.waiting.removeFirst()
                 state.running[slot] = request
                 return (request.assignment, slot, pool)
             }
@@ -179,14 +195,14 @@ package final class SampleWorkers: Sendable {
         let ended = state.withLock { state -> Request? in
             let request = state.running.removeValue(forKey: slot)
             state.free.append(slot)
-            // Interrupted while the one that was meant had just ended.
-            if let request, outcome == .returned, !request.isCancelled, request.startFailure == nil, state.pool != nil {
+            // Interrupted while the one that was meant had just ended, or because its slot was closed.
+            if let request, outcome == .returned, !request.isCancelled, state.pool != nil {
                 state.waiting.insert(request, at: 0)
                 return nil
             }
             return request
         }
-        ended?.end(slot, outcome == .returned ? ended?.startFailure.map(WorkOutcome.failed) ?? outcome : outcome)
+        ended?.end(slot, outcome)
         advance()
     }
 }
