@@ -65,9 +65,14 @@ extension ClusterQuestions {
         let names: [String] = try await own.batches(named: nil)
             .filter { $0.sink != nil && (batch == nil || $0.id == batch) }.map(\.id.name).sorted()
         guard !names.isEmpty else { return [] }
-        let rest: [String] = names.count > Self.gapCount ? ["and \(names.count - Self.gapCount) more"] : []
-        let list: String = (names.prefix(Self.gapCount) + rest).joined(separator: ", ")
+        let list: String = Self.abridged(names, separator: ", ")
         return ["results in a sink are not searched (batch \(list)): export them to search their text"]
+    }
+
+    /// The first `gapCount` items, and how many more there are.
+    private static func abridged(_ items: [String], separator: String) -> String {
+        let rest: [String] = items.count > gapCount ? ["and \(items.count - gapCount) more"] : []
+        return (items.prefix(gapCount) + rest).joined(separator: separator)
     }
 
     /// Each list has its best first. Distances can be compared between nodes, but ranks cannot.
@@ -83,13 +88,11 @@ extension ClusterQuestions {
         let older: [String] = zip(nodes, parts).compactMap { $1.summary == nil ? $0?.name : nil }
         var gaps: [String] = Set(parts.flatMap { $0.summary?.gaps ?? [] }).sorted()
         if !older.isEmpty {
-            gaps.insert(
-                "~ was ignored by the older version on \(older.prefix(gapCount).joined(separator: ", "))", at: 0)
+            gaps.insert("~ was ignored by the older version on \(abridged(older, separator: ", "))", at: 0)
         }
         guard !gaps.isEmpty else { return }
-        let rest: [String] = gaps.count > gapCount ? ["and \(gaps.count - gapCount) more"] : []
         throw OperationError(
-            (gaps.prefix(gapCount) + rest).joined(separator: "; ") + ": the search may have missed pages",
+            abridged(gaps, separator: "; ") + ": the search may have missed pages",
             hint: older.isEmpty ? "use ~ on fewer whole words, or ~1 for one edit" : "finish the upgrade",
             kind: .incomplete, code: "incomplete")
     }
