@@ -23,6 +23,7 @@ from pathlib import Path
 import accelerated_commands
 import api_requests
 import cluster_jobs
+import cold_start
 import document_costs
 import engine_jobs
 import exact_pages
@@ -223,6 +224,7 @@ PARTS: dict[str, Callable[[Settings, Report], None]] = {
     "smallest": partial(add_image_rows, "smallest"),
     "speed": speed_ratios.add_rows,
     "accelerate": accelerated_commands.add_rows,
+    "cold": cold_start.add_rows,
     "exact": exact_pages.add_rows,
     "engine": engine_jobs.add_rows,
     "cluster": cluster_jobs.add_rows,
