@@ -29,6 +29,14 @@ import Testing
         #expect(figures.stolen > 0, "nobody had to steal: this run shows nothing")
     }
 
+    /// With fewer nodes, load reports are too fresh to mislead a thief.
+    @Test(.systemTier, arguments: [ScalePlan.mixed, ScalePlan.books].map { $0(100, 4, 40_000, 1) })
+    func `a large mixed fleet is nearly as fast as a perfect queue`(plan: ScalePlan) throws {
+        let figures = try ScaleWorld(plan: plan).run()
+        #expect(figures.missed == [], "\(figures.queueRatio) times as long, \(figures.busyShare) busy")
+        #expect((figures.jobCount > plan.jobCount) == plan.hasLongFiles)
+    }
+
     @Test(.systemTier)
     func `machines that are replaced lose nothing and have enough time`() throws {
         let figures = try ScaleWorld(

@@ -14,8 +14,8 @@ struct ScaleCommand: ParsableCommand {
     @Option(help: "Jobs of each scenario.") var jobs = 340_000
     @Option(help: "Machines.") var nodes = 200
     @Option(help: "Slots of each.") var slots = 8
-    @Option(help: "With commas between them: even, skewed, mixed, replaced, flat, sick, overloaded.")
-    var scenarios = "even,skewed,mixed,replaced,flat"
+    @Option(help: "With commas between them: even, skewed, mixed, books, replaced, flat, sick, overloaded.")
+    var scenarios = "even,skewed,mixed,books,replaced,flat"
     @Option(help: "Machines that are replaced in that scenario.") var replacements = 20
     @Option(help: "Machines that are sick in that scenario.") var sickNodes = 2
     @Option(help: "Mean duration of a job, in milliseconds.")
@@ -47,6 +47,7 @@ struct ScaleCommand: ParsableCommand {
             case "even": plan = .even(nodes: nodes, slots: slots, jobs: jobs, seed: seed)
             case "skewed": plan = .skewed(nodes: nodes, slots: slots, jobs: jobs, seed: seed)
             case "mixed": plan = .mixed(nodes: nodes, slots: slots, jobs: jobs, seed: seed)
+            case "books": plan = .books(nodes: nodes, slots: slots, jobs: jobs, seed: seed)
             case "replaced":
                 plan = .replaced(nodes: nodes, slots: slots, jobs: jobs, count: replacements, seed: seed)
             default: throw ValidationError("there is no scenario \"\(name)\"")
@@ -54,7 +55,7 @@ struct ScaleCommand: ParsableCommand {
             let (figures, wall) = try measure(plan)
             if !figures.missed.isEmpty { isMissed = true }
             table.add([
-                plan.name, "\(plan.jobCount)", "\(plan.machines.count)", "\(plan.slotCount)",
+                plan.name, "\(figures.jobCount)", "\(plan.machines.count)", "\(plan.slotCount)",
                 (figures.busyShare * 100).text(2), figures.ratio.text(3), figures.queueRatio.text(3),
                 (figures.duplicateShare * 100).text(3), (figures.stolenShare * 100).text(1),
                 figures.perJob(figures.messages).text(1), (figures.perJob(figures.bytes) / 1_000).text(1),
@@ -150,6 +151,7 @@ struct ScaleCommand: ParsableCommand {
                     "\(plan.name), \(plan.machines.count) nodes: \((world.now - .origin).inSeconds.text(0)) s, "
                         + "\(world.doneCount) done, \(world.idleSlots) idle, \(world.waiting) wait, "
                         + "\(world.behind) behind others, busy \((world.busyShare * 100).text(2)) %, "
+                        + "\(world.figures.refusals) of \(world.figures.stealAnswers) steals refused, "
                         + "wall \((clock.now - began).inSeconds.text(1)) s\n")
             }
         }

@@ -30,34 +30,84 @@ package struct JobMix: Sendable {
     /// Mean size of a result of that corpus: its text, and what is stored beside it.
     static let resultByteCount = 1_363 + 250
 
-    private let jobs: [(language: String, nanoseconds: Int64)]
+    private let pages: [(language: String, nanoseconds: Int64)]
     private let seed: UInt64
+    private let hasLongFiles: Bool
+
+    /// Of 1,000 files, so many are books and so many newspaper pages, if there are any.
+    private static let booksPerThousand: Int = 1
+    private static let newspapersPerThousand: Int = 10
+    private static let bookPageCounts: ClosedRange<Int> = 50...550
+    private static let newspaper: Duration = .seconds(10)
 
     /// Mean CPU time per page of that corpus with the fast engine (docs/reference/benchmarks.md#recognition).
     package static let standardMean: Duration = .milliseconds(390)
 
-    package init(seed: UInt64, mean: Duration) {
+    /// - Parameter hasLongFiles: whether books and newspaper pages are mixed in. `mean` is that of the other pages.
+    package init(seed: UInt64, mean: Duration, hasLongFiles: Bool = false) {
         self.seed = seed
+        self.hasLongFiles = hasLongFiles
         let all = Self.measured.flatMap(\.tenths)
         let unit = mean.nanoseconds * Int64(all.count) / all.reduce(0, +)
-        jobs = Self.measured.flatMap { language, tenths in tenths.map { (language, $0 * unit) } }
+        pages = Self.measured.flatMap { language, tenths in tenths.map { (language, $0 * unit) } }
     }
-
-    /// The longest of all jobs at speed 1.
-    package var longest: Duration { .nanoseconds(jobs.map(\.nanoseconds).max() ?? 0) }
 
     private func draw(_ job: Int) -> (language: String, nanoseconds: Int64) {
         var generator = SeededGenerator(seed: seed ^ UInt64(job) &* 0x9E6C_63D0_876A_68EE)
-        return jobs[Int(generator.next() % UInt64(jobs.count))]
+        return pages[Int(generator.next() % UInt64(pages.count))]
     }
 
+    /// A job's number holds that of its file, and from this bit on the first page of a book's further part.
+    private static let pageShift: Int = 32
+
+    /// A number below 1,000 that decides the kind of a file, and its number of pages if it is a book.
+    private func kind(of file: Int) -> (lot: Int, pageCount: Int) {
+        guard hasLongFiles else { return (.max, 1) }
+        var generator = SeededGenerator(seed: ~seed &+ UInt64(file) &* 0xD6E8_FEB8_6659_FD93)
+        let lot = Int(generator.next() % 1_000)
+        return (lot, lot < Self.booksPerThousand ? Int.random(in: Self.bookPageCounts, using: &generator) : 1)
+    }
+
+    /// The number of pages that a slot finds in the file of a job; nil unless that job splits it.
+    func splitPageCount(_ job: Int) -> Int? {
+        guard job >> Self.pageShift == 0 else { return nil }
+        let count = kind(of: job).pageCount
+        return PageSplit.isSplit(pageCount: count) ? count : nil
+    }
+
+    /// The jobs that the product makes of so many files: one for each, then the further parts of the books.
+    func jobs(ofFiles count: Int) -> [Int] {
+        Array(0..<count)
+            + (0..<count).flatMap { file in
+                PageSplit.furtherParts(pageCount: kind(of: file).pageCount).map { Self.job(file, $0) }
+            }
+    }
+
+    /// The number of a further part of a file.
+    static func job(_ file: Int, _ pages: PageRange) -> Int { file | pages.firstPage << pageShift }
+
     /// What a job takes in a slot of speed 1: the same in every run of it.
-    func nanoseconds(_ job: Int) -> Int64 { draw(job).nanoseconds }
+    func nanoseconds(_ job: Int) -> Int64 {
+        let (file, first) = (job & (1 << Self.pageShift - 1), max(1, job >> Self.pageShift))
+        let (lot, pageCount) = kind(of: file)
+        guard pageCount > 1 else {
+            let isNewspaper = lot < Self.booksPerThousand + Self.newspapersPerThousand
+            return isNewspaper ? Self.newspaper.nanoseconds : draw(job).nanoseconds
+        }
+        let last = min(pageCount, first + Limits.partPageCount - 1)
+        return (first...last).reduce(0) { $0 + draw(file | $1 << Self.pageShift).nanoseconds }
+    }
 
     /// The key of a job; its number is in the low half.
     func key(_ job: Int) -> JobKey {
         var generator = SeededGenerator(seed: seed &+ UInt64(job))
         return JobKey(Bits128(high: generator.next(), low: UInt64(job)))
+    }
+
+    /// The key of a further part of the file that `submission` has named.
+    func key(of source: SourceReference, _ pages: PageRange) -> JobKey {
+        let file = source.bytes.dropFirst().reduce(0) { $0 * 10 + Int($1 - UInt8(ascii: "0")) }
+        return key(Self.job(file, pages))
     }
 
     static func job(_ key: JobKey) -> Int { Int(key.bits.low) }

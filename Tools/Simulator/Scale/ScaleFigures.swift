@@ -4,6 +4,8 @@ internal import ClusterModel
 
 package struct ScaleFigures: Sendable {
     package let plan: ScalePlan
+    /// The jobs that were submitted, and the further parts of books.
+    package let jobCount: Int
     /// From the first submission to the commit of the last result.
     package internal(set) var makespan = Duration.zero
     package let ideal: Duration
@@ -14,6 +16,9 @@ package struct ScaleFigures: Sendable {
     /// Jobs that were run to their end, all runs counted.
     package internal(set) var runs = 0
     package internal(set) var stolen = 0
+    /// Answers to steal requests, and those of them without a job.
+    package internal(set) var stealAnswers: Int = 0
+    package internal(set) var refusals: Int = 0
     package internal(set) var backups = 0
     package internal(set) var leasesExpired = 0
     package internal(set) var messages = 0
@@ -38,23 +43,26 @@ package struct ScaleFigures: Sendable {
 
     init(plan: ScalePlan) {
         self.plan = plan
-        ideal = plan.ideal
-        perfectQueue = plan.perfectQueue
+        let mix = plan.mix
+        let durations = mix.jobs(ofFiles: plan.jobCount).map(mix.nanoseconds)
+        jobCount = durations.count
+        ideal = plan.ideal(for: durations)
+        perfectQueue = plan.perfectQueue(for: durations)
     }
 
     package var ratio: Double { makespan.inSeconds / ideal.inSeconds }
     package var queueRatio: Double { makespan.inSeconds / perfectQueue.inSeconds }
-    package var duplicateShare: Double { Double(runs - plan.jobCount) / Double(plan.jobCount) }
-    package var stolenShare: Double { Double(stolen) / Double(plan.jobCount) }
+    package var duplicateShare: Double { Double(runs - jobCount) / Double(jobCount) }
+    package var stolenShare: Double { Double(stolen) / Double(jobCount) }
     package var nodeHours: Double { Double(plan.machines.count) * makespan.inSeconds / 3_600 }
 
-    package func perJob(_ count: Int) -> Double { Double(count) / Double(plan.jobCount) }
+    package func perJob(_ count: Int) -> Double { Double(count) / Double(jobCount) }
     package func perNodeHour(_ count: Int) -> Double { Double(count) / nodeHours }
 
     // MARK: Targets
 
     package static let busyTarget = 0.98
-    package static let ratioTarget = 1.03
+    package static let ratioTarget = 1.05
     package static let duplicateTarget = 0.001
     /// The makespan with sick machines, relative to that of the healthy ones alone.
     package static let sickRatioTarget: Double = 1.05

@@ -28,7 +28,10 @@ package struct ScalePlan: Sendable, CustomStringConvertible {
 
     package var name: String
     package var machines: [Machine]
+    /// Jobs that clients submit. Books add further ones.
     package var jobCount: Int
+    /// Whether books and newspaper pages are among the files.
+    package var hasLongFiles: Bool = false
     /// Clients that submit at once, each through a node of its own.
     package var clientCount: Int
     /// Machines that get notice of their end, one after the other, and are replaced.
@@ -97,6 +100,14 @@ package struct ScalePlan: Sendable, CustomStringConvertible {
         return plan
     }
 
+    /// Books and 10-second newspaper pages among the small files, on mixed machines.
+    package static func books(nodes: Int, slots: Int, jobs: Int, seed: UInt64 = 1) -> ScalePlan {
+        var plan = mixed(nodes: nodes, slots: slots, jobs: jobs, seed: seed)
+        plan.name = "books and newspapers"
+        plan.hasLongFiles = true
+        return plan
+    }
+
     /// Machines are taken away and replaced all the time.
     package static func replaced(nodes: Int, slots: Int, jobs: Int, count: Int, seed: UInt64 = 1) -> ScalePlan {
         var plan = even(nodes: nodes, slots: slots, jobs: jobs, seed: seed)
@@ -129,28 +140,25 @@ package struct ScalePlan: Sendable, CustomStringConvertible {
 
     // MARK: What nobody can do better
 
-    var mix: JobMix { JobMix(seed: seed, mean: meanJob) }
+    var mix: JobMix { JobMix(seed: seed, mean: meanJob, hasLongFiles: hasLongFiles) }
     package var slotCount: Int { machines.reduce(0) { $0 + $1.slots } }
 
     /// The least time in which the work can be done: all of it over all slots, or the longest job.
-    package var ideal: Duration {
-        let mix = mix
-        var work = 0.0
-        for job in 0..<jobCount { work += Double(mix.nanoseconds(job)) }
+    func ideal(for durations: [Int64]) -> Duration {
+        let work = durations.reduce(0) { $0 + Double($1) }
         let speed = machines.reduce(0) { $0 + Double($1.slots) * $1.speed }
-        return max(.nanoseconds(Int64(work / speed)), mix.longest)
+        return .nanoseconds(max(Int64(work / speed), durations.max() ?? 0))
     }
 
     /// What one queue without any delay would take, from which every free slot takes the next job in order of submission:
     /// the ideal, and the jobs that begin last.
-    package var perfectQueue: Duration {
-        let mix = mix
+    func perfectQueue(for durations: [Int64]) -> Duration {
         var free = EventQueue<Double>()
         for machine in machines { for _ in 0..<machine.slots { free.insert(machine.speed, at: .origin) } }
         var end = Instant.origin
-        for job in 0..<jobCount {
+        for nanoseconds in durations {
             guard let slot = free.removeFirst() else { break }
-            let ready = slot.time + .nanoseconds(Int64(Double(mix.nanoseconds(job)) / slot.event))
+            let ready = slot.time + .nanoseconds(Int64(Double(nanoseconds) / slot.event))
             free.insert(slot.event, at: ready)
             end = max(end, ready)
         }

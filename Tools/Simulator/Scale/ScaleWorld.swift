@@ -58,8 +58,8 @@ package final class ScaleWorld {
     /// The truth about the members, in the same order for the coordination core and for the health core.
     var memberList: [ClusterMember] = []
     var memberViews: [MemberView] = []
-    private var isDone: [Bool]
-    package private(set) var doneCount = 0
+    private var done: Set<Int> = []
+    package var doneCount: Int { done.count }
 
     // Slots that work, and those that could, over time.
     private var busy = 0
@@ -78,7 +78,6 @@ package final class ScaleWorld {
         batch = BatchID(name: "scale")
         chance = Chance(seed: plan.seed)
         figures = ScaleFigures(plan: plan)
-        isDone = Array(repeating: false, count: plan.jobCount)
         for machine in plan.machines { addNode(machine) }
     }
 
@@ -90,6 +89,7 @@ package final class ScaleWorld {
             seed: plan.seed &+ UInt64(nodes.count))
         let shelf = shelf
         configuration.makeTable = { shelf.table($0, $1, $2) }
+        configuration.makeKey = { [mix] in mix.key(of: $1, $2) }
         let node = ScaleNode(index: nodes.count, machine: machine, configuration: configuration)
         nodes.append(node)
         count(slots: machine.slots)
@@ -103,7 +103,7 @@ package final class ScaleWorld {
     package func run() throws(LedgerError) -> ScaleFigures {
         begin()
         let limit = ScalePlan.start + figures.ideal * (plan.stepDelay > .zero ? 100 : 10) + .seconds(600)
-        while doneCount < plan.jobCount, let event = queue.removeFirst() {
+        while doneCount < figures.jobCount, let event = queue.removeFirst() {
             now = event.time
             if now > limit { return figures }
             try take(event.event)
@@ -238,6 +238,10 @@ package final class ScaleWorld {
         case .send(let peer, let message):
             figures.messages += 1
             figures.bytes += MessageSize.of(message)
+            if case .grant(let grant) = message {
+                figures.stealAnswers += 1
+                if grant.jobs.isEmpty { figures.refusals += 1 }
+            }
             let receiver = ScaleNode.index(peer)
             guard nodes.indices.contains(receiver), node.machine.sickness != .tcpDown,
                 nodes[receiver].machine.sickness != .tcpDown
@@ -256,7 +260,9 @@ package final class ScaleWorld {
     private func start(_ node: ScaleNode, _ slot: Int) {
         guard let assignment = node.slots[slot].assignments.first else { return }
         count(working: 1)
-        let work = Double(mix.nanoseconds(JobMix.job(assignment.key))) / node.machine.speed
+        let job = JobMix.job(assignment.key)
+        if let count = mix.splitPageCount(job) { node.inbox.append(.counted(assignment, pageCount: count)) }
+        let work = Double(mix.nanoseconds(job)) / node.machine.speed
         queue.insert(
             .jobEnds(node: node.index, slot: slot, run: node.slots[slot].run), at: now + .nanoseconds(Int64(work)))
     }
@@ -274,13 +280,10 @@ package final class ScaleWorld {
         stop(node, slot)
         let job = JobMix.job(assignment.key)
         figures.runs += 1
-        if !isDone[job] {
-            isDone[job] = true
-            doneCount += 1
-            if doneCount == plan.jobCount / 100 * 99 { figures.busyShare = busyShare }
-        }
+        if done.insert(job).inserted, doneCount == figures.jobCount / 100 * 99 { figures.busyShare = busyShare }
         let result = StoredResult(digest: assignment.key.bits, body: [])
-        try hand(.finished(SlotIndex(slot), assignment, .recognised(result)), to: node)
+        let outcome = mix.splitPageCount(job).map { WorkOutcome.recognisedInPart(result, pageCount: $0) }
+        try hand(.finished(SlotIndex(slot), assignment, outcome ?? .recognised(result)), to: node)
     }
 
     /// Work of a machine that is cut off ends without a word.
@@ -329,6 +332,6 @@ package final class ScaleWorld {
             figures.pendingLeft += counts.pending
             copies += counts.total
         }
-        figures.copiesOff = abs(copies - plan.jobCount * min(ScalePlan.replicas, plan.machines.count))
+        figures.copiesOff = abs(copies - figures.jobCount * min(ScalePlan.replicas, plan.machines.count))
     }
 }
