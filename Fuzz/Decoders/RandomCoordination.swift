@@ -256,7 +256,7 @@ extension SeededGenerator {
                     batches: list(0...2) { $0.batch() },
                     leaseMilliseconds: min(number(), CoordinationCodec.millisecondLimit),
                     typicalMilliseconds: min(number(), CoordinationCodec.millisecondLimit),
-                    backlog: min(number(), CoordinationCodec.backlogLimit), others: list(0...3) { $0.node() }))
+                    backlog: min(number(), CoordinationCodec.backlogLimit)))
         case 12: return .renew(heldJobs())
         case 13: return .lost(heldJobs())
         case 14: return .giveBack(heldJobs())

@@ -25,10 +25,8 @@ struct StealingTests {
     }
 
     @Test(
-        "A grant is a part of what is left for each slot of the thief, and no less than the low-water mark",
-        arguments: [
-            (44, 8), (404, 25), (804, 50),
-        ])
+        "A grant is a quarter of the thief's share of the cluster's backlog, between a job and a minute for each slot",
+        arguments: [(12, 2), (44, 5), (404, 50), (1_000, 120)])
     func share(jobs: Int, expected: Int) throws {
         let (cluster, victim, _, _) = try uneven(jobs)
         let first = cluster.sent.lazy.compactMap { entry -> StealGrant? in
@@ -36,6 +34,24 @@ struct StealingTests {
         }.first
         // Four jobs are in the victim's slots; both have two slots, and a job is taken to last a second.
         #expect(first?.jobs.count == expected)
+    }
+
+    @Test func `a thief asks the node that had work just now, not those that had more long ago`() throws {
+        let cluster = try MiniCluster(6)
+        let thief = cluster.members[0]
+        func report(_ member: MiniCluster.Member, backlog: UInt64, age: Int) -> MemberLoad {
+            let figures = LoadFigures(
+                workers: 2, busy: 2, backlog: backlog, secondsToDrain: UInt32(backlog / 2), isAccepting: true)
+            return MemberLoad(id: member.id, figures: figures, age: .seconds(age))
+        }
+        let reports =
+            cluster.members[1...2].map { report($0, backlog: 100, age: 1) }
+            + cluster.members[3...].map { report($0, backlog: 1_000, age: 30) }
+        cluster.holds = { _, _, message in if case .steal = message { true } else { false } }
+        try cluster.step(thief, [.loads(reports)])
+        try cluster.settle()
+        let asked = try #require(cluster.heldBack.first { $0.from == thief.id })
+        #expect(cluster.members[1...2].map(\.id).contains(asked.to))
     }
 
     @Test("An idle node gets a share of a busy one's jobs, each marked and owed before it is given")

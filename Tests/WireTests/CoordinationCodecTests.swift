@@ -280,7 +280,7 @@ import WireDecoders
         let keys = { (count: Int) in Data(repeating: 7, count: 16 * count) }
         let grant = StealGrant(
             number: 1, jobs: [GrantedJob(record: generator.record(.pending).record, isBackup: false)], batches: [],
-            leaseMilliseconds: 1, typicalMilliseconds: 1, backlog: 1, others: [])
+            leaseMilliseconds: 1, typicalMilliseconds: 1, backlog: 1)
         let steal = StealRequest(number: 1, boot: Boot(1), workMilliseconds: 1, workers: 1, idle: 1, languages: [])
         let held = [HeldJob(key: JobKey(Bits128(high: 1, low: 2)), epoch: 1, attempt: 1, isRunning: true)]
         let operate = OperateRequest(
@@ -357,7 +357,6 @@ import WireDecoders
                 "number of granted jobs", .grant(grant),
                 { $0.grant.jobs = surplus($0.grant.jobs[0], Limits.grantCount) }
             ),
-            ("number of other nodes", .grant(grant), { $0.grant.others = surplus(key, Limits.stealHintCount) }),
             ("keys of held jobs", .renew(held), { $0.renew.keys = keys(Limits.heldJobCount + 1) }),
             ("keys of records in sinks", .sunk([]), { $0.sunk.keys = keys(Limits.sunkCount + 1) }),
             ("stamps of records in sinks", .unsunk([]), { $0.unsunk.stamps = [1, 2] }),
@@ -482,12 +481,11 @@ import WireDecoders
         let grant = CoordinationMessage.grant(
             StealGrant(
                 number: 1, jobs: [GrantedJob(record: generator.record(.pending).record, isBackup: true)], batches: [],
-                leaseMilliseconds: 1, typicalMilliseconds: 1, backlog: 1, others: []))
+                leaseMilliseconds: 1, typicalMilliseconds: 1, backlog: 1))
         #expect(refusal(of: grant) { $0.grant.leaseMilliseconds = long } == .malformed("time of a lease"))
         #expect(refusal(of: grant) { $0.grant.typicalMilliseconds = long } == .malformed("time of a job"))
         #expect(
             refusal(of: grant) { $0.grant.backlog = CoordinationCodec.backlogLimit + 1 } == .malformed("backlog"))
-        #expect(refusal(of: grant) { $0.grant.others = [Data(count: 15)] } == .malformed("node id"))
         #expect(
             refusal(of: grant) { $0.grant.jobs[0].record.outcome = 2 } == .malformed("granted job that is not pending"))
         let admitted = CoordinationMessage.admitted(AdmitAnswer(number: 1, new: 3, copies: 2))

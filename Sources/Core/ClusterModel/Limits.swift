@@ -101,8 +101,6 @@ package enum Limits {
     package static let heldJobCount = 10_000
     /// Languages that a thief names.
     package static let stealLanguageCount = 8
-    /// Busy nodes that a victim names to a thief.
-    package static let stealHintCount = 3
     /// Jobs that are looked up in one call between nodes.
     package static let lookUpCount = 1_000
     /// Epochs of one version and language of a job (`NextEpoch`). There are 262,144 such blocks: a file may change every

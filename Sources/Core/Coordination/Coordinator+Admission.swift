@@ -23,8 +23,8 @@ extension Coordinator {
             return answer(request, refused, in: &step)
         }
         var pending = PendingSubmission(
-            request: request, batch: id, deadline: step.now + stretched(timing.submission),
-            nextLook: step.now + stretched(timing.resend))
+            request: request, batch: id, deadline: step.now + timing.submission,
+            nextLook: step.now + timing.resend)
         pending.admission.copies = Int.max
         pending.admission.wantedCopies = wantedCopies
         let accepted = entries.prefix(Limits.submissionChunkCount).filter { $0.specification.batch == id }
@@ -36,12 +36,7 @@ extension Coordinator {
             try step.ledger.noteOrigin(of: ownFiles.map(\.key), batch: id)
             let number = takeNumber()
             pending.parts[number] = PendingSubmission.Part(entries: part, primary: primary)
-            // A chunk has few jobs per primary in a large cluster. Parts that leave together share calls and commits.
-            if !isSmallCluster, submissions.pipes[primary] != nil {
-                submissions.pipes[primary]?.waiting.append((request, number))
-            } else {
-                try ask(primary, toAdmit: part, to: batch, number: number, in: &step)
-            }
+            try ask(primary, toAdmit: part, to: batch, number: number, in: &step)
         }
         submissions.byRequest[request] = pending
         if !own.isEmpty {
@@ -58,24 +53,13 @@ extension Coordinator {
     ) throws(LedgerError) {
         let floor = try floor(of: entries, in: batch.id, ledger: step.ledger)
         send(.admit(AdmitRequest(number: number, batch: batch, entries: entries, floor: floor)), to: primary, in: &step)
-        submissions.pipes[primary, default: (number, [])].asked = number
-    }
-
-    /// Sends the parts that have waited for a primary's answer.
-    private mutating func askNext(_ primary: NodeID, in step: inout Step<some Ledger>) throws(LedgerError) {
-        for (request, number) in submissions.pipes.removeValue(forKey: primary)?.waiting ?? [] {
-            guard let pending = submissions.byRequest[request], let part = pending.parts[number],
-                let batch = try step.ledger.batch(pending.batch)
-            else { continue }
-            try ask(primary, toAdmit: part.entries, to: batch, number: number, in: &step)
-        }
     }
 
     /// While answers arrive in a large cluster, the missing ones are probably queued, and asking again would delay them.
     private mutating func postponeResends(at now: Instant) {
         guard !isSmallCluster, let lastAnswer = submissions.lastAnswer else { return }
-        let look: Instant = lastAnswer + stretched(timing.resend)
-        let deadline: Instant = lastAnswer + stretched(timing.submission)
+        let look: Instant = lastAnswer + timing.resend
+        let deadline: Instant = lastAnswer + timing.submission
         for (request, pending) in submissions.byRequest where now >= pending.nextLook && now < look {
             submissions.byRequest[request]?.deadline = max(pending.deadline, deadline)
             let isPostponed: Bool = pending.postponementsLeft > 0
@@ -101,7 +85,7 @@ extension Coordinator {
     /// Asks again where no answer has come, the primaries of now; gives up at the deadline.
     mutating func resendSubmissions(in step: inout Step<some Ledger>) throws(LedgerError) {
         postponeResends(at: step.now)
-        let next = step.now + stretched(timing.resend)
+        let next = step.now + timing.resend
         for (request, pending) in submissions.byRequest.inOrder where step.now >= pending.nextLook {
             guard step.now < pending.deadline, let batch = try step.ledger.batch(pending.batch),
                 !batch.isRemoved
@@ -138,14 +122,13 @@ extension Coordinator {
         throws(LedgerError)
     {
         submissions.lastAnswer = step.now
-        if submissions.pipes[peer]?.asked == answer.number { try askNext(peer, in: &step) }
         guard let (request, pending) = submissions.byRequest.first(where: { $0.value.parts[answer.number] != nil }),
             pending.parts[answer.number]?.primary == peer
         else { return }
         try merge(answer.marks, into: pending.batch, isOwn: true, in: &step)
         submissions.byRequest[request]?.parts[answer.number] = nil
         // The first chunk in a large cluster waits for a connection to every primary: only silence ends the wait.
-        let deadline = step.now + stretched(timing.submission)
+        let deadline = step.now + timing.submission
         submissions.byRequest[request]?.deadline = deadline
         submissions.byRequest[request]?.isExtended = false
         submissions.byRequest[request]?.add(
@@ -159,7 +142,6 @@ extension Coordinator {
     private mutating func settle(_ request: RequestID, in step: inout Step<some Ledger>) {
         guard let pending = submissions.byRequest[request], pending.parts.isEmpty, pending.ownParts == 0 else { return }
         submissions.byRequest[request] = nil
-        if submissions.byRequest.isEmpty { submissions.pipes = [:] }
         var admission = pending.admission
         if admission.copies == Int.max { admission.copies = 0 }
         answer(request, admission, in: &step)
@@ -260,7 +242,7 @@ extension Coordinator {
         try awaitCopies(
             PendingAdmission(
                 asker: asker, admission: admission, owed: isBroken(by: .confirmWithoutCopies) ? [:] : owed,
-                shards: shards, table: placement.table, deadline: step.now + stretched(timing.copies),
+                shards: shards, table: placement.table, deadline: step.now + timing.copies,
                 batch: batch.id, marks: marks),
             in: &step)
     }

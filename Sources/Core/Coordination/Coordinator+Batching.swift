@@ -15,8 +15,6 @@ struct ReplicationBatch: Sendable {
     var acknowledgements: [NodeID: [[CopyReceipt]]] = [:]
     /// Receipts of peers, in order of arrival.
     var receipts: [(peer: NodeID, receipts: [CopyReceipt])] = []
-    /// Whether the batch began while the node was starved.
-    var isLong: Bool = false
 }
 
 extension CoordinatorInput {
@@ -40,23 +38,13 @@ extension CopyBatch {
 extension Coordinator {
     /// The delay grows with the cluster, so that a node makes about the same number of deliveries per second at any size.
     private static let batchingPerPeer: Duration = .milliseconds(125)
-    private static let starvedBatchingFactor: Int = 10
 
-    private var batchingDelay: Duration { min(timing.batching, Self.batchingPerPeer * members.alivePeers.count) }
-
-    /// A starved node finishes few jobs per second, so it collects results for longer than the usual limit.
-    var copyDelay: Duration {
-        guard stretch > 1 else { return batchingDelay }
-        return min(timing.batching * Self.starvedBatchingFactor, Self.batchingPerPeer * members.alivePeers.count)
-    }
+    private func delay(upTo limit: Duration) -> Duration { min(limit, Self.batchingPerPeer * members.alivePeers.count) }
 
     /// A node without work has nothing to wait for, and `wait` needs its last results.
-    private var isBatching: Bool {
-        takesWork && (!claims.isEmpty || stretch > 1 && backlog > 0) && batchingDelay > .zero
-    }
+    private var isBatching: Bool { takesWork && !claims.isEmpty && delay(upTo: timing.batching) > .zero }
 
-    /// Receipts must not wait as long as `copyDelay`: their receiver may not be starved, and would send its copies again.
-    private var isBatchingReceipts: Bool { isBatching && stretch == 1 && !replicationBatch.isLong }
+    private var isBatchingReceipts: Bool { isBatching && timing.receiptBatching > .zero }
 
     /// Whether the mark of an attempt may reach the replicas late. It tells them that a job may have killed its node, so it is
     /// urgent from the second attempt on, and while any death is recent.
@@ -69,8 +57,7 @@ extension Coordinator {
         for replica in placement.replicas(of: key) where replica != node {
             try step.ledger.owe(key, to: replica)
             replicationBatch.targets.insert(replica)
-            if timers[.batching] == nil { replicationBatch.isLong = stretch > 1 }
-            timers.start(.batching, at: step.now + copyDelay)
+            timers.start(.batching, at: step.now + delay(upTo: timing.batching))
         }
     }
 
@@ -84,13 +71,13 @@ extension Coordinator {
             return send(.receipts(receipts), to: peer, in: &step)
         }
         replicationBatch.acknowledgements[peer, default: []].append(receipts)
-        timers.start(.batching, at: step.now + batchingDelay)
+        timers.bringForward(.batching, to: step.now + delay(upTo: timing.receiptBatching))
     }
 
     /// How long a healthy peer may keep its answer to a message back.
     func answerDelay(of message: CoordinationMessage) -> Duration {
         guard case .copies(let batch) = message, batch.isProgress else { return .zero }
-        return batchingDelay
+        return delay(upTo: configuration.timing.receiptBatching)
     }
 
     /// Takes a peer's receipts, now or with a later step.
@@ -100,7 +87,7 @@ extension Coordinator {
         replicationBatch.receipts.append((peer, receipts))
         let isAwaited = !submissions.admitted.isEmpty || peers[peer]?.isWindowFull ?? true
         if isBatchingReceipts, !isAwaited, replicationBatch.receipts.count < Limits.stepInputCount {
-            timers.start(.batching, at: step.now + batchingDelay)
+            timers.bringForward(.batching, to: step.now + delay(upTo: timing.receiptBatching))
         } else {
             try applyReceipts(in: &step)
         }

@@ -40,8 +40,7 @@ extension Coordinator {
 
     /// Whether a shard's records are here for another reason than that a thief's results are on their way to its replicas.
     private func isHandedOver(_ shard: ShardIndex, _ state: HandOver.Shard, at now: Instant) -> Bool {
-        let patience: Duration = timing.strayPatience + (stretch > 1 ? copyDelay * 2 : .zero)
-        return drain != nil || handOver.moved.contains(shard) || now - state.since >= patience
+        drain != nil || handOver.moved.contains(shard) || now - state.since >= timing.strayPatience
     }
 
     /// Replicas of a shard that are there, in their order; its keeper if there are none.

@@ -7,10 +7,8 @@
 import ClusterModel
 
 extension Coordinator {
-    private static let spreadInterval: Duration = .seconds(1)
     /// A larger cluster compares as often in total as one of this size.
     private static let spreadingNodeCount: Int = 32
-    private static let announcementResend: Duration = .milliseconds(500)
     /// Members to which a draining node hands what only it may know.
     private static let heirCount: Int = 3
 
@@ -59,12 +57,12 @@ extension Coordinator {
     mutating func spreadSoon(at now: Instant) {
         guard timers[.catalogue] != nil else { return }
         catalogue.isSpreading = true
-        timers.bringForward(.catalogue, to: now + scaled(Self.spreadInterval))
+        timers.bringForward(.catalogue, to: now + scaled(timing.inventorySpread))
     }
 
-    /// An interval that grows with the cluster and on a starved node, because an inventory can take hundreds of kilobytes.
+    /// An interval that grows with the cluster, because an inventory can take hundreds of kilobytes.
     private func scaled(_ interval: Duration) -> Duration {
-        stretched(interval * max(1, members.alivePeers.count / Self.spreadingNodeCount))
+        interval * max(1, members.alivePeers.count / Self.spreadingNodeCount)
     }
 
     // MARK: Comparing
@@ -193,7 +191,7 @@ extension Coordinator {
                 if waiting.isEmpty { try noteSpread(announcement.update, ledger: step.ledger) }
                 step.reply(.done, to: request)
             } else if step.now >= announcement.nextSend {
-                let next: Instant = step.now + scaled(Self.announcementResend)
+                let next: Instant = step.now + scaled(timing.announcementResend)
                 inventories.announcements[number]?.nextSend = next
                 for peer in waiting { send(.inventory(.update(announcement.update)), to: peer, in: &step) }
             }

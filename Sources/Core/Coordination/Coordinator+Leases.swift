@@ -7,8 +7,8 @@ import ClusterModel
 extension Coordinator {
     private static let leaseCheckInterval = Duration.seconds(1)
     private static let parkedStealCount = 1_024
-    /// For each of its slots a thief gets at most this part of the time that the victim has left.
-    private static let grantDivisor: Int64 = 16
+    /// A grant is at most this part of the thief's share of the cluster's backlog.
+    private static let grantDivisor: Double = 4
 
     // MARK: Granting
 
@@ -52,7 +52,9 @@ extension Coordinator {
     var isPausedForAll: Bool { catalogue.isPaused && catalogue.pauses.values.allSatisfy { $0.value == "yes" } }
 
     /// Takes as many jobs out of the queue as make both sides drain in equal time:
-    /// g = (v·Wt − t·Wv) / (Wv + Wt), at most `grantCeiling` for each slot of the thief, at least one job.
+    /// g = (v·Wt − t·Wv) / (Wv + Wt), at most `grantCeiling` for each slot of the thief, at least one job. What a thief holds
+    /// cannot be stolen from it, so grants shrink with the cluster's backlog (guided self-scheduling; Polychronopoulos and
+    /// Kuck, 1987).
     private mutating func grantable(
         _ steal: ParkedSteal, in step: inout Step<some Ledger>
     ) throws(LedgerError) -> [GrantedJob] {
@@ -64,12 +66,9 @@ extension Coordinator {
         let thiefWork = Int64(clamping: steal.request.workMilliseconds)
         let balance =
             (victimWork * thiefWorkers - min(thiefWork, 1 << 40) * ownWorkers) / max(1, ownWorkers + thiefWorkers)
-        // Little by little when little is left: what a thief holds cannot be stolen from it, and estimates err.
-        let left = victimWork / (max(1, ownWorkers) * Self.grantDivisor)
-        let least = timing.lowWater.nanoseconds / 1_000_000
-        let most = timing.grantCeiling.nanoseconds / 1_000_000
-        let ceiling = (takesWork ? min(max(left, least), most) : most) * thiefWorkers
-        var count = Int(min(max(0, balance), ceiling) / typical)
+        let ceiling = timing.grantCeiling.nanoseconds / 1_000_000 * thiefWorkers
+        let share = max(1, backlogPerSlot / Self.grantDivisor) * Double(thiefWorkers)
+        var count = Int(min(Double(min(max(0, balance), ceiling) / typical), share))
         if count == 0, steal.request.idle > 0 { count = 1 }
         // One at a time for a thief as well: what waits there beside one that kills its node shares its fate unstarted.
         let hasSuspect = leases.byKey.values.contains { $0.isSuspect && $0.thief == steal.thief }
@@ -111,7 +110,7 @@ extension Coordinator {
         return marked
     }
 
-    /// Sends leased jobs to a thief, or a refusal with hints if there are none.
+    /// Sends leased jobs to a thief, or a refusal if there are none.
     mutating func sendGrant(
         _ jobs: [GrantedJob], number: UInt64, to thief: NodeID, in step: inout Step<some Ledger>
     ) throws(LedgerError) {
@@ -122,27 +121,13 @@ extension Coordinator {
             timers.start(.leases, at: step.now + Self.leaseCheckInterval)
         }
         let typical = slots.typicalDuration.map { UInt64(max(1, $0.nanoseconds / 1_000_000)) } ?? 0
-        let others = jobs.isEmpty ? busiest(without: thief, at: step.now) : []
         send(
             .grant(
                 StealGrant(
                     number: number, jobs: jobs, batches: batches,
                     leaseMilliseconds: UInt64(timing.lease.nanoseconds / 1_000_000), typicalMilliseconds: typical,
-                    backlog: UInt64(unstarted), others: others)),
+                    backlog: UInt64(unstarted))),
             to: thief, in: &step)
-    }
-
-    /// Those who had most to do when they were last heard of.
-    private func busiest(without thief: NodeID, at now: Instant) -> [NodeID] {
-        var found: [(backlog: UInt64, id: NodeID)] = []
-        for (id, load) in loads where id != thief && mayHoldJobs(id) {
-            let backlog = load.expectedBacklog(at: now)
-            let place = found.firstIndex { ($0.backlog, $0.id) < (backlog, id) } ?? found.endIndex
-            guard backlog > 0, place < Limits.stealHintCount else { continue }
-            found.insert((backlog, id), at: place)
-            if found.count > Limits.stealHintCount { found.removeLast() }
-        }
-        return found.map(\.id)
     }
 
     // MARK: Renewals and returns

@@ -17,7 +17,7 @@ extension Coordinator {
 
     mutating func watchLink(sending message: CoordinationMessage, to peer: NodeID, at now: Instant) {
         guard let exchange = LinkExchange(request: message), isWatched(peer) else { return }
-        let allowance: Duration = answerDelay(of: message) + stretched(LinkWatch.patience) - LinkWatch.patience
+        let allowance: Duration = answerDelay(of: message) + timing.linkAllowance
         links.noteRequest(exchange, to: peer, at: now + allowance)
     }
 

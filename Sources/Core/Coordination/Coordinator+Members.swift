@@ -192,6 +192,7 @@ extension Coordinator {
         for load in list where load.id != node && members.isAlive(load.id) {
             loads[load.id] = KnownLoad(figures: load.figures, since: now - load.age)
         }
+        estimateBacklog(at: now)
         hear(of: list.lazy.map(\.figures), at: now)
     }
 

@@ -85,7 +85,7 @@ extension Coordinator {
             guard !copies.isEmpty else { return }
             let batches = try step.ledger.batches(of: copies.map(\.record))
             peer.unanswered += copies.count
-            peer.resendAt = step.now + stretched(timing.resend)
+            peer.resendAt = step.now + timing.resend
             counters.copiesSent += copies.count
             send(.copies(CopyBatch(batches: batches, copies: copies)), to: target, in: &step)
         }
@@ -140,7 +140,7 @@ extension Coordinator {
             // A receipt that came twice was counted twice: another one may be lost.
             isWaiting = oldest.sequence <= state.cursor
         }
-        state.resendAt = isWaiting ? step.now + stretched(timing.resend) : nil
+        state.resendAt = isWaiting ? step.now + timing.resend : nil
         peers[peer] = state
     }
 

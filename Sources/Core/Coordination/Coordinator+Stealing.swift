@@ -11,9 +11,8 @@ extension Coordinator {
     private static let hurriedTries = 8
     /// While nobody is known to have waiting work, idle nodes together ask as often as this many would.
     private static let askingNodeCount: Int = 25
-    /// The pause of a starved thief after a refusal or timeout. Most requests in a large cluster cost two handshakes, so
-    /// at the usual pace the idle nodes of an overloaded machine would take the CPU that the last jobs need.
-    private static let starvedPause: Duration = .seconds(60)
+    /// A thief wants no more jobs waiting than this part of its share of the cluster's backlog.
+    private static let reserveDivisor: Double = 8
     /// After so long without any sign of work a thief waits for news of loads.
     private static let workMemory = Duration.seconds(60)
 
@@ -35,7 +34,10 @@ extension Coordinator {
         let waiting = ownBacklog + heldBacklog
         // Whoever can fill every slot to the brim lacks nothing, however short the jobs are.
         guard waiting < slots.count * Limits.slotDepthCeiling else { return false }
-        return waiting < slots.count || waitingWork < timing.lowWater.nanoseconds * Int64(slots.count)
+        guard waiting >= slots.count else { return true }
+        // Nobody can steal what is held here, so the reserve shrinks towards the end of a run.
+        return waitingWork < timing.lowWater.nanoseconds * Int64(slots.count)
+            && Double(waiting) < backlogPerSlot * Double(slots.count) / Self.reserveDivisor
     }
 
     /// What is held already, and a grant that is on its way, is still run; what this node has can still be stolen from it.
@@ -62,7 +64,6 @@ extension Coordinator {
             timers[.stealing] = nil
             return
         }
-        if step.now < thief.quietUntil { timers[.stealing] = thief.quietUntil }
         if timers.isAhead(.stealing, at: step.now) { return }
         guard let victim = chooseVictim(at: step.now) else {
             timers[.stealing] = nil
@@ -84,17 +85,16 @@ extension Coordinator {
         return counts.sorted { ($0.value, $1.key) > ($1.value, $0.key) }.prefix(Limits.stealLanguageCount).map(\.key)
     }
 
+    /// Chooses by this node's own reports alone, which every answer corrects. Nodes that a victim recommended would be the
+    /// same few for all thieves, and the first to be emptied.
     private mutating func chooseVictim(at now: Instant) -> NodeID? {
-        while let hint = thief.hints.popLast() { if isWorthAsking(hint) { return hint } }
         var sample: [Candidate] = []
         for (id, load) in loads where isWorthAsking(id) {
             guard load.expectedBacklog(at: now) > 0 else { continue }
-            sample.append(
-                Candidate(
-                    id: id, isDraining: load.figures.isDraining, seconds: load.expectedSeconds(at: now)))
+            sample.append(Candidate(id: id, isDraining: load.figures.isDraining, promise: load.promise(at: now)))
         }
         guard !sample.isEmpty else {
-            // Loads are old in large clusters: while there is work at all, somebody is asked, who may know better.
+            // Loads are old in large clusters: while there is work at all, somebody is asked.
             guard let lastWork = thief.lastWork, now - lastWork < Self.workMemory else { return nil }
             let drawn = members.alivePeers.randomElement(using: &generator)
             if let drawn, isWorthAsking(drawn) { return drawn }
@@ -107,10 +107,10 @@ extension Coordinator {
             sample.remove(at: Int.random(in: 0..<sample.count, using: &generator))
         }
         sample.sort {
-            ($0.isDraining ? 1 : 0, $0.seconds, $0.id) > ($1.isDraining ? 1 : 0, $1.seconds, $1.id)
+            ($0.isDraining ? 1 : 0, $0.promise, $0.id) > ($1.isDraining ? 1 : 0, $1.promise, $1.id)
         }
         // A new victim costs connections to it and to its replicas, so the last one is kept while it is about as busy.
-        if let previous, let best = sample.first, !best.isDraining, 2 * previous.seconds >= best.seconds {
+        if let previous, let best = sample.first, !best.isDraining, 2 * previous.promise >= best.promise {
             return previous.id
         }
         return sample.prefix(Self.busiestCount).randomElement(using: &generator)?.id
@@ -120,8 +120,8 @@ extension Coordinator {
     private struct Candidate {
         let id: NodeID
         let isDraining: Bool
-        /// Work that waits there, for each slot.
-        let seconds: Double
+        /// See `KnownLoad.promise`.
+        let promise: Double
     }
 
     private mutating func refused(at now: Instant) {
@@ -132,9 +132,8 @@ extension Coordinator {
         let ceiling = timing.stealBackoffCeiling * crowd
         // One that still has work need not ask again before half of it is done.
         let spare = min(Duration.nanoseconds(waitingWork / Int64(2 * slots.count)), timing.lowWater / 2)
-        timers[.stealing] = now + jittered(max(min(doubled, ceiling), spare))
+        timers[.stealing] = now + jittered(max(min(doubled, ceiling), spare, timing.stealPause))
         thief.lastVictim = nil
-        if stretch > 1 { thief.quietUntil = now + jittered(Self.starvedPause) }
     }
 
     /// A victim's answer. Jobs that came too late, or to a node that takes none any more, go back.
@@ -150,16 +149,14 @@ extension Coordinator {
             if grant.typicalMilliseconds > 0, !overflow { load.figures.secondsToDrain = UInt32(clamping: seconds) }
             load.since = step.now
             loads[victim] = load
+            estimateBacklog(at: step.now)
         }
         try merge(Catalogue(batches: grant.batches), in: &step)
         guard !grant.jobs.isEmpty else {
-            thief.hints = grant.others.filter { $0 != node && $0 != victim }.reversed()
             refused(at: step.now)
-            // Somebody else is worth a try at once, but not in a circle.
-            let knowsAnother = !thief.hints.isEmpty || hasWaitingWork(at: step.now)
-            if knowsAnother, thief.refusals <= Self.hurriedTries, ownBacklog + heldBacklog < slots.count {
-                timers[.stealing] = step.now
-            }
+            // Somebody else is worth a try at once.
+            let isHurried = thief.refusals <= Self.hurriedTries && ownBacklog + heldBacklog < slots.count
+            if isHurried, hasWaitingWork(at: step.now) { timers[.stealing] = step.now + jittered(timing.stealPause) }
             return
         }
         thief.lastWork = step.now

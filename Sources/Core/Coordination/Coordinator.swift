@@ -45,6 +45,8 @@ package struct Coordinator: Sendable {
     /// The ledger had pending jobs when the node started: others may have ended them meanwhile.
     var startedWithJobs = false
     var loads: [NodeID: KnownLoad] = [:]
+    /// Follows `loads`: the waiting jobs per slot of the peers, and the number of their slots.
+    var peerBacklog: (perSlot: Double, slotCount: Double) = (0, 0)
     var links = LinkWatch()
     /// Those for which `isPassedOver` held at the latest list of members.
     var passedOverMembers: Set<NodeID> = []
@@ -152,13 +154,11 @@ package struct Coordinator: Sendable {
     var hasPeers: Bool { members.hasPeers }
     var node: NodeID { configuration.node }
     var layout: ShardLayout { configuration.layout }
-    var timing: CoordinatorTiming { configuration.timing }
 
     /// Above 1 while this node is starved (docs/internals/membership.md#overload).
-    private(set) var stretch: Int = 1
-
-    /// A wait for peers, lengthened on a starved node, where repeating a request only adds load. A drain cannot wait.
-    func stretched(_ duration: Duration) -> Duration { drain == nil ? duration * stretch : duration }
+    private var stretch: Int = 1
+    /// The times that hold now: longer ones on a starved node, except during a drain, which cannot wait.
+    var timing: CoordinatorTiming { configuration.timing.stretched(by: drain == nil ? stretch : 1) }
 
     func isBroken(by sabotage: Sabotage) -> Bool { configuration.sabotage.contains(sabotage) }
 

@@ -1,4 +1,4 @@
-// The members of the cluster as the core knows them, and what they have said of their load.
+// The members of the cluster as the core knows them.
 
 import ClusterModel
 
@@ -13,29 +13,6 @@ struct KnownMember: Hashable, Sendable {
     var absentSince: Instant?
     /// Its absence has lasted for so long that others hold its shards.
     var isReplaced = false
-}
-
-/// What a member has said of its load, and when.
-struct KnownLoad: Hashable, Sendable {
-    var figures: LoadFigures
-    var since: Instant
-
-    /// Jobs that nobody has started there by now if all went as the member said. In a large cluster what is known is older
-    /// than what is left to do takes.
-    func expectedBacklog(at now: Instant) -> UInt64 {
-        guard figures.backlog > 0, let seconds = figures.secondsToDrain else { return figures.backlog }
-        let whole = Double(seconds) + 1
-        let left = whole - (now - since).inSeconds
-        return left > 0 ? UInt64(Double(Int64(clamping: figures.backlog)) * min(1, left / whole)) + 1 : 0
-    }
-
-    /// Seconds that this backlog takes there; those of a job are taken for one where they are not known.
-    func expectedSeconds(at now: Instant) -> Double {
-        guard let seconds = figures.secondsToDrain else {
-            return Double(figures.backlog) / Double(max(1, figures.workers))
-        }
-        return max(0, Double(seconds) + 1 - (now - since).inSeconds)
-    }
 }
 
 /// All members that have not left, this node included.

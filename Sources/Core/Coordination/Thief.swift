@@ -12,12 +12,8 @@ struct Thief: Sendable {
 
     var asked: Asked?
     var refusals = 0
-    /// No request is sent before this time.
-    var quietUntil: Instant = .origin
     /// The node that granted the latest request, if any did.
     var lastVictim: NodeID?
-    /// Nodes that a victim said have work, or that this one found to have some.
-    var hints: [NodeID] = []
     /// What this node was found to lack for jobs that there are; looked at anew at that time.
     var lacked: Set<JobNeed> = []
     var lackedUntil = Instant.origin
@@ -37,6 +33,5 @@ struct Thief: Sendable {
 
     mutating func forget(_ id: NodeID) {
         if asked?.victim == id { asked = nil }
-        hints.removeAll { $0 == id }
     }
 }

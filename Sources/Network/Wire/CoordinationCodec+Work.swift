@@ -79,7 +79,6 @@ extension CoordinationCodec {
         message.leaseMilliseconds = min(grant.leaseMilliseconds, millisecondLimit)
         message.typicalMilliseconds = min(grant.typicalMilliseconds, millisecondLimit)
         message.backlog = min(grant.backlog, backlogLimit)
-        message.others = grant.others.map { Data($0.bits.bytes) }
         return message
     }
 
@@ -178,7 +177,6 @@ extension CoordinationCodec {
 
     static func decode(_ message: Ocr_V1_GrantMessage) throws(PacketError) -> StealGrant {
         guard message.jobs.count <= Limits.grantCount else { throw .malformed("number of granted jobs") }
-        guard message.others.count <= Limits.stealHintCount else { throw .malformed("number of other nodes") }
         var jobs: [GrantedJob] = []
         jobs.reserveCapacity(message.jobs.count)
         for job in message.jobs {
@@ -186,13 +184,11 @@ extension CoordinationCodec {
             guard record.outcome == .pending else { throw .malformed("granted job that is not pending") }
             jobs.append(GrantedJob(record: record, isBackup: job.isBackup))
         }
-        var others: [NodeID] = []
-        for bytes in message.others { others.append(try node(bytes)) }
         return StealGrant(
             number: message.number, jobs: jobs, batches: try decode(message.batches),
             leaseMilliseconds: try figure(message.leaseMilliseconds, millisecondLimit, "time of a lease"),
             typicalMilliseconds: try figure(message.typicalMilliseconds, millisecondLimit, "time of a job"),
-            backlog: try figure(message.backlog, backlogLimit, "backlog"), others: others)
+            backlog: try figure(message.backlog, backlogLimit, "backlog"))
     }
 
     static func decode(_ message: Ocr_V1_HeldJobsMessage) throws(PacketError) -> [HeldJob] {

@@ -376,12 +376,10 @@ package struct StealGrant: Hashable, Sendable {
     package var typicalMilliseconds: UInt64
     /// Jobs that are still waiting here.
     package var backlog: UInt64
-    /// Others that had much to do when the victim last heard of them, so that a refused thief does not search long.
-    package var others: [NodeID]
 
     package init(
         number: UInt64, jobs: [GrantedJob], batches: [Batch], leaseMilliseconds: UInt64, typicalMilliseconds: UInt64,
-        backlog: UInt64, others: [NodeID]
+        backlog: UInt64
     ) {
         self.number = number
         self.jobs = jobs
@@ -389,7 +387,6 @@ package struct StealGrant: Hashable, Sendable {
         self.leaseMilliseconds = leaseMilliseconds
         self.typicalMilliseconds = typicalMilliseconds
         self.backlog = backlog
-        self.others = others
     }
 }
 

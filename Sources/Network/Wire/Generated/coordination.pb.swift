@@ -1181,8 +1181,6 @@ package nonisolated struct Ocr_V1_GrantMessage: Sendable {
 
   package var backlog: UInt64 = 0
 
-  package var others: [Data] = []
-
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -3452,7 +3450,7 @@ nonisolated extension Ocr_V1_GrantedJobMessage: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Ocr_V1_GrantMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".GrantMessage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}jobs\0\u{1}batches\0\u{3}lease_milliseconds\0\u{3}typical_milliseconds\0\u{1}backlog\0\u{1}others\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}jobs\0\u{1}batches\0\u{3}lease_milliseconds\0\u{3}typical_milliseconds\0\u{1}backlog\0\u{c}\u{7}\u{1}")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3466,7 +3464,6 @@ nonisolated extension Ocr_V1_GrantMessage: SwiftProtobuf.Message, SwiftProtobuf.
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self.leaseMilliseconds) }()
       case 5: try { try decoder.decodeSingularUInt64Field(value: &self.typicalMilliseconds) }()
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self.backlog) }()
-      case 7: try { try decoder.decodeRepeatedBytesField(value: &self.others) }()
       default: break
       }
     }
@@ -3491,9 +3488,6 @@ nonisolated extension Ocr_V1_GrantMessage: SwiftProtobuf.Message, SwiftProtobuf.
     if self.backlog != 0 {
       try visitor.visitSingularUInt64Field(value: self.backlog, fieldNumber: 6)
     }
-    if !self.others.isEmpty {
-      try visitor.visitRepeatedBytesField(value: self.others, fieldNumber: 7)
-    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3504,7 +3498,6 @@ nonisolated extension Ocr_V1_GrantMessage: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.leaseMilliseconds != rhs.leaseMilliseconds {return false}
     if lhs.typicalMilliseconds != rhs.typicalMilliseconds {return false}
     if lhs.backlog != rhs.backlog {return false}
-    if lhs.others != rhs.others {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
