@@ -117,7 +117,8 @@ class Fleet:
                     process_group=0))
             if (index + 1) % WAVE_COUNT == 0 or index + 1 == self.count:
                 until(f"{index + 1} nodes have started", self._has_wave_started, self.limit_seconds, 0.1)
-                wait_for_spare_cpu()
+                if self.count > WAVE_COUNT:
+                    wait_for_spare_cpu()
         if self.awaits_status:
             until(f"{self.count} nodes have formed a cluster", self.is_settled, self.limit_seconds,
                   1 + self.count / 25)

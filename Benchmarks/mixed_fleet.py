@@ -3,11 +3,9 @@ workers and the same jobs (Benchmarks/README.md)."""
 
 from __future__ import annotations
 
-import heapq
 import math
 import random
 from dataclasses import dataclass
-from operator import truediv
 from statistics import NormalDist, mean
 
 import postgres_queue
@@ -22,7 +20,7 @@ SPEED_RANGE = 8
 MEAN_SECONDS, SIGMA, LONGEST_IN_MEDIANS = 0.265, 0.9, 15
 DURATION_TARGET, TWICE_TARGET = 1.05, 0.01
 #: A busy machine or a slow disk delays PostgreSQL's workers, which would flatter the nodes.
-BASELINE_TARGET = 1.03
+CENTRAL_DELAY_TARGET = 0.02
 DURATION_ROW = f"{NODES} nodes that differ {SPEED_RANGE}-fold in speed: duration against PostgreSQL SKIP LOCKED"
 
 
@@ -50,15 +48,6 @@ def job_seconds(count: int, seed: int) -> list[float]:
     random.Random(seed).shuffle(weights)
     unit = MEAN_SECONDS / mean(weights)
     return [weight * unit for weight in weights]
-
-
-def perfect_seconds(speeds: list[float], seconds: list[float]) -> float:
-    """The duration with a central queue that takes no time: the first free worker gets the next job."""
-    workers = sorted((0.0, -speed) for speed in speeds)
-    for job in seconds:
-        free_at, negative_speed = workers[0]
-        heapq.heapreplace(workers, (free_at - job / negative_speed, negative_speed))
-    return max(workers)[0]
 
 
 def read_trace(lines: list[tuple[float, str]], jobs: int) -> tuple[float, int]:
@@ -96,30 +85,29 @@ def add_rows(settings: Settings, report: Report) -> None:
     speeds = node_speeds()
     workers = [speed for speed in speeds for _ in range(SLOTS)]
     runs: list[ClusterRun] = []
-    centrals: list[float] = []
-    perfect: list[float] = []
+    centrals: list[postgres_queue.PacedRun] = []
     try:
         for index in range(settings.rounds):
             seconds = job_seconds(jobs, index)
-            central = postgres_queue.paced_seconds(workers, seconds, settings.result_bytes, settings.limit_seconds)
+            central = postgres_queue.run_paced(workers, seconds, settings.result_bytes, settings.limit_seconds)
             ours = run_cluster(settings, speeds, seconds)
             runs.append(ours)
             centrals.append(central)
-            perfect.append(perfect_seconds(workers, seconds))
-            say(f"mixed, round {index + 1} of {settings.rounds}: {ours.seconds:.1f} s, PostgreSQL {central:.1f} s")
+            say(f"mixed, round {index + 1}: {ours.seconds:.1f} s, PostgreSQL {central.seconds:.1f} s")
     except (Unavailable, Failed, OSError) as error:
         say(str(error))
         report.unmeasured(DURATION_ROW, "≤", DURATION_TARGET, str(error))
         return
-    ratios = [ours.seconds / central for ours, central in zip(runs, centrals, strict=True)]
+    ratios = [ours.seconds / central.seconds for ours, central in zip(runs, centrals, strict=True)]
     repeated, total = sum(run.repeated for run in runs), jobs * len(runs)
+    delay = max(run.delay_share for run in centrals)
     report.rows += [
         Row(DURATION_ROW, f"{median(run.seconds for run in runs):.1f} s",
-            f"{median(centrals):.1f} s", median(ratios), "≤", DURATION_TARGET,
+            f"{median(run.seconds for run in centrals):.1f} s", median(ratios), "≤", DURATION_TARGET,
             "by round " + ", ".join(f"{ratio:.3f}" for ratio in ratios)),
         Row("the same: jobs that ran twice", f"{repeated:,}", f"{total:,}", repeated / total, "≤", TWICE_TARGET),
-        Row("the same: PostgreSQL against a central queue that takes no time", f"{median(centrals):.1f} s",
-            f"{median(perfect):.1f} s", median(map(truediv, centrals, perfect)), "≤", BASELINE_TARGET)]
+        Row("the same: time that PostgreSQL's workers lost between jobs, worst round", "–", f"{delay:.2%}", delay, "≤",
+            CENTRAL_DELAY_TARGET)]
     report.notes.append(
         f"mixed: {jobs:,} jobs on {len(workers)} workers would take {jobs * MEAN_SECONDS / sum(workers):.1f} s if none "
         f"were ever idle; ours worked for {median(run.working_seconds for run in runs):.1f} s from the first start to "

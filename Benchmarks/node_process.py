@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import signal
@@ -117,14 +118,18 @@ class Node:
     def memory_peak_bytes(self) -> int | None:
         return memory_peak_bytes(self.process.pid)
 
+    def worker_ids(self) -> list[int]:
+        """The process ids of its children."""
+        found: list[int] = []
+        for path in Path(f"/proc/{self.process.pid}/task").glob("*/children"):
+            # A thread may end meanwhile.
+            with contextlib.suppress(OSError):
+                found += map(int, path.read_text().split())
+        return found
+
     def worker_memory_peak_bytes(self) -> int | None:
         """The most that one of its workers had resident; None where none lives."""
-        try:
-            listed = Path(f"/proc/{self.process.pid}/task").iterdir()
-            workers = [int(pid) for task in listed for pid in (task / "children").read_text().split()]
-        except OSError:
-            return None
-        return max((memory_peak_bytes(pid) or 0 for pid in workers), default=None)
+        return max((memory_peak_bytes(pid) or 0 for pid in self.worker_ids()), default=None)
 
     def data_bytes(self) -> int:
         total = 0

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import hashlib
 import itertools
+import math
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -15,6 +16,7 @@ from harness import (
     Scratch,
     Settings,
     Unavailable,
+    environment_number,
     median,
     product_binary,
     recogniser_environment,
@@ -29,7 +31,8 @@ CPU_TARGET = 5.0
 SIZE_TARGET = 1.05
 BOOK_TARGET = 1.15
 PAGES_PER_DOCUMENT = 4
-BOOK_PAGES = (60, 600)
+#: The long book has so many times the pages of the short one.
+BOOK_FACTOR = 10
 LIMIT_SECONDS = 3_600
 
 
@@ -166,7 +169,8 @@ def book_cpu_seconds(settings: Settings, tessdata: str, book: Document) -> float
 
 
 def book_row(settings: Settings, page: Image, scratch: Path, tessdata: str) -> Row:
-    counts = [count // 5 if settings.quick else count for count in BOOK_PAGES]
+    longest = math.ceil(environment_number("BENCH_BOOK_PAGES", 120 if settings.quick else 600))
+    counts = [math.ceil(longest / BOOK_FACTOR), longest]
     books = [scanned_pdf([page] * count, scratch / f"book-{count}.pdf") for count in counts]
     short, long = (
         book_cpu_seconds(settings, tessdata, Document(book, [page] * count)) / count

@@ -184,13 +184,24 @@ def ask(client: subprocess.Popen[bytes], statements: str) -> int:
     return int(line)
 
 
-def paced_seconds(speeds: list[float], job_seconds: list[float], result_bytes: int, limit_seconds: float) -> float:
-    """The time from releasing connected workers, one for each speed, until the last result is committed. A worker takes
-    the oldest job and sleeps for its seconds divided by the speed. Raises when not every job ended as done."""
-    def work(client: subprocess.Popen[bytes], speed: float) -> None:
-        job = 0
+@dataclass(frozen=True)
+class PacedRun:
+    """`seconds` is from releasing the connected workers until the last result is committed."""
+
+    seconds: float
+    #: The share of the workers' time, until each found the queue empty, that was not the duration of a job.
+    delay_share: float
+
+
+def run_paced(speeds: list[float], job_seconds: list[float], result_bytes: int, limit_seconds: float) -> PacedRun:
+    """Runs a worker for each speed, which takes the oldest job and sleeps for its seconds divided by the speed. Raises
+    when not every job ended as done."""
+    def work(client: subprocess.Popen[bytes], speed: float) -> tuple[float, float]:
+        job, busy = 0, 0.0
         while job := ask(client, f"EXECUTE exchange({job})"):
+            busy += job_seconds[job - 1] / speed
             time.sleep(job_seconds[job - 1] / speed)
+        return busy, time.monotonic() - begin
 
     with private_cluster(limit_seconds) as server, ThreadPoolExecutor(len(speeds)) as pool, ExitStack() as stack:
         server.fill(len(job_seconds))
@@ -204,12 +215,11 @@ def paced_seconds(speeds: list[float], job_seconds: list[float], result_bytes: i
             clients.append(client)
         begin = time.monotonic()
         try:
-            list(pool.map(work, clients, speeds, timeout=limit_seconds))
+            busy, ends = zip(*pool.map(work, clients, speeds, timeout=limit_seconds), strict=True)
         except TimeoutError:
             raise Failed(f"PostgreSQL's workers did not finish within {limit_seconds:.0f} s") from None
-        seconds = time.monotonic() - begin
         server.check_done(len(job_seconds), result_bytes)
-        return seconds
+        return PacedRun(max(ends), 1 - sum(busy) / sum(ends))
 
 
 def main() -> int:

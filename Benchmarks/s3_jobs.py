@@ -3,10 +3,12 @@ listing?"""
 
 from __future__ import annotations
 
+import contextlib
 import json
 import shutil
 import subprocess
 import sys
+import time
 import urllib.request
 from pathlib import Path
 
@@ -19,6 +21,7 @@ REQUESTS_TARGET = 1.01
 NODE_CPU_TARGET = 0.02
 DELAYS = (0.05, 0.2)
 LEAST_IMAGES = 200
+SAMPLE_SECONDS, SAMPLES_PER_POLL = 0.02, 10
 
 
 class SmallStore:
@@ -53,20 +56,41 @@ def node_for(settings: Settings, store: SmallStore, workers: int, tessdata: str)
     return node
 
 
+def is_runnable(pid: int) -> bool:
+    """Whether a thread of the process has a core or waits for one."""
+    with contextlib.suppress(OSError):
+        return any(path.read_text().rpartition(")")[2].split()[0] == "R"
+                   for path in Path(f"/proc/{pid}/task").glob("*/stat"))
+    return False
+
+
+def busy_share(settings: Settings, node: Node, store: SmallStore, count: int) -> float:
+    """Samples the workers until the last image is requested, so that there is work for all of them throughout. The
+    node's `waiting_seconds` would not do: a worker gets a remote image only when it has arrived, and never waits."""
+    samples: list[int] = []
+    deadline = time.monotonic() + settings.limit_seconds
+    while not samples or store.counts()["get"] < count:
+        if time.monotonic() > deadline or node.process.poll() is not None:
+            raise Failed(f"the node did not request all images: {node.last_log_lines()}")
+        workers = node.worker_ids()
+        for _ in range(SAMPLES_PER_POLL):
+            samples.append(min(settings.cores, sum(map(is_runnable, workers))))
+            time.sleep(SAMPLE_SECONDS)
+    return sum(samples) / len(samples) / settings.cores
+
+
 def recognise(settings: Settings, folder: Path, count: int, delay_seconds: float, tessdata: str) -> dict[str, float]:
     with SmallStore(folder, delay_seconds) as store, node_for(settings, store, settings.cores, tessdata) as node:
         before = node.times()
         node.command("submit", "--batch", "bench", "s3://bench/in/")
+        busy = busy_share(settings, node, store, count)
         waited = node.command("wait", "--batch", "bench", limit_seconds=settings.limit_seconds, accept=(0, 1, 2))
         if waited.code != 0:
             raise Failed(f"node wait ended with {waited.code}: {waited.errors}; log: {node.last_log_lines()}")
         after = node.times()
-        own = node.status()["nodes"][0]
         node_seconds, worker_seconds = after.own - before.own, after.children - before.children
-        # Both slots have jobs until the last second, which counts as waiting for nothing.
-        return {"busy": 1 - own["waiting_seconds"] / (settings.cores * waited.seconds),
-                "requests": store.counts()["get"] / count,
-                "cpu": node_seconds / (node_seconds + worker_seconds), "seconds": waited.seconds}
+        return {"busy": busy, "requests": store.counts()["get"] / count,
+                "cpu": node_seconds / (node_seconds + worker_seconds)}
 
 
 def list_and_submit(settings: Settings, keys: int, tessdata: str) -> dict[str, float]:

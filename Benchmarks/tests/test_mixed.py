@@ -13,6 +13,7 @@ import mixed_fleet
 import postgres_queue
 from harness import Failed, Report, Settings
 from mixed_fleet import ClusterRun
+from postgres_queue import PacedRun
 
 
 class Workload(unittest.TestCase):
@@ -30,10 +31,6 @@ class Workload(unittest.TestCase):
         self.assertAlmostEqual(statistics.median(first) / statistics.mean(first), 2 / 3, 1)
         self.assertAlmostEqual(max(first) / statistics.mean(first), 10, 0)
 
-    def test_a_perfect_queue_gives_the_next_job_to_the_first_free_worker(self) -> None:
-        self.assertEqual(mixed_fleet.perfect_seconds([1, 4], [4, 3, 4, 8]), 4)
-        self.assertEqual(mixed_fleet.perfect_seconds([1, 4], [16, 3, 8]), 11)
-
 
 class Traces(unittest.TestCase):
     def test_every_further_start_is_a_repeat_and_the_first_result_counts(self) -> None:
@@ -50,16 +47,16 @@ class Rows(unittest.TestCase):
     def setUp(self) -> None:
         self.enterContext(mock.patch.dict("os.environ", BENCH_MIXED_JOBS="100", BENCH_ROUNDS="3"))
         self.enterContext(mock.patch.object(mixed_fleet, "say"))
-        self.central = self.enterContext(mock.patch.object(postgres_queue, "paced_seconds", side_effect=[50, 60, 40]))
+        self.central = self.enterContext(mock.patch.object(postgres_queue, "run_paced", side_effect=[
+            PacedRun(50, 0.01), PacedRun(60, 0.03), PacedRun(40, 0.01)]))
         self.ours = self.enterContext(mock.patch.object(mixed_fleet, "run_cluster", side_effect=[
             ClusterRun(seconds, 1, repeated, 1) for seconds, repeated in ((55, 0), (48, 0), (48, 6))]))
-        self.enterContext(mock.patch.object(mixed_fleet, "perfect_seconds", return_value=40))
         self.report = Report()
 
     def test_ratios_are_taken_within_a_round_and_repeats_over_all(self) -> None:
         mixed_fleet.add_rows(Settings.from_environment(), self.report)
         self.assertEqual([(row.ratio, row.verdict) for row in self.report.rows],
-                         [(1.1, "**missed**"), (0.02, "**missed**"), (1.25, "**missed**")])
+                         [(1.1, "**missed**"), (0.02, "**missed**"), (0.03, "**missed**")])
 
     def test_both_sides_get_the_same_workers_and_jobs(self) -> None:
         mixed_fleet.add_rows(Settings.from_environment(), self.report)
@@ -69,7 +66,7 @@ class Rows(unittest.TestCase):
             self.assertEqual(central.args[1], ours.args[2])
 
     def test_a_side_that_loses_a_job_gives_no_ratio(self) -> None:
-        self.central.side_effect = [50, Failed("PostgreSQL finished 99 of 100 jobs")]
+        self.central.side_effect = [PacedRun(50, 0), Failed("PostgreSQL finished 99 of 100 jobs")]
         mixed_fleet.add_rows(Settings.from_environment(), self.report)
         self.assertEqual([(row.verdict, row.note) for row in self.report.rows],
                          [("not measured", "PostgreSQL finished 99 of 100 jobs")])
