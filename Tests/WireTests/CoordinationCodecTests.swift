@@ -276,7 +276,6 @@ import WireDecoders
 
     @Test func `no list is longer than its limit`() throws {
         var generator = random(7)
-        let key = Data(repeating: 7, count: 16)
         let keys = { (count: Int) in Data(repeating: 7, count: 16 * count) }
         let grant = StealGrant(
             number: 1, jobs: [GrantedJob(record: generator.record(.pending).record, isBackup: false)], batches: [],
