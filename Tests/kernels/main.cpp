@@ -28,24 +28,11 @@ using namespace fast;
 
 namespace plain {
 
-constexpr int header = 0, value_size = 1, offset = 0, chains = 1;
+constexpr int offset = 0, chains = 1;
 
-class RowWriter {
-public:
-    explicit RowWriter(uint8_t *row) : next_(row) {}
-    void put(Ints magnitudes, Ints signs) {
-        for (int lane = 0; lane < lanes; lane++)
-            *next_++ = static_cast<uint8_t>(signs[lane] != 0 ? -magnitudes[lane] : magnitudes[lane]);
-    }
-    void finish() {}
-
-private:
-    uint8_t *next_;
-};
-
-inline Ints opening(const uint8_t *) { return Ints{}; }
-
-inline void look_ahead(const int8_t *) {}
+inline void put(Ints values, uint8_t *output) {
+    for (int lane = 0; lane < lanes; lane++) output[lane] = static_cast<uint8_t>(values[lane]);
+}
 
 using FourInputs = const uint8_t *;
 inline FourInputs spread(const uint8_t *values) { return values; }
@@ -77,6 +64,7 @@ inline Floats multiply_add(Floats a, Floats b, Floats c) {
 }
 
 #include "../../Sources/Recognition/CFastEngine/kernel_loops.h"
+#include "../../Sources/Recognition/CFastEngine/kernel_dot_products.h"
 
 }  // namespace plain
 
@@ -108,6 +96,7 @@ inline __m256i multiply_bytes(__m256i sums, __m256i unsigned_bytes, __m256i sign
 #include "../../Sources/Recognition/CFastEngine/kernel_x86.h"
 #include "../../Sources/Recognition/CFastEngine/kernel_vnni.h"
 #include "../../Sources/Recognition/CFastEngine/kernel_loops.h"
+#include "../../Sources/Recognition/CFastEngine/kernel_dot_products.h"
 
 }  // namespace emulated_vnni
 
@@ -123,11 +112,11 @@ namespace {
 
 struct Weights {
     int blocks, groups;
-    std::vector<int8_t> values;
+    std::vector<int8_t> values, raised;
     std::vector<int32_t> bias;
     std::vector<float> scale;
 
-    Matrix matrix() const { return {blocks, groups, values.data(), bias.data(), scale.data()}; }
+    Matrix matrix() const { return {blocks, groups, raised.data(), bias.data(), scale.data()}; }
 
     // Takes back what the kernel adds to the values that meet `other`'s weights.
     void take_back(const Weights &other, int offset) {
@@ -141,7 +130,7 @@ struct Weights {
 // Random numbers, the same for every kernel.
 class Source {
 public:
-    explicit Source(unsigned seed) : generator_(seed), has_extremes_(seed % 3 == 0) {}
+    Source(unsigned seed, const Kernel &kernel) : kernel_(kernel), generator_(seed), has_extremes_(seed % 3 == 0) {}
 
     // From -127 to 127; in every third network nothing but these two and 0.
     int8_t byte() {
@@ -149,9 +138,29 @@ public:
         return static_cast<int8_t>(!has_extremes_ ? value : value < -42 ? -127 : value > 42 ? 127 : 0);
     }
 
-    Weights weights(int blocks, int groups) {
-        Weights made = {blocks, groups, {}, {}, {}};
-        for (int i = 0; i < blocks * groups * group * block_rows; i++) made.values.push_back(byte());
+    // A row of values of one sign, whose sums end just below or just above the limits of 16-bit arithmetic: 128 for a
+    // pair, and 258 for the pairs at one place in four groups.
+    std::vector<uint8_t> borderline_row(int count) {
+        constexpr int patterns[][8] = {{64, 64}, {64, 65}, {127, 1}, {127, 2}, {127, 0, 127, 0, 4}, {127, 0, 127, 0, 5},
+            {32, 32, 32, 32, 32, 32, 33, 33}, {32, 32, 32, 32, 32, 33, 33, 33}, {}, {127, 127, 127, 127, 127, 127, 127, 127}};
+        std::vector<uint8_t> row(count, kernel_.offset);
+        for (int first = 0; first + 16 <= count; first += 16) {
+            const int *pattern = patterns[generator_() % std::size(patterns)];
+            const int sign = generator_() % 2 == 0 ? 1 : -1, place = first + generator_() % 2 * 2;
+            for (int i = 0; i < 8; i++) row[place + i / 2 * group + i % 2] += static_cast<uint8_t>(sign * pattern[i]);
+        }
+        return row;
+    }
+
+    // The weights of one input in every group may be 0.
+    Weights weights(int blocks, int groups, int ignored = -1) {
+        Weights made = {blocks, groups, {}, {}, {}, {}};
+        for (int i = 0; i < blocks * groups * group * block_rows; i++) {
+            // Two rows of each block make the largest sums that there can be.
+            const int row = i / group % block_rows;
+            made.values.push_back(i % group == ignored ? 0 : row == 0 ? 127 : row == 1 ? -127 : byte());
+            made.raised.push_back(static_cast<int8_t>(made.values.back() + kernel_.weight_offset));
+        }
         // From gates that hardly move to gates that are always open or shut.
         const float size = std::pow(10.0f, -3.0f - generator_() % 4);
         for (int i = 0; i < blocks * block_rows; i++) {
@@ -162,6 +171,7 @@ public:
     }
 
 private:
+    const Kernel &kernel_;
     std::mt19937 generator_;
     bool has_extremes_;
 };
@@ -182,24 +192,25 @@ std::vector<float> run(const Kernel &kernel, unsigned seed) {
     // zeros are skipped.
     constexpr int steps = 8, count = 7, features = 16;
     const int states = seed % 2 == 0 ? 48 : 40, more_states = seed % 5 == 0 ? 208 : seed % 5 == 1 ? 192 : 32;
-    Source source(seed);
+    Source source(seed, kernel);
 
     // Squares overlap, as columns of an image do.
     std::vector<int8_t> pixels(9 * steps * count + 16);
     for (int8_t &pixel : pixels) pixel = static_cast<int8_t>(source.byte() + kernel.offset);
-    Weights convolution = source.weights(1, 3);
-    for (size_t i = 3; i < convolution.values.size(); i += group) convolution.values[i] = 0;
+    // Some are blank.
+    std::fill_n(pixels.begin() + 9 * (steps - 3), 9 * 7, static_cast<int8_t>(127 + kernel.offset));
+    Weights convolution = source.weights(1, 3, group - 1);
     convolution.take_back(convolution, kernel.offset);
-    const size_t feature_size = kernel.row_size(features), state_size = kernel.row_size(states);
+    const size_t feature_size = features, state_size = states;
     std::vector<uint8_t> input(count * steps * feature_size);
     Squares squares = {pixels.data(), count * steps, 9, {}};
     for (int place = 0; place < 9; place++)
         for (int column = 0; column < 3; column++) squares.taps[place][column] = place + column;
     kernel.convolve(convolution.matrix(), functions, squares, input.data(), feature_size);
 
-    const std::vector<uint8_t> zeros(kernel.row_size(states + more_states), kernel.offset);
+    const std::vector<uint8_t> zeros(states, kernel.offset);
     std::vector<float> cells(count * states);
-    std::vector<int32_t> sums(steps * 4 * (states + more_states));
+    std::vector<int32_t> sums(2 * count * 4 * (states + more_states));
     std::vector<uint8_t> outputs(count * steps * state_size);
     const auto sequence = [&](int n, const std::vector<uint8_t> &from, size_t from_size, std::vector<uint8_t> &to,
                               size_t to_size) {
@@ -212,23 +223,27 @@ std::vector<float> run(const Kernel &kernel, unsigned seed) {
     from_input.take_back(from_state, kernel.offset);
     std::vector<Sequence> sequences;
     for (int n = 0; n < count; n++) sequences.push_back(sequence(n, input, feature_size, outputs, state_size));
+    const std::vector<uint8_t> earlier = source.borderline_row(states);
+    sequences[3].previous = earlier.data();
     kernel.remember(
         {states, from_input.matrix(), from_state.matrix()}, functions, sequences.data(), count, steps, sums.data());
     std::vector<float> all = cells;
 
-    const size_t last_size = kernel.row_size(more_states);
+    const size_t last_size = more_states;
     std::vector<uint8_t> last(steps * last_size);
     Weights from_outputs = source.weights(more_states / lanes, states / group);
     const Weights from_last = source.weights(more_states / lanes, more_states / group);
     from_outputs.take_back(from_outputs, kernel.offset);
     from_outputs.take_back(from_last, kernel.offset);
     std::fill(cells.begin(), cells.end(), 0.0f);
-    const Sequence one = sequence(0, outputs, state_size, last, last_size);
+    Sequence one = sequence(0, outputs, state_size, last, last_size);
+    const std::vector<uint8_t> more_earlier = source.borderline_row(more_states);
+    one.previous = more_earlier.data();
     Memory memory = {more_states, from_outputs.matrix(), from_last.matrix()};
     std::vector<uint8_t> sparse_weights(from_last.values.size());
     std::vector<int32_t> totals(from_last.bias.size());
     if (kernel.skips_zeros && SparseMatrix::suits(memory.state)) {
-        SparseMatrix::pack(memory.state, sparse_weights.data(), totals.data());
+        SparseMatrix::pack(memory.state, kernel.weight_offset, sparse_weights.data(), totals.data());
         memory.sparse_state = {sparse_weights.data(), totals.data()};
     }
     kernel.remember(memory, functions, &one, 1, steps, sums.data());
@@ -236,8 +251,11 @@ std::vector<float> run(const Kernel &kernel, unsigned seed) {
 
     Weights classes = source.weights(2, more_states / group);
     classes.take_back(classes, kernel.offset);
-    std::vector<float> scores(steps * 2 * block_rows);
-    kernel.multiply(classes.matrix(), last.data(), steps, scores.data(), 2 * block_rows);
+    const int row_count = steps + 3 + seed % 2;
+    for (int n = steps; n < row_count; n++)
+        for (const uint8_t value : source.borderline_row(more_states)) last.push_back(value);
+    std::vector<float> scores(row_count * 2 * block_rows);
+    kernel.multiply(classes.matrix(), last.data(), row_count, scores.data(), 2 * block_rows);
     all.insert(all.end(), scores.begin(), scores.end());
     return all;
 }

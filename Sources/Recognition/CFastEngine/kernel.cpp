@@ -37,13 +37,14 @@ bool SparseMatrix::suits(const Matrix &matrix) {
     return inputs >= least_inputs && inputs <= most_inputs && inputs % 16 == 0 && matrix.blocks * block_rows % tile_rows == 0;
 }
 
-void SparseMatrix::pack(const Matrix &matrix, uint8_t *weights, int32_t *totals) {
+void SparseMatrix::pack(const Matrix &matrix, int weight_offset, uint8_t *weights, int32_t *totals) {
     const int inputs = matrix.groups * group;
     for (int row = 0; row < matrix.blocks * block_rows; row++) {
         const int place = row % tile_rows / 64 * 64 + row / 4 % 4 * 16 + row / 16 % 4 * 4 + row % 4;
         for (int input = 0; input < inputs; input++) {
             const int in_group = row / block_rows * matrix.groups + input / group;
-            const int8_t weight = matrix.weights[(in_group * block_rows + row % block_rows) * group + input % group];
+            const int8_t raised = matrix.weights[(in_group * block_rows + row % block_rows) * group + input % group];
+            const auto weight = static_cast<int8_t>(raised - weight_offset);
             weights[(row / tile_rows * inputs + input) * tile_rows + place] = static_cast<uint8_t>(weight + 128);
             totals[row] += weight;
         }
@@ -53,16 +54,19 @@ void SparseMatrix::pack(const Matrix &matrix, uint8_t *weights, int32_t *totals)
 #if defined(__x86_64__)
 
 #if defined(__clang__)
-#pragma clang attribute push(__attribute__((target("avx2"))), apply_to = function)
+#pragma clang attribute push(__attribute__((target("avx2,fma,popcnt"))), apply_to = function)
 #else
 #pragma GCC push_options
-#pragma GCC target("avx2")
+#pragma GCC target("avx2,fma,popcnt")
 #endif
 
 namespace avx2 {
 #include "kernel_x86.h"
 #include "kernel_avx2.h"
 #include "kernel_loops.h"
+#include "kernel_avx2_products.h"
+#include "kernel_avx2_sparse.h"
+#include "kernel_avx2_memory.h"
 }  // namespace avx2
 
 #if defined(__clang__)
@@ -82,6 +86,7 @@ inline __m256i multiply_bytes(__m256i sums, __m256i unsigned_bytes, __m256i sign
 #include "kernel_x86.h"
 #include "kernel_vnni.h"
 #include "kernel_loops.h"
+#include "kernel_dot_products.h"
 #include "kernel_avx512_sparse.h"
 #include "kernel_avx512.h"
 }  // namespace avx512_vnni
@@ -103,6 +108,7 @@ inline __m256i multiply_bytes(__m256i sums, __m256i unsigned_bytes, __m256i sign
 #include "kernel_x86.h"
 #include "kernel_vnni.h"
 #include "kernel_loops.h"
+#include "kernel_dot_products.h"
 }  // namespace avx_vnni
 
 #if defined(__clang__)
@@ -126,7 +132,7 @@ std::vector<const Kernel *> kernels() {
     static constexpr Kernel with_avx_vnni = avx_vnni::kernel("AVX-VNNI");
     static constexpr Kernel with_avx2 = avx2::kernel("AVX2");
     std::vector<const Kernel *> found;
-    if (!__builtin_cpu_supports("avx2")) return found;
+    if (!__builtin_cpu_supports("avx2") || !__builtin_cpu_supports("fma")) return found;
     if (__builtin_cpu_supports("avx512bw") && __builtin_cpu_supports("avx512dq") && __builtin_cpu_supports("avx512vl") &&
         __builtin_cpu_supports("avx512vnni"))
         found.push_back(&with_avx512_vnni);
@@ -144,6 +150,7 @@ inline int32x4_t multiply_bytes(int32x4_t sums, int8x16_t weights, int8x16_t val
 }
 #include "kernel_neon.h"
 #include "kernel_loops.h"
+#include "kernel_dot_products.h"
 }  // namespace neon
 
 #if defined(__clang__)
@@ -159,6 +166,7 @@ inline int32x4_t multiply_bytes(int32x4_t sums, int8x16_t weights, int8x16_t val
 }
 #include "kernel_neon.h"
 #include "kernel_loops.h"
+#include "kernel_dot_products.h"
 }  // namespace neon_dot
 
 #if defined(__clang__)

@@ -1,5 +1,5 @@
-// The parts of a recogniser's network as plain numbers, and the loops that run them. `kernel_loops.h` has the loops,
-// compiled once for each kind of processor; `best_kernel` chooses at run time.
+// The parts of a recogniser's network as plain numbers, and the loops that run them. `kernel.cpp` compiles the loops
+// once for each kind of processor; `best_kernel` chooses at run time.
 
 #pragma once
 
@@ -44,7 +44,7 @@ struct SparseMatrix {
 
     static bool suits(const Matrix &);
     // Writes as many `weights` as a suitable matrix has, and adds to `totals`.
-    static void pack(const Matrix &, uint8_t *weights, int32_t *totals);
+    static void pack(const Matrix &, int weight_offset, uint8_t *weights, int32_t *totals);
 };
 
 // An LSTM: block b holds the cell inputs, input gates, forget gates and output gates of states 8b to 8b + 7. `input`
@@ -75,20 +75,19 @@ struct Squares {
     ptrdiff_t taps[9][3];
 };
 
-// Values between layers, from -127 to 127, lie in rows of a form that only the kernel knows, the one its instructions
-// want them in.
+// Values between layers, from -127 to 127, lie in rows of a byte each.
 struct Kernel {
     // What it is made of, as people call it.
     const char *name;
-    // Bytes of a row: so many at its start, and so many for each value.
-    int header, value_size;
     // What each value has been raised by when it meets the weights. Biases must have taken it back. A row of zeros
     // has it in every byte.
     int offset;
+    // What each weight of a `Matrix` has been raised by, modulo 256. The kernel takes that back itself.
+    int weight_offset;
     // The greatest of a 3 × 3 convolution in each square, through tanh: a row of 16 features for each.
     void (*convolve)(const Matrix &, const Curves &, const Squares &, uint8_t *output, ptrdiff_t output_step);
     // Runs `count` sequences for the same number of steps, side by side. `sums` has room for
-    // max(steps, count) × blocks × 32.
+    // max(steps, 2 × count) × blocks × 32.
     void (*remember)(const Memory &, const Curves &, const Sequence *, int count, int steps, int32_t *sums);
     // Scaled sums of `count` rows, `output_step` floats apart.
     void (*multiply)(const Matrix &, const uint8_t *input, int count, float *output, int output_step);
@@ -96,8 +95,6 @@ struct Kernel {
     void (*normalise)(float *scores, int step, int count, int classes, float *output);
     // Whether `remember` has a use for `Memory::sparse_state`.
     bool skips_zeros = false;
-
-    size_t row_size(int values) const { return header + static_cast<size_t>(values) * value_size; }
 };
 
 // Those that this processor has the instructions for, the best first.

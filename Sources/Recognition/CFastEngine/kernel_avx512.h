@@ -1,4 +1,4 @@
-// The loops of `kernel_loops.h` in registers of 512 bits, with the same results. Half as many instructions wait for each other,
+// The loops of `kernel_dot_products.h` in registers of 512 bits, with the same results. Half as many instructions wait for each other,
 // which pays even where a processor takes two cycles for each. To be included after that file.
 
 namespace wide {
@@ -348,7 +348,7 @@ void multiply(const Matrix &matrix, const uint8_t *input, int count, float *outp
 }
 
 constexpr Kernel kernel(const char *name) {
-    return {name, header, value_size, offset, convolve, remember, multiply, normalise, true};
+    return {name, offset, 0, convolve, remember, multiply, normalise, true};
 }
 
 }  // namespace wide

@@ -1,29 +1,14 @@
 // What `kernel_loops.h` needs from 64-bit ARM processors. Whoever includes this provides, for four rows of four
 // weights, `int32x4_t multiply_bytes(int32x4_t sums, int8x16_t weights, int8x16_t values)`.
 
-constexpr int header = 0, value_size = 1, offset = 0, chains = 1;
+constexpr int offset = 0, chains = 1;
 
 typedef int8_t Bytes __attribute__((vector_size(8)));
 
-class RowWriter {
-public:
-    explicit RowWriter(uint8_t *row) : next_(row) {}
-
-    void put(Ints magnitudes, Ints signs) {
-        const Bytes bytes = __builtin_convertvector((magnitudes ^ signs) - signs, Bytes);
-        __builtin_memcpy(next_, &bytes, sizeof bytes);
-        next_ += lanes;
-    }
-
-    void finish() {}
-
-private:
-    uint8_t *next_;
-};
-
-inline Ints opening(const uint8_t *) { return Ints{}; }
-
-inline void look_ahead(const int8_t *) {}
+inline void put(Ints values, uint8_t *output) {
+    const Bytes bytes = __builtin_convertvector(values, Bytes);
+    __builtin_memcpy(output, &bytes, sizeof bytes);
+}
 
 using FourInputs = int8x16_t;
 

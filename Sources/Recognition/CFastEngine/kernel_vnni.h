@@ -1,31 +1,16 @@
-// Integer products with VNNI, for `kernel_loops.h`. Whoever includes this provides the instruction, which comes in two
+// Integer products with VNNI, for `kernel_dot_products.h`. Whoever includes this provides the instruction, which has two
 // encodings, as `__m256i multiply_bytes(__m256i sums, __m256i unsigned_bytes, __m256i signed_bytes)`. It takes four or
 // five cycles, and two can begin in each: `chains` says how many sums of a row the registers have room for.
 //
 // One side is unsigned: values are raised by 128.
 
-constexpr int header = 0, value_size = 1, offset = 128;
+constexpr int offset = 128;
 
-class RowWriter {
-public:
-    explicit RowWriter(uint8_t *row) : next_(row) {}
-
-    void put(Ints magnitudes, Ints signs) {
-        const __m256i raised = as_register((magnitudes ^ signs) - signs + offset);
-        const __m128i words = _mm_packus_epi32(_mm256_castsi256_si128(raised), _mm256_extracti128_si256(raised, 1));
-        _mm_storel_epi64(reinterpret_cast<__m128i *>(next_), _mm_packus_epi16(words, words));
-        next_ += lanes;
-    }
-
-    void finish() {}
-
-private:
-    uint8_t *next_;
-};
-
-inline Ints opening(const uint8_t *) { return Ints{}; }
-
-inline void look_ahead(const int8_t *) {}
+inline void put(Ints values, uint8_t *output) {
+    const __m256i raised = as_register(values + offset);
+    const __m128i words = _mm_packus_epi32(_mm256_castsi256_si128(raised), _mm256_extracti128_si256(raised, 1));
+    _mm_storel_epi64(reinterpret_cast<__m128i *>(output), _mm_packus_epi16(words, words));
+}
 
 using FourInputs = __m256i;
 

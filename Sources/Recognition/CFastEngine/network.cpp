@@ -43,6 +43,9 @@ constexpr int steps_at_once = 16;
 // Columns whose sequences run side by side.
 constexpr int columns_at_once = 4;
 
+// What the convolution puts out for a square.
+constexpr size_t feature_size = 16;
+
 // What lies beyond the edges of an image.
 class Noise {
 public:
@@ -167,7 +170,8 @@ bool Network::read_recurrence(const library::Layer &layer, Recurrence &recurrenc
     if (kernel_.skips_zeros && SparseMatrix::suits(recurrence.state.matrix())) {
         recurrence.sparse_weights.resize(recurrence.state.packed.size());
         recurrence.totals.resize(recurrence.state.bias.size());
-        SparseMatrix::pack(recurrence.state.matrix(), recurrence.sparse_weights.data(), recurrence.totals.data());
+        SparseMatrix::pack(
+            recurrence.state.matrix(), kernel_.weight_offset, recurrence.sparse_weights.data(), recurrence.totals.data());
     }
     return true;
 }
@@ -180,7 +184,8 @@ Network::Weights Network::pack(
     Weights packed;
     packed.blocks = (gates[0]->whole.rows + rows_of_gate - 1) / rows_of_gate;
     packed.groups = input_count / group;
-    packed.packed.resize(static_cast<size_t>(packed.blocks) * packed.groups * group * block_rows);
+    const auto raised = [offset = kernel_.weight_offset](int8_t weight) { return static_cast<int8_t>(weight + offset); };
+    packed.packed.resize(static_cast<size_t>(packed.blocks) * packed.groups * group * block_rows, raised(0));
     packed.bias.resize(packed.blocks * block_rows);
     packed.scale.resize(packed.blocks * block_rows);
     for (int place = 0; place < packed.blocks * block_rows; place++) {
@@ -194,7 +199,7 @@ Network::Weights Network::pack(
         packed.scale[place] = weights.scales[row];
         for (int i = 0; i < input_count; i++) {
             const int in_group = block * packed.groups + i / group;
-            packed.packed[(in_group * block_rows + in_block) * group + i % group] = values[first_input + i];
+            packed.packed[(in_group * block_rows + in_block) * group + i % group] = raised(values[first_input + i]);
         }
     }
     return packed;
@@ -234,7 +239,7 @@ void Network::convolve(const int8_t *pixels, int width, uint64_t &random, uint8_
 
     const Matrix matrix = convolution_.matrix();
     const int steps = Network::steps(width), rows = height / 3;
-    const auto row_size = static_cast<ptrdiff_t>(kernel_.row_size(16));
+    constexpr ptrdiff_t row_size = feature_size;
     // Squares of one row are alike, except for the first and the last.
     for (int step = 0, count; step < steps; step += count) {
         count = step == 0 || step == steps - 1 ? 1 : std::min(64, steps - 1 - step);
@@ -254,18 +259,17 @@ void Network::convolve(const int8_t *pixels, int width, uint64_t &random, uint8_
 
 void Network::run(const int8_t *pixels, int width, uint64_t &random, float *output) const {
     const int steps = Network::steps(width), rows = height_ / 3;
-    const size_t feature_size = kernel_.row_size(16);
     std::vector<uint8_t> features(steps * rows * feature_size);
     convolve(pixels, width, random, features.data());
 
     int widest = upright_.states;
     for (const Recurrence &recurrence : along_) widest = std::max(widest, recurrence.states);
-    const std::vector<uint8_t> nothing(kernel_.row_size(widest), kernel_.offset);
+    const std::vector<uint8_t> nothing(widest, kernel_.offset);
     Aligned<int32_t> sums(static_cast<size_t>(std::max(rows, steps_at_once)) * 4 * widest);
     Aligned<float> cells(columns_at_once * widest);
 
     // Each column is a sequence of its own; only what remains at its end counts.
-    size_t input_size = kernel_.row_size(upright_.states);
+    size_t input_size = upright_.states;
     std::vector<uint8_t> input(steps * input_size), next;
     std::vector<uint8_t> column_outputs(columns_at_once * rows * input_size);
     const Memory upright = upright_.memory();
@@ -283,7 +287,7 @@ void Network::run(const int8_t *pixels, int width, uint64_t &random, float *outp
     }
 
     for (const Recurrence &recurrence : along_) {
-        const size_t output_size = kernel_.row_size(recurrence.states);
+        const size_t output_size = recurrence.states;
         next.resize(steps * output_size);
         std::fill(cells.begin(), cells.end(), 0.0f);
         const int direction = recurrence.is_reversed ? -1 : 1;
