@@ -72,16 +72,27 @@ public:
 
     template <Join join>
     void join_columns(Reach reach) {
-        const std::vector<uint32_t> white(words_per_row_);
+        if (reach.before == 0 && reach.after == 0) return;
+        // Little of a page is taller than a few steps, so most rows are soon white, and then need no work.
+        std::vector<uint8_t> is_white(height_);
+        for (int y = 0; y < height_; y++) is_white[y] = !has_black(row(y));
+        const auto join_with = [&](int y, int other) {
+            if (join == Join::all && is_white[y]) return;
+            if (other >= 0 && other < height_ && !is_white[other]) {
+                is_white[y] = !join_row<join>(row(y), row(other));
+            } else if (join == Join::all) {
+                std::fill_n(row(y), words_per_row_, 0);
+                is_white[y] = true;
+            }
+        };
         for (int done = 0; done < reach.after;) {
             const int step = std::min(done + 1, reach.after - done);
-            for (int y = 0; y < height_; y++)
-                join_row<join>(row(y), y + step < height_ ? row(y + step) : white.data());
+            for (int y = 0; y < height_; y++) join_with(y, y + step);
             done += step;
         }
         for (int done = 0; done < reach.before;) {
             const int step = std::min(done + 1, reach.before - done);
-            for (int y = height_ - 1; y >= 0; y--) join_row<join>(row(y), y >= step ? row(y - step) : white.data());
+            for (int y = height_ - 1; y >= 0; y--) join_with(y, y - step);
             done += step;
         }
     }
@@ -100,9 +111,12 @@ private:
         return is_found;
     }
 
+    // Says whether the row has any black then.
     template <Join join>
-    void join_row(uint32_t *row, const uint32_t *other) {
-        for (int i = 0; i < words_per_row_; i++) row[i] = joined<join>(row[i], other[i]);
+    bool join_row(uint32_t *row, const uint32_t *other) {
+        uint32_t black = 0;
+        for (int i = 0, count = words_per_row_; i < count; i++) black |= row[i] = joined<join>(row[i], other[i]);
+        return black != 0;
     }
 
     // With the pixels `step` places on, or back. The copy has white on both sides.
@@ -111,7 +125,7 @@ private:
         std::copy(row, row + words_per_row_, copy_.begin() + words_per_row_ + 1);
         const uint32_t *const from = copy_.data() + words_per_row_ + 1 + step / 32;
         const int shift = step % 32;
-        for (int i = 0; i < words_per_row_; i++)
+        for (int i = 0, count = words_per_row_; i < count; i++)
             row[i] = joined<join>(row[i], from[i] << shift | from[i + 1] >> 1 >> (31 - shift));
     }
     template <Join join>
@@ -119,7 +133,7 @@ private:
         std::copy(row, row + words_per_row_, copy_.begin() + words_per_row_ + 1);
         const uint32_t *const from = copy_.data() + words_per_row_ + 1 - step / 32;
         const int shift = step % 32;
-        for (int i = 0; i < words_per_row_; i++)
+        for (int i = 0, count = words_per_row_; i < count; i++)
             row[i] = joined<join>(row[i], from[i] >> shift | from[i - 1] << 1 << (31 - shift));
     }
 

@@ -8,6 +8,8 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
+#include <utility>
 #include <vector>
 
 #include "detour.h"
@@ -77,8 +79,9 @@ struct Column : Span {
     double share;
 };
 
+// Products in 16 bits are far cheaper.
 void add_row(const uint8_t *row, int weight, int size, int *sums) {
-    for (int i = 0; i < size; i++) sums[i] += row[i] * weight;
+    for (int i = 0; i < size; i++) sums[i] += static_cast<uint16_t>(row[i] * weight);
 }
 
 template <int channels>
@@ -154,6 +157,14 @@ struct Point {
     }
 };
 
+// The colours of a pixel in 16 bits each, behind a 0.
+uint64_t colours_of(const uint8_t *row, int x) {
+    uint32_t pixel;
+    std::memcpy(&pixel, row + place<4>(x, 0), sizeof pixel);
+    const uint64_t halves = (pixel | uint64_t{pixel} << 16) & 0x0000FFFF0000FFFF;
+    return (halves | halves << 8) & 0x00FF00FF00FF0000;
+}
+
 template <int channels>
 void enlarge_to(Pix *image, Pix *result) {
     const int old_width = pixGetWidth(image), old_height = pixGetHeight(image);
@@ -162,21 +173,34 @@ void enlarge_to(Pix *image, Pix *result) {
     std::vector<Point> columns;
     for (int x = 0; x < width; x++) columns.emplace_back(x_step, x, old_width);
 
-    const int row_size = pixGetWpl(image) * 4;
-    std::vector<uint16_t> sums(static_cast<size_t>(row_size));
+    // Each old row is widened once, and two of these are kept. What is not a colour of a pixel stays 0.
+    const int row_size = pixGetWpl(result) * 4;
+    std::vector<uint16_t> both(2 * static_cast<size_t>(row_size));
+    int kept[2] = {-1, -1};
+    const auto widened = [&](int old_y) {
+        uint16_t *const sums = &both[old_y % 2 * static_cast<size_t>(row_size)];
+        if (std::exchange(kept[old_y % 2], old_y) == old_y) return sums;
+        const uint8_t *const row = row_of(image, old_y);
+        for (int x = 0; x < width; x++) {
+            const Point column = columns[x];
+            if constexpr (channels == 1) {
+                sums[place<1>(x, 0)] = static_cast<uint16_t>(
+                    row[place<1>(column.first, 0)] * column.first_weight + row[place<1>(column.second, 0)] * column.second_weight);
+            } else {
+                const uint64_t colours =
+                    colours_of(row, column.first) * column.first_weight + colours_of(row, column.second) * column.second_weight;
+                std::memcpy(sums + place<4>(x, 0), &colours, sizeof colours);
+            }
+        }
+        return sums;
+    };
     for (int y = 0; y < height; y++) {
         const Point point(y_step, y, old_height);
-        const uint8_t *const first = row_of(image, point.first), *const second = row_of(image, point.second);
-        for (int i = 0; i < row_size; i++)
-            sums[i] = static_cast<uint16_t>(first[i] * point.first_weight + second[i] * point.second_weight);
+        const uint16_t *const first = widened(point.first), *const second = widened(point.second);
         auto *const bytes = reinterpret_cast<uint8_t *>(row_to(result, y));
-        for (int x = 0; x < width; x++) {
-            const Point &column = columns[x];
-            for (int channel = channels == 1 ? 0 : 1; channel < channels; channel++) {
-                const int sum = sums[place<channels>(column.first, channel)] * column.first_weight +
-                                sums[place<channels>(column.second, channel)] * column.second_weight + 128;
-                bytes[place<channels>(x, channel)] = static_cast<uint8_t>(sum / (parts * parts));
-            }
+        for (int i = 0; i < row_size; i++) {
+            const auto sum = static_cast<uint16_t>(first[i] * point.first_weight + second[i] * point.second_weight + 128);
+            bytes[i] = static_cast<uint8_t>(sum / (parts * parts));
         }
     }
 }

@@ -1,6 +1,7 @@
 #include "path_search.h"
 
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "borrowed.h"
@@ -85,31 +86,45 @@ float PathSearch::certainty(float probability) const {
 // Finds the few likeliest codes of a column, the likeliest first. Gives false if it depends on the library's heap which
 // of two equal ones counts.
 bool PathSearch::find_top_codes(TopCodes &found) const {
-    constexpr int lanes = 16, at_once = 8;
-    if (code_count_ < lanes) return false;
-    float greatest[lanes];
-    std::copy(probabilities_, probabilities_ + lanes, greatest);
-    int code = lanes;
-    for (; code + lanes <= code_count_; code += lanes)
-        for (int lane = 0; lane < lanes; lane++)
-            greatest[lane] = std::max(greatest[lane], probabilities_[code + lane]);
-    for (int lane = 0; code < code_count_; code++, lane++)
-        greatest[lane] = std::max(greatest[lane], probabilities_[code]);
+    typedef float Floats __attribute__((vector_size(16)));
+    typedef int32_t Ints __attribute__((vector_size(16)));
+    constexpr int lanes = 4, registers = 4, at_once = lanes * registers;
+    if (code_count_ < at_once) return false;
+    const auto four = [&](int code) {
+        Floats values;
+        std::memcpy(&values, probabilities_ + code, sizeof values);
+        return values;
+    };
+    Floats greatest[registers];
+    for (int r = 0; r < registers; r++) greatest[r] = four(r * lanes);
+    int code = at_once;
+    for (; code + at_once <= code_count_; code += at_once) {
+        for (int r = 0; r < registers; r++) {
+            const Floats next = four(code + r * lanes);
+            greatest[r] = greatest[r] < next ? next : greatest[r];
+        }
+    }
     // Each of these stands for a code: no less likely one is among the top codes.
-    int greater_counts[lanes] = {};
-    for (const float other : greatest)
-        for (int lane = 0; lane < lanes; lane++) greater_counts[lane] += other > greatest[lane];
-    float least = 1;
-    for (int lane = 0; lane < lanes; lane++) least = std::min(least, greatest[lane] + (greater_counts[lane] >= top_count));
+    Ints greater_counts[registers] = {};
+    for (const Floats &others : greatest)
+        for (int lane = 0; lane < lanes; lane++)
+            for (int r = 0; r < registers; r++) greater_counts[r] -= others[lane] > greatest[r];
+    Floats lowest = Floats{} + 1;
+    for (int r = 0; r < registers; r++) {
+        const Floats counted = greater_counts[r] < top_count ? greatest[r] : lowest;
+        lowest = counted < lowest ? counted : lowest;
+    }
+    const float least = std::min({lowest[0], lowest[1], lowest[2], lowest[3]});
 
     for (code = 0; code < code_count_; code += at_once) {
-        const int end = std::min(code + at_once, code_count_);
-        bool has_likely = end < code + at_once;
-        if (!has_likely)
-            for (int i = 0; i < at_once; i++) has_likely |= probabilities_[code + i] >= least;
-        if (!has_likely) continue;
-        for (int i = code; i < end; i++)
-            if (probabilities_[i] >= least && !found.add({probabilities_[i], i})) return false;
+        // The last codes may overlap those before them.
+        const int first = std::min(code, code_count_ - at_once);
+        Ints bits = {};
+        for (int r = 0; r < registers; r++) bits |= (four(first + r * lanes) >= least) & Ints{1, 2, 4, 8} << r * lanes;
+        for (int likely = (bits[0] | bits[1] | bits[2] | bits[3]) >> (code - first); likely != 0; likely &= likely - 1) {
+            const int i = code + __builtin_ctz(likely);
+            if (!found.add({probabilities_[i], i})) return false;
+        }
     }
     return true;
 }
