@@ -65,8 +65,7 @@ def is_runnable(pid: int) -> bool:
 
 
 def busy_share(settings: Settings, node: Node, store: SmallStore, count: int) -> float:
-    """Samples the workers until the last image is requested, so that there is work for all of them throughout. The
-    node's `waiting_seconds` would not do: a worker gets a remote image only when it has arrived, and never waits."""
+    """Samples the workers until the last image is requested, so that there is work for all of them throughout."""
     samples: list[int] = []
     deadline = time.monotonic() + settings.limit_seconds
     while not samples or store.counts()["get"] < count:

@@ -31,6 +31,17 @@ import Testing
         #expect(try world.record(1)?.attempts == 1)
     }
 
+    @Test(arguments: [1, 2, 5]) func `slots that are idle for want of a file count as waiting`(jobs: Int) throws {
+        var world = try Self.world(slots: 2)
+        try world.advance(.seconds(7))
+        try world.step(.submit(world.request(), (0..<jobs).map { Self.submission($0, "s3://scans/\($0)") }))
+        try world.advance(.seconds(1))
+        #expect(world.coordinator.counters.fetchWait.total(at: world.now) == .seconds(min(jobs, 2)))
+        for assignment in world.fetching.prefix(2) { try world.step(.fetched(assignment, nil)) }
+        try world.advance(.seconds(1))
+        #expect(world.coordinator.counters.fetchWait.total(at: world.now) == .seconds(min(jobs, 2)))
+    }
+
     @Test(
         "more files are fetched ahead where jobs are short, so that none ends before the next file is here",
         arguments: [(1_000, 3), (200, 7), (2_000, 3)])

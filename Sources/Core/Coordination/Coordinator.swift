@@ -288,6 +288,7 @@ package struct Coordinator: Sendable {
         var step = Step(now: now, ledger: ledger, taking: &effects)
         defer { step.giveBack(&effects) }
         try finish(&step)
+        counters.fetchWait.note(waiting: fetches.isEmpty ? 0 : min(slots.readyCount, fetches.underWayCount), at: now)
         outboxCount = try ledger.outboxCount(nil)
     }
 

@@ -19,6 +19,7 @@ package struct CoordinatorCounters: Hashable, Sendable {
     package var copiesSent = 0
     package var copiesReceived = 0
     package var messagesSent = 0
+    package var fetchWait: FetchWait = FetchWait()
 
     package init() {}
 }

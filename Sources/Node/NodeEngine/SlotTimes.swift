@@ -1,6 +1,7 @@
 // How much of their time slots wait for images.
 
 import ClusterModel
+import Coordination
 import Synchronization
 
 /// Time of all slots together since the start, in nanoseconds.
@@ -13,6 +14,18 @@ package struct SlotTimes: Hashable, Sendable {
     package init(busyNanoseconds: Int64, waitingNanoseconds: Int64) {
         self.busyNanoseconds = busyNanoseconds
         self.waitingNanoseconds = waitingNanoseconds
+    }
+}
+
+extension StepLoop {
+    /// The executor's times plus the core's: a slot gets a remote file only when it has arrived, so the executor does not see
+    /// that wait.
+    package func slotTimes(of executor: any SlotExecutor) -> SlotTimes? {
+        let fetching: Int64 = snapshot?.counters.fetchWait.total(at: now).nanoseconds ?? 0
+        return executor.times().map {
+            SlotTimes(
+                busyNanoseconds: $0.busyNanoseconds + fetching, waitingNanoseconds: $0.waitingNanoseconds + fetching)
+        }
     }
 }
 

@@ -83,7 +83,8 @@ struct NodeParts: Sendable {
             workers: WorkerFigures(
                 reports: { executor.reports() },
                 slots: {
-                    SlotFigures(times: executor.times(), waitingShare: waiting.share, reused: reuse?.figures.reused)
+                    SlotFigures(
+                        times: loop.slotTimes(of: executor), waitingShare: waiting.share, reused: reuse?.figures.reused)
                 },
                 prefetch: { prefetcher.figures() }, note: engine.workerNote,
                 readers: { engine.secondReaders.status }, pagesPerSecond: { engine.gauges.pagesPerSecond }),
@@ -138,7 +139,7 @@ struct NodeParts: Sendable {
         let heap = HeapTrimmer()
         let load = LoadReporter(loop: loop, departure: ending.departure, gossip: cluster.loop, costs: costs) {
             parts.costs.keep(isLast: false, logger)
-            if let times = executor.times() { parts.waiting.note(times, at: loop.now) }
+            if let times = loop.slotTimes(of: executor) { parts.waiting.note(times, at: loop.now) }
             heap.trimIfDue(at: loop.now)
         }
         let indexers = indexes.services(
