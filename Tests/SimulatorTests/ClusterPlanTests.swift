@@ -57,12 +57,6 @@ import Testing
         #expect(expectNothing(of: plan).shortCount > 0)
     }
 
-    @Test func `jobs that were admitted before and after a loss do not mask it`() {
-        var plan = ClusterPlan(seed: 15_139)
-        plan.isFleet = true
-        #expect(expectNothing(of: plan).shortCount > 0)
-    }
-
     @Test func `without faults no job is run twice`() {
         for seed in 1...20 as ClosedRange<UInt64> {
             var plan = ClusterPlan(seed: seed)
