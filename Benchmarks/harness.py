@@ -443,7 +443,7 @@ class Report:
         return "\n".join(lines) + "\n"
 
     def publish(self, facts: list[tuple[str, str]], part: str) -> None:
-        """Keeps the report as PART.md and PART.json in the results folder, and prints it."""
+        """Keeps the report as Markdown and JSON in the results folder, and prints it."""
         text = f"## {part}\n\n{self.markdown(facts)}\n"
         target = results_folder() / f"{part}.md"
         try:
