@@ -113,13 +113,14 @@ struct LargeClusterTrafficTests {
     }
 
     @Test(arguments: [false, true])
-    func `chunks that are under way together all arrive, even if their first requests are lost`(isLost: Bool) throws {
+    func `chunks wait for a primary's previous answer, even a lost one, and all arrive`(isLost: Bool) throws {
         let cluster = try MiniCluster(20)
         let asked = cluster.members[0]
         try cluster.open(at: asked)
         asked.replies = []
         cluster.holds = { _, _, message in if case .admit = message { true } else { false } }
         for chunk in 0..<5 { try cluster.submit(chunk * 200..<(chunk + 1) * 200, at: asked) }
+        #expect(Set(Dictionary(grouping: cluster.heldBack, by: \.to).values.map(\.count)) == [1])
         cluster.holds = nil
         if isLost { cluster.heldBack = [] }
         cluster.release()

@@ -36,7 +36,12 @@ extension Coordinator {
             try step.ledger.noteOrigin(of: ownFiles.map(\.key), batch: id)
             let number = takeNumber()
             pending.parts[number] = PendingSubmission.Part(entries: part, primary: primary)
-            try ask(primary, toAdmit: part, to: batch, number: number, in: &step)
+            // A chunk has few jobs per primary in a large cluster. Parts that leave together share calls and commits.
+            if !isSmallCluster, submissions.pipes[primary] != nil {
+                submissions.pipes[primary]?.waiting.append((request, number))
+            } else {
+                try ask(primary, toAdmit: part, to: batch, number: number, in: &step)
+            }
         }
         submissions.byRequest[request] = pending
         if !own.isEmpty {
@@ -53,6 +58,17 @@ extension Coordinator {
     ) throws(LedgerError) {
         let floor = try floor(of: entries, in: batch.id, ledger: step.ledger)
         send(.admit(AdmitRequest(number: number, batch: batch, entries: entries, floor: floor)), to: primary, in: &step)
+        submissions.pipes[primary, default: (number, [])].asked = number
+    }
+
+    /// Sends the parts that have waited for a primary's answer.
+    private mutating func askNext(_ primary: NodeID, in step: inout Step<some Ledger>) throws(LedgerError) {
+        for (request, number) in submissions.pipes.removeValue(forKey: primary)?.waiting ?? [] {
+            guard let pending = submissions.byRequest[request], let part = pending.parts[number],
+                let batch = try step.ledger.batch(pending.batch)
+            else { continue }
+            try ask(primary, toAdmit: part.entries, to: batch, number: number, in: &step)
+        }
     }
 
     /// While answers arrive in a large cluster, the missing ones are probably queued, and asking again would delay them.
@@ -122,6 +138,7 @@ extension Coordinator {
         throws(LedgerError)
     {
         submissions.lastAnswer = step.now
+        if submissions.pipes[peer]?.asked == answer.number { try askNext(peer, in: &step) }
         guard let (request, pending) = submissions.byRequest.first(where: { $0.value.parts[answer.number] != nil }),
             pending.parts[answer.number]?.primary == peer
         else { return }
@@ -142,6 +159,7 @@ extension Coordinator {
     private mutating func settle(_ request: RequestID, in step: inout Step<some Ledger>) {
         guard let pending = submissions.byRequest[request], pending.parts.isEmpty, pending.ownParts == 0 else { return }
         submissions.byRequest[request] = nil
+        if submissions.byRequest.isEmpty { submissions.pipes = [:] }
         var admission = pending.admission
         if admission.copies == Int.max { admission.copies = 0 }
         answer(request, admission, in: &step)

@@ -69,6 +69,8 @@ struct Submissions: Sendable {
 
     var byRequest: [RequestID: PendingSubmission] = [:]
     var admitted: [PendingAdmission] = []
+    /// Of each primary that has not answered its latest request: that request's number, and the parts that wait for it.
+    var pipes: [NodeID: (asked: UInt64, waiting: [(request: RequestID, number: UInt64)])] = [:]
     /// When any primary last answered.
     var lastAnswer: Instant?
     /// The latest answers to peers, which ask again if one is lost, and their order.
