@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import shutil
+import subprocess
 import unittest
+from http.server import BaseHTTPRequestHandler
 from pathlib import Path
 
-from api_nodes import SCAN, SCAN_WORD, command, scratch
+from api_nodes import BINARY, ENVIRONMENT, LIMIT_SECONDS, SCAN, SCAN_WORD, command, scratch, start_server
 from documents import archive, image, tool, words_in
 
 
@@ -28,6 +31,33 @@ class OnDemand(unittest.TestCase):
         scan.write_bytes(SCAN)
         text, started = self.read(scan, workers=3)
         self.assertEqual((SCAN_WORD in text, started), (True, 1))
+
+    def test_a_run_on_urls_names_the_fault_if_no_worker_can_start(self) -> None:
+        program = Path(shutil.copy(BINARY, self.folder))
+
+        class Handler(BaseHTTPRequestHandler):
+            def do_GET(self) -> None:
+                # The first worker starts after the first download.
+                program.chmod(0o600)
+                self.send_response(200)
+                self.send_header("Content-Length", str(len(SCAN)))
+                self.end_headers()
+                self.wfile.write(SCAN)
+
+            def log_message(self, *_: object) -> None:
+                pass
+
+        url = f"http://127.0.0.1:{start_server(Handler, self.addCleanup)}/scan.gif"
+        ran = subprocess.run(
+            [program, "run", url, "--data-dir", "data", "-j", "1", "--source-patience", "1s"],
+            cwd=self.folder,
+            env=ENVIRONMENT,
+            text=True,
+            capture_output=True,
+            timeout=LIMIT_SECONDS,
+            check=False,
+        )
+        self.assertEqual((ran.returncode, "cannot start 1 of 1 workers" in ran.stderr), (2, True), ran.stderr)
 
     def test_a_worker_is_replaced_once_for_the_optional_codecs_whatever_files_are_called(self) -> None:
         encoded = {}

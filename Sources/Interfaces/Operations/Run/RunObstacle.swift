@@ -81,10 +81,16 @@ struct RunObstacles: Sendable {
             }
             let now = counts.done + counts.failed + counts.cancelled
             if now == ended, status.work.running == 0, !status.nodes.contains(where: \.paused),
-                let fault = StatusReport.machineObstacle(on: status.nodes), try await obstacle(status, admin) == nil
+                let fault = StatusReport.machineObstacle(on: status.nodes)
             {
-                throw OperationError(
-                    fault.text, hint: "run `node doctor`, fix the fault and rerun the command", kind: .incomplete)
+                // Some of the rest may be slow downloads that the fault does not affect.
+                let mayProgress =
+                    StatusReport.jobsWithoutModel(on: status.nodes) < counts.pending
+                    && ContinuousClock.now - since < patience
+                guard mayProgress, try await obstacle(status, admin) != nil else {
+                    throw OperationError(
+                        fault.text, hint: "run `node doctor`, fix the fault and rerun the command", kind: .incomplete)
+                }
             }
             guard now == ended, counts.running == 0, let obstacle = try? await obstacle(status, admin) else {
                 (ended, since, said) = (now, .now, nil)
