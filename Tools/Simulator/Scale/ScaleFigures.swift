@@ -10,6 +10,8 @@ package struct ScaleFigures: Sendable {
     package internal(set) var makespan = Duration.zero
     package let ideal: Duration
     package let perfectQueue: Duration
+    /// The ideal plus the longest job on the slowest machine: what a queue can guarantee that does not know durations.
+    package let greedyBound: Duration
     /// Share of the time of all slots, until 99 % of the jobs had ended, in which they worked. Machines that
     /// drain count until they have left.
     package internal(set) var busyShare = 0.0
@@ -48,6 +50,8 @@ package struct ScaleFigures: Sendable {
         jobCount = durations.count
         ideal = plan.ideal(for: durations)
         perfectQueue = plan.perfectQueue(for: durations)
+        let slowest = plan.machines.map(\.speed).min() ?? 1
+        greedyBound = ideal + .nanoseconds(Int64(Double(durations.max() ?? 0) / slowest))
     }
 
     package var ratio: Double { makespan.inSeconds / ideal.inSeconds }
@@ -71,13 +75,14 @@ package struct ScaleFigures: Sendable {
     ///
     /// The makespan is held against the ideal where a run is long enough for it: the jobs that begin last take up to the
     /// longest job beyond it, however they are scheduled. In shorter runs it is held against the perfect queue, which has
-    /// that end too.
+    /// that end too. With long files that end is mostly chance, so `greedyBound` is the target.
     package var missed: [String] {
         var missed: [String] = []
         if !hasEnded { missed.append("did not end") }
         if pendingLeft > 0 || copiesOff > 0 { missed.append("\(pendingLeft) pending, \(copiesOff) copies off at rest") }
         if busyShare < Self.busyTarget { missed.append("busy") }
-        if min(ratio, queueRatio) > Self.ratioTarget { missed.append("makespan") }
+        let isFast = plan.hasLongFiles ? makespan <= greedyBound : min(ratio, queueRatio) <= Self.ratioTarget
+        if !isFast { missed.append("makespan") }
         if plan.replacementCount == 0, duplicateShare > Self.duplicateTarget { missed.append("duplicates") }
         if evictions > 0 { missed.append("\(evictions) healthy machines passed over") }
         if cutOff > 0 { missed.append("\(cutOff) machines cut off") }
