@@ -40,7 +40,7 @@ package struct JobMix: Sendable {
     private static let bookPageCounts: ClosedRange<Int> = 50...550
     private static let newspaper: Duration = .seconds(10)
 
-    /// Mean CPU time per page of that corpus with the fast engine (docs/reference/benchmarks.md#recognition).
+    /// A typical CPU time per page with the fast engine. It stays fixed, so that results of different versions compare.
     package static let standardMean: Duration = .milliseconds(390)
 
     /// - Parameter hasLongFiles: whether books and newspaper pages are mixed in. `mean` is that of the other pages.
