@@ -386,7 +386,8 @@ let package = Package(
         tests("Tests/TestHarnessTests", uses: "ClusterModel"),
         tests("Tests/TidyTests", uses: "ClusterModel"),
         tests(
-            "Tests/TransportTests", uses: "ClusterModel Crypto GRPCCore NIOCore NIOPosix SwiftASN1 Transport Wire X509"),
+            "Tests/TransportTests",
+            uses: "ClusterModel Crypto GRPCCore GRPCNIOTransportHTTP2 NIOCore NIOPosix SwiftASN1 Transport Wire X509"),
         tests(
             "Tests/WireTests", uses: "ClusterModel Crypto GRPCCore SwiftProtobuf Wire WireDecoders"),
         tests("Tests/WorkerPoolTests", uses: "ClusterModel WorkerPool worker-fixture"),

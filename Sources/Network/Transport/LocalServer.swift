@@ -1,7 +1,7 @@
 // The socket in the data directory, at which commands ask the node.
 
 package import GRPCNIOTransportHTTP2
-internal import NIOCore
+package import NIOCore
 internal import NIOPosix
 package import Wire
 
@@ -11,18 +11,30 @@ package enum LocalServer {
     private static let threads = MultiThreadedEventLoopGroup(numberOfThreads: 1)
 
     /// - Parameter path: of the socket; nothing may be there.
-    package static func transport(at path: String) -> HTTP2ServerTransport.Posix {
-        HTTP2ServerTransport.Posix(
-            address: .unixDomainSocket(path: path), transportSecurity: .plaintext,
-            config: .defaults {
-                $0.http2.targetWindowSize = TransportLimits.windowByteCount
-                // A restore sends whole results.
-                $0.rpc.maxRequestPayloadSize = TransportLimits.requestByteCount
-            }, eventLoopGroup: threads)
+    package static func transport(at path: String) -> HTTP2ServerTransport.Custom<LocalListener> {
+        HTTP2ServerTransport.Custom(
+            listenerFactory: LocalListener(path: path, eventLoopGroup: threads), config: .common)
     }
 
     /// For one answer of many messages; their weight is in bytes.
     package static func makePacer() -> Pacer { Pacer(threads.any(), every: TransportLimits.writeAheadByteCount) }
+}
+
+/// Listens at a Unix socket. gRPC's own listener would crash on a connection that arrives while it stops.
+package struct LocalListener: HTTP2ServerTransport.ListenerFactory {
+    let path: String
+    package let eventLoopGroup: any EventLoopGroup
+
+    package func makeListeningChannel(
+        listenerConfigurator: HTTP2ServerTransport.ListenerConfigurator,
+        connectionConfigurator: HTTP2ServerTransport.ConnectionConfigurator
+    ) async throws -> NIOAsyncChannel<HTTP2ServerTransport.ConnectionConfigurator.ConnectionChannel, Never> {
+        try await ServerBootstrap(group: eventLoopGroup)
+            .serverChannelInitializer { listenerConfigurator.configure(channel: $0) }
+            .bind(unixDomainSocketPath: path, cleanupExistingSocketFile: true) {
+                connectionConfigurator.configureRetained(channel: $0, tls: .none)
+            }
+    }
 }
 
 extension Ocr_V1_ExportRow {

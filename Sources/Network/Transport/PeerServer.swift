@@ -45,10 +45,8 @@ package final class PeerServer: Sendable {
         let listener = PeerListener(
             endpoint: endpoint, context: { current.owner?.identity.withLock { $0.server } }, registry: registry,
             bound: bound, eventLoopGroup: group)
-        var config = HTTP2ServerTransport.Custom<PeerListener>.Config.defaults
-        config.http2.targetWindowSize = TransportLimits.windowByteCount
+        var config = HTTP2ServerTransport.Custom<PeerListener>.Config.common
         config.http2.maxConcurrentStreams = TransportLimits.streamCount
-        config.rpc.maxRequestPayloadSize = TransportLimits.requestByteCount
         config.connection.maxIdleTime = TransportLimits.serverIdleTimeout
         server = GRPCServer(
             transport: HTTP2ServerTransport.Custom(listenerFactory: listener, config: config),
@@ -152,7 +150,7 @@ struct PeerListener: HTTP2ServerTransport.ListenerFactory {
             }
             let channel = try await bootstrap.bind(to: endpoint.nioAddress()) { channel in
                 channel.eventLoop.makeCompletedFuture { try secure(channel) }.flatMap {
-                    connectionConfigurator.configure(channel: channel, tls: .configured(requireALPN: true))
+                    connectionConfigurator.configureRetained(channel: channel, tls: .configured(requireALPN: true))
                 }
             }
             guard let local = Endpoint(channel.channel.localAddress) else { throw ChannelError.unknownLocalAddress }

@@ -90,13 +90,15 @@ package struct Node: Sendable {
         let (facts, ending, departure) = (parts.engine.facts, parts.ending, parts.ending.departure)
         // The ledger's lock is held: a socket that is there belongs to a node that has died.
         unlink(socketPath)
-        let server = GRPCServer(transport: LocalServer.transport(at: socketPath), services: [parts.service])
+        let transport = LocalServer.transport(at: socketPath)
+        let server = GRPCServer(transport: transport, services: [parts.service])
         let watchdog = ExitWatchdog(parts, exit: abort)
         defer { watchdog.disarm() }
         let signals = await parts.watchSignals(options, watchdog, logger)
         let verdict = try await withThrowingTaskGroup(of: Void.self, returning: ExitVerdict.self) { group in
             group.addTask { try await server.serve() }
-            guard try await server.listeningAddress != nil else {
+            guard await transport.listeningAddress != nil else {
+                try await group.next()
                 throw OperationError("the admin socket does not exist")
             }
             chmod(socketPath, Self.socketMode(in: options.dataDirectory))
