@@ -5,8 +5,17 @@
 set -uo pipefail
 log=$1 status=$2
 shown_line_count=200
+shown_frame_count=12
 
 section() { [ -z "$2" ] || printf '\n%s:\n%s\n' "$1" "$2"; }
+
+# Prints the crashed thread and the message of the trap, or else the end of the log. The backtrace of all threads is thousands of
+# lines long, and CI services may show only the last few.
+last_words() {
+    if ! grep -aqE '^Thread .* crashed:' "$log"; then tail -n 60 "$log" && return; fi
+    grep -aE -m 1 -A $((shown_frame_count + 1)) '^Thread .* crashed:' "$log" | sed -E '/^$/d; s/0x[0-9a-f]{16} //'
+    grep -aE '\*\*\* Program crashed|: (Fatal error|Precondition failed|Assertion failed)' "$log" | tail -n 2
+}
 
 # Swift Testing, scripts/test-kernels.sh and `unittest -v`, in that order.
 skips=$(grep -aE '^[^ ]+ Test .* skipped(\.$|: ")|^skipped: | \.\.\. skipped ' "$log")
@@ -29,7 +38,7 @@ printf '\nThe whole output is in %s.\n' "$log"
 echo "$passed passed, $failed failed, $(grep -c . <<<"$unexpected") skipped"
 
 if ! grep -aq '^[^ ]* Test run with ' "$log"; then
-    section "error: the tests exited with status $status before they had finished" "$(tail -n 60 "$log" | cut -c 1-400)"
+    section "error: the tests exited with status $status before they had finished" "$(last_words | cut -c 1-400)"
 elif [ $((passed + failed)) = 0 ]; then
     echo "error: no test ran; check FILTER"
 elif [ -n "$unexpected" ] && [ "${CI-}" = true ]; then
