@@ -29,7 +29,7 @@ extension OperationContext {
         } catch {
             throw OperationError("the node could not be started: \(error)")
         }
-        while await !Self.answers(process, in: dataDirectory) {
+        while await AdminProbe.processID(dataDirectory: dataDirectory) != UInt32(process.id) {
             if Task.isCancelled {
                 // In a task that nobody has cancelled.
                 await Task { await process.end(within: SpawnedProcess.endPatience) }.value
@@ -44,12 +44,6 @@ extension OperationContext {
             }
         }
         return process
-    }
-
-    private static func answers(_ process: SpawnedProcess, in dataDirectory: String) async -> Bool {
-        // Much cheaper than a client that fails to connect.
-        guard access(dataDirectory + "/node.sock", F_OK) == 0 else { return false }
-        return await AdminProbe.processID(dataDirectory: dataDirectory) == UInt32(process.id)
     }
 
     /// What the node has said for its end: the last "error: …" of a log from a place on, and the hint below it.
