@@ -80,19 +80,23 @@ struct RunObstacles: Sendable {
                 continue
             }
             let now = counts.done + counts.failed + counts.cancelled
-            if now == ended, status.work.running == 0, !status.nodes.contains(where: \.paused),
-                let fault = StatusReport.machineObstacle(on: status.nodes)
-            {
+            let isIdle = now == ended && status.work.running == 0 && !status.nodes.contains(where: \.paused)
+            let fault = isIdle ? StatusReport.machineObstacle(on: status.nodes) : nil
+            var obstacle: RunObstacle?
+            if let fault {
                 // Some of the rest may be slow downloads that the fault does not affect.
                 let mayProgress =
                     StatusReport.jobsWithoutModel(on: status.nodes) < counts.pending
                     && ContinuousClock.now - since < patience
-                guard mayProgress, try await obstacle(status, admin) != nil else {
+                if mayProgress { obstacle = try await self.obstacle(status, admin) }
+                guard obstacle != nil else {
                     throw OperationError(
                         fault.text, hint: "run `node doctor`, fix the fault and rerun the command", kind: .incomplete)
                 }
+            } else if now == ended, counts.running == 0 {
+                obstacle = try? await self.obstacle(status, admin)
             }
-            guard now == ended, counts.running == 0, let obstacle = try? await obstacle(status, admin) else {
+            guard counts.running == 0, let obstacle else {
                 (ended, since, said) = (now, .now, nil)
                 continue
             }
