@@ -66,7 +66,7 @@ package struct ScaleFigures: Sendable {
     // MARK: Targets
 
     package static let busyTarget = 0.98
-    package static let ratioTarget = 1.05
+    package static let ratioTarget = 1.03
     package static let duplicateTarget = 0.001
     /// The makespan with sick machines, relative to that of the healthy ones alone.
     package static let sickRatioTarget: Double = 1.05
