@@ -8,7 +8,7 @@ import Testing
 @Suite(.computes) struct WordTokenizerTests {
     private func found(_ query: String, in text: String) throws -> String? {
         let page = try #require(
-            OnePage(text, tokenizer: WordTokenizer.name, register: WordTokenizer.register(on:)))
+            OnePage(text, tokenizer: WordTokenizer.name, register: { WordTokenizer.register(on: $0) }))
         return page.found(query)
     }
 

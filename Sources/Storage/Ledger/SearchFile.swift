@@ -30,7 +30,7 @@ final class SearchFile {
     let version: Version
     private let connection: SQLConnection
     /// Words that `vocabulary` has.
-    private var recent = RecentWords()
+    private let recent: RecentWords = RecentWords()
 
     /// Words without a result that are worth nothing to get rid of.
     private static let tolerableWasteCount = 10_000
@@ -41,7 +41,7 @@ final class SearchFile {
     init(_ path: String, _ node: NodeID, resultCount: Int) throws(LedgerError) {
         self.path = path
         try DataDirectory.makePrivateFile(path)
-        connection = try Self.connect(path)
+        connection = try Self.connect(path, noting: recent)
         try connection.execute("PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA cache_size = -8192;")
         if try connection.integer("SELECT count(*) FROM sqlite_schema") == 0 {
             version = .current
@@ -64,9 +64,9 @@ final class SearchFile {
     }
 
     /// A connection that knows the tokenizers.
-    static func connect(_ path: String) throws(LedgerError) -> SQLConnection {
+    static func connect(_ path: String, noting recent: RecentWords? = nil) throws(LedgerError) -> SQLConnection {
         let connection = try SQLConnection(path: path)
-        let code = WordTokenizer.register(on: connection.handle)
+        let code = WordTokenizer.register(on: connection.handle, noting: recent)
         guard code == SQLITE_OK else { throw .sqlite(code, connection.handle, while: "add a tokenizer") }
         return connection
     }
@@ -106,17 +106,16 @@ final class SearchFile {
     func add(_ results: [ReadResult], pages: ([UInt8]) -> [String]?) throws(LedgerError) {
         guard let end = results.last else { return }
         var isCommitted: Bool = false
-        defer { if !isCommitted { recent = RecentWords() } }
+        defer { if !isCommitted { recent.forget() } }
         try connection.transaction { () throws(LedgerError) in
             let addWords = try connection.prepare("INSERT INTO words(rowid, text) VALUES (?, ?)")
             let addDocument = try connection.prepare("INSERT INTO documents(id, batch, range) VALUES (?, ?, ?)")
             for result in results {
                 guard let pages = pages(result.result.body), pages.contains(where: { !$0.isEmpty }) else { continue }
-                let text: String = pages.joined(separator: "\u{0C}")
                 addWords.bind(1, result.id)
-                addWords.bind(2, text)
+                addWords.bind(2, pages.joined(separator: "\u{0C}"))
                 try addWords.run()
-                if version == .current { try addToVocabulary(text) }
+                try addNewWords()
                 addDocument.bind(1, result.id)
                 addDocument.bind(2, result.batchRow)
                 addDocument.bind(3, Self.range(of: result.record.key))
@@ -129,9 +128,11 @@ final class SearchFile {
         isCommitted = true
     }
 
-    private func addToVocabulary(_ text: String) throws(LedgerError) {
+    private func addNewWords() throws(LedgerError) {
+        let words = recent.takeNewWords()
+        guard version == .current, !words.isEmpty else { return }
         let insert = try connection.cached("INSERT OR IGNORE INTO vocabulary VALUES (?)")
-        for word in recent.newWords(in: text) {
+        for word in words {
             insert.bind(1, word)
             try insert.run()
         }

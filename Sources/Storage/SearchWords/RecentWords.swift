@@ -1,42 +1,41 @@
-// Picks the words of a text that a vocabulary may lack. Nearly all words of a page were on earlier pages, and asking SQLite
-// about each would double the cost of indexing.
+// Picks the words of indexed texts that a vocabulary may lack. Nearly all words of a page were on earlier pages, and asking
+// SQLite about each would double the cost of indexing.
 
 /// Remembers words by their hashes, in a fixed amount of memory. It may forget a word, which is then reported again.
-package struct RecentWords {
+package final class RecentWords {
     /// 2 MiB.
     private static let slotCount: Int = 1 << 18
     /// No longer word is near one of `NearQuery.letterLimit` letters, which have up to four bytes.
     private static let wordByteLimit: Int = 4 * (NearQuery.letterLimit + NearQuery.greatestEditLimit)
 
-    /// Empty until the first text.
-    private var hashes: [Int] = []
+    /// Pairs of slots, the more recently used first.
+    private let hashes: UnsafeMutableBufferPointer<Int> = .allocate(capacity: slotCount)
     private var fresh: [[UInt8]] = []
 
-    package init() {}
+    package init() { hashes.initialize(repeating: 0) }
 
-    /// The words of a text, as `WordTokenizer` puts them into an index, that no earlier call has returned. Scripts without
-    /// spaces have no words.
-    package mutating func newWords(in text: String) -> [[UInt8]] {
-        if hashes.isEmpty { hashes = Array(repeating: 0, count: Self.slotCount) }
-        var text: String = text
-        text.withUTF8 { WordReader.read($0, &self) }
+    deinit { hashes.deallocate() }
+
+    /// The words that were noted for the first time since the last call.
+    package func takeNewWords() -> [[UInt8]] {
         defer { fresh = [] }
         return fresh
     }
-}
 
-extension RecentWords: WordTaker {
-    mutating func take(_ word: FoundWord) {
-        word.forEachForm(withParts: true) { form, _ in
-            guard form.count <= Self.wordByteLimit else { return }
-            var hasher = Hasher()
-            form.withUnsafeBytes { hasher.combine(bytes: $0) }
-            let hash: Int = hasher.finalize()
-            guard hashes[hash & (Self.slotCount - 1)] != hash else { return }
-            hashes[hash & (Self.slotCount - 1)] = hash
-            fresh.append(Array(form))
-        }
+    /// Makes every word new again.
+    package func forget() {
+        hashes.update(repeating: 0)
+        fresh = []
     }
 
-    mutating func take(character: [UInt8], place: Range<Int>, continues: Bool) {}
+    func note(_ word: UnsafeRawBufferPointer) {
+        guard word.count <= Self.wordByteLimit else { return }
+        var hasher = Hasher()
+        hasher.combine(bytes: word)
+        let hash = hasher.finalize()
+        let slot = hash & (Self.slotCount - 2)
+        guard hashes[slot] != hash else { return }
+        if hashes[slot + 1] != hash { fresh.append(Array(word)) }
+        (hashes[slot], hashes[slot + 1]) = (hash, hashes[slot])
+    }
 }

@@ -141,6 +141,10 @@ struct WordReader {
         var end = position
         var lastLetter: UInt32 = 0
         reading: while position < text.count {
+            if word.spelledOut.isEmpty, let last = readPlainLetters(into: &word.folded) {
+                (lastLetter, end) = (UInt32(last), position)
+                continue
+            }
             var (value, count) = character(at: position)
             if position + count < text.count, text[position + count] == 0xCC,
                 let composed = CharacterTable.composed(value, character(at: position + count).value)
@@ -174,6 +178,20 @@ struct WordReader {
             end = position
         }
         word.place = start..<end
+    }
+
+    /// Reads a run of ASCII letters and digits, which most text consists of, without the table. Returns the last of them.
+    private mutating func readPlainLetters(into form: inout [UInt8]) -> UInt8? {
+        var end = position
+        while end < text.count, (text[end] | 0x20) &- 0x61 < 26 || text[end] &- 0x30 < 10 { end += 1 }
+        // A combining mark may be composed with the last one.
+        if end < text.count, text[end] == 0xCC { end -= 1 }
+        guard end > position else { return nil }
+        let start = form.count
+        form.append(contentsOf: UnsafeBufferPointer(rebasing: text[position..<end]))
+        form.withUnsafeMutableBufferPointer { for index in start..<$0.count { $0[index] |= 0x20 } }
+        position = end
+        return text[end - 1]
     }
 
     /// Where a word goes on whose line ends behind a hyphen: at a small letter, or a capital one after another. So

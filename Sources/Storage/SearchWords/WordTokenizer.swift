@@ -19,21 +19,24 @@ package enum WordTokenizer {
     }
 
     /// Makes the tokenizer known to a connection. Returns SQLite's code.
-    package static func register(on connection: OpaquePointer) -> Int32 {
+    ///
+    /// - Parameter recent: is told the words of each text that the connection indexes. Scripts without spaces have none.
+    package static func register(on connection: OpaquePointer, noting recent: RecentWords? = nil) -> Int32 {
         let (interface, code) = FullTextInterface.of(connection)
         guard code == SQLITE_OK, let interface, let create = interface.pointee.xCreateTokenizer else {
             return code == SQLITE_OK ? SQLITE_ERROR : code
         }
         var tokenizer = fts5_tokenizer(
-            xCreate: { _, _, _, made in
-                // It has no state, but nothing is not a tokenizer.
-                made?.pointee = OpaquePointer(bitPattern: 1)
+            xCreate: { state, _, _, made in
+                made?.pointee = OpaquePointer(state)
                 return SQLITE_OK
             }, xDelete: { _ in },
-            xTokenize: { _, context, flags, text, count, taker in
-                guard let taker else { return SQLITE_MISUSE }
+            xTokenize: { state, context, flags, text, count, taker in
+                guard let state, let taker else { return SQLITE_MISUSE }
+                let recent = Unmanaged<TokenizerState>.fromOpaque(UnsafeRawPointer(state)).takeUnretainedValue().recent
                 var tokens = WordTokens(
-                    output: TokenOutput(context, taker), isQuestion: flags & FTS5_TOKENIZE_QUERY != 0)
+                    output: TokenOutput(context, taker), isQuestion: flags & FTS5_TOKENIZE_QUERY != 0,
+                    recent: flags == FTS5_TOKENIZE_DOCUMENT ? recent : nil)
                 UnsafeRawBufferPointer(start: text, count: text == nil ? 0 : Int(count))
                     .withMemoryRebound(to: UInt8.self) {
                         if tokens.isQuestion { tokens.read(question: $0) } else { WordReader.read($0, &tokens) }
@@ -41,26 +44,43 @@ package enum WordTokenizer {
                 tokens.endCharacters()
                 return tokens.output.code
             })
-        return create(interface, name, nil, &tokenizer, nil)
+        let state = Unmanaged.passRetained(TokenizerState(recent: recent))
+        let status = create(interface, name, state.toOpaque(), &tokenizer) { state in
+            if let state { Unmanaged<TokenizerState>.fromOpaque(state).release() }
+        }
+        if status != SQLITE_OK { state.release() }
+        return status
     }
+}
+
+/// Belongs to a connection.
+private final class TokenizerState {
+    let recent: RecentWords?
+
+    init(recent: RecentWords?) { self.recent = recent }
 }
 
 private struct WordTokens: WordTaker {
     var output: TokenOutput
     /// A question has fewer tokens than a text, so that it finds nothing beside what it asks for.
     let isQuestion: Bool
+    private let recent: RecentWords?
     /// The last character of a script without spaces: its pair with the next one is not known yet.
     private var character: [UInt8] = []
     private var place = 0..<0
 
-    init(output: TokenOutput, isQuestion: Bool) {
+    init(output: TokenOutput, isQuestion: Bool, recent: RecentWords?) {
         self.output = output
         self.isQuestion = isQuestion
+        self.recent = recent
     }
 
     mutating func take(_ word: FoundWord) {
         endCharacters()
-        word.forEachForm(withParts: !isQuestion) { output.send($0, word.place, isColocated: !$1) }
+        word.forEachForm(withParts: !isQuestion) { form, isFirst in
+            output.send(form, word.place, isColocated: !isFirst)
+            form.withUnsafeBytes { recent?.note($0) }
+        }
     }
 
     /// Reads a question, in which lists of `WordTokenizer.synonyms` may follow words.
@@ -93,6 +113,7 @@ private struct WordTokens: WordTaker {
 
     /// Sends the last character of a row.
     mutating func endCharacters() {
+        guard !character.isEmpty else { return }
         output.send(character[...], place)
         character.removeAll(keepingCapacity: true)
     }
