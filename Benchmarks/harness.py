@@ -12,6 +12,7 @@ import json
 import math
 import os
 import platform
+import select
 import shutil
 import signal
 import socket
@@ -242,6 +243,20 @@ class Ran:
     memory_peak_bytes: int = 0
 
 
+def await_exit(process: subprocess.Popen[bytes], limit_seconds: float) -> None:
+    """Like `process.wait(limit_seconds)`, which polls and so adds up to 50 ms to a measured time."""
+    if process.poll() is None:
+        descriptor = os.pidfd_open(process.pid)
+        try:
+            exits = select.poll()
+            exits.register(descriptor)
+            if not exits.poll(limit_seconds * 1000):
+                raise subprocess.TimeoutExpired(process.args, limit_seconds)
+        finally:
+            os.close(descriptor)
+    process.wait()
+
+
 def run(arguments: list[str], limit_seconds: float, stdin: Path | None = None, stdout: Path | None = None,
         accept: tuple[int, ...] = (0,), follow_memory: bool = False, **options: Any) -> Ran:
     """Runs a command to its end, within a limit. Raises Failed with its last words when its exit code is another.
@@ -259,7 +274,7 @@ def run(arguments: list[str], limit_seconds: float, stdin: Path | None = None, s
                     if time.monotonic() - start > limit_seconds:
                         raise subprocess.TimeoutExpired(name, limit_seconds)
                     time.sleep(0.02)
-                process.wait(limit_seconds)
+                await_exit(process, limit_seconds)
             except subprocess.TimeoutExpired:
                 end_process(process, signal.SIGKILL, 0)
                 raise Failed(f"{name} did not end within {limit_seconds:.0f} s: {last_words(errors)}") from None
