@@ -3,12 +3,14 @@
 
 /// Remembers words by their hashes, in a fixed amount of memory. It may forget a word, which is then reported again.
 package final class RecentWords {
-    /// 2 MiB.
-    private static let slotCount: Int = 1 << 18
+    /// 4 MiB.
+    private static let slotCount: Int = 1 << 19
+    /// Slots in which one hash may be: a cache line.
+    private static let wayCount: Int = 8
     /// No longer word is near one of `NearQuery.letterLimit` letters, which have up to four bytes.
     private static let wordByteLimit: Int = 4 * (NearQuery.letterLimit + NearQuery.greatestEditLimit)
 
-    /// Pairs of slots, the more recently used first.
+    /// Sets of `wayCount` slots, each with its most recently used first.
     private let hashes: UnsafeMutableBufferPointer<Int> = .allocate(capacity: slotCount)
     private var fresh: [[UInt8]] = []
 
@@ -33,9 +35,12 @@ package final class RecentWords {
         var hasher = Hasher()
         hasher.combine(bytes: word)
         let hash = hasher.finalize()
-        let slot = hash & (Self.slotCount - 2)
-        guard hashes[slot] != hash else { return }
-        if hashes[slot + 1] != hash { fresh.append(Array(word)) }
-        (hashes[slot], hashes[slot + 1]) = (hash, hashes[slot])
+        let first = hash & (Self.slotCount - Self.wayCount)
+        var displaced = hash
+        for slot in first..<first + Self.wayCount {
+            (hashes[slot], displaced) = (displaced, hashes[slot])
+            if displaced == hash { return }
+        }
+        fresh.append(Array(word))
     }
 }

@@ -22,10 +22,10 @@ struct FoundWord {
     ///
     /// - Parameter withParts: also the parts between line ends. Whether a hyphen there was the printer's or the author's
     ///   is not known, so "well-known" is found by its parts as well.
-    func forEachForm(withParts: Bool, _ take: (_ form: ArraySlice<UInt8>, _ isFirst: Bool) -> Void) {
-        func give(_ form: ArraySlice<UInt8>, isFirst: Bool = false) { if !form.isEmpty { take(form, isFirst) } }
-        give(folded[...], isFirst: true)
-        give(spelledOut[...])
+    func forEachForm(withParts: Bool, _ take: (_ form: UnsafeRawBufferPointer, _ isFirst: Bool) -> Void) {
+        func give(_ form: ArraySlice<UInt8>) { if !form.isEmpty { form.withUnsafeBytes { take($0, false) } } }
+        if !folded.isEmpty { folded.withUnsafeBytes { take($0, true) } }
+        if !spelledOut.isEmpty { give(spelledOut[...]) }
         guard withParts, !lineEnds.isEmpty else { return }
         var start: (folded: Int, spelledOut: Int) = (0, 0)
         for end in lineEnds + [(folded.count, spelledOut.count)] {

@@ -79,7 +79,7 @@ private struct WordTokens: WordTaker {
         endCharacters()
         word.forEachForm(withParts: !isQuestion) { form, isFirst in
             output.send(form, word.place, isColocated: !isFirst)
-            form.withUnsafeBytes { recent?.note($0) }
+            recent?.note(form)
         }
     }
 
