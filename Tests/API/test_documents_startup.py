@@ -5,6 +5,7 @@ from __future__ import annotations
 import shutil
 import subprocess
 import unittest
+from collections.abc import Callable
 from http.server import BaseHTTPRequestHandler
 from pathlib import Path
 
@@ -32,13 +33,12 @@ class OnDemand(unittest.TestCase):
         text, started = self.read(scan, workers=3)
         self.assertEqual((SCAN_WORD in text, started), (True, 1))
 
-    def test_a_run_on_urls_names_the_fault_if_no_worker_can_start(self) -> None:
-        program = Path(shutil.copy(BINARY, self.folder))
+    def run_after(self, fault: Callable[[], object], program: Path | str = BINARY) -> subprocess.CompletedProcess[str]:
+        """A run on one URL. The fault happens during the download, and so before the first worker starts."""
 
         class Handler(BaseHTTPRequestHandler):
             def do_GET(self) -> None:
-                # The first worker starts after the first download.
-                program.chmod(0o600)
+                fault()
                 self.send_response(200)
                 self.send_header("Content-Length", str(len(SCAN)))
                 self.end_headers()
@@ -48,8 +48,9 @@ class OnDemand(unittest.TestCase):
                 pass
 
         url = f"http://127.0.0.1:{start_server(Handler, self.addCleanup)}/scan.gif"
-        ran = subprocess.run(
-            [program, "run", url, "--data-dir", "data", "-j", "1", "--source-patience", "1s"],
+        options = ["--data-dir", "data", "--config", "cluster.conf", "-j", "1", "--source-patience", "1s"]
+        return subprocess.run(
+            [program, "run", url, *options],
             cwd=self.folder,
             env=ENVIRONMENT,
             text=True,
@@ -57,7 +58,20 @@ class OnDemand(unittest.TestCase):
             timeout=LIMIT_SECONDS,
             check=False,
         )
+
+    def test_a_run_on_urls_names_the_fault_if_no_worker_can_start(self) -> None:
+        program = Path(shutil.copy(BINARY, self.folder))
+        ran = self.run_after(lambda: program.chmod(0o600), program)
         self.assertEqual((ran.returncode, "cannot start 1 of 1 workers" in ran.stderr), (2, True), ran.stderr)
+
+    def test_a_run_ends_and_names_its_language_if_that_is_removed(self) -> None:
+        installed = Path(tool("tesseract", "--list-langs").decode().split('"')[1])
+        (self.folder / "models").mkdir()
+        model = Path(shutil.copy(installed / "eng.traineddata", self.folder / "models"))
+        (self.folder / "cluster.conf").write_text(f'[ocr]\ntessdata = "{model.parent}"\n')
+        ran = self.run_after(lambda: model.unlink(missing_ok=True))
+        error = ran.stderr.partition("error: ")[2]
+        self.assertEqual((ran.returncode, "no node has the language eng" in error), (2, True), ran.stderr)
 
     def test_a_worker_is_replaced_once_for_the_optional_codecs_whatever_files_are_called(self) -> None:
         encoded = {}

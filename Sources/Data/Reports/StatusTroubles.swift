@@ -35,10 +35,13 @@ extension StatusReport {
             Self.failingMachines(on: present),
             Self.mixedModels(on: present),
             fillingDisks, absences, unanswered,
-            languages, options, readers, places, network, settings, failures,
+            missingModels, readers, places, network, settings, failures,
         ]
         return groups.flatMap { $0 }
     }
+
+    /// Languages and options that jobs wait for and nodes lack.
+    package var missingModels: [Trouble] { languages + options }
 
     private var present: [Ocr_V1_NodeStatus] {
         response.nodes.filter { $0.state != "dead" && $0.state != "left" }

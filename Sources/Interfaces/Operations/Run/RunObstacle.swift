@@ -1,5 +1,5 @@
 // Why `node run` gets no further: all that is left comes from stores or web servers that bring nothing, or waits for
-// a second reader that does not read.
+// a missing model, or for a second reader that does not read.
 
 import ClusterModel
 import GRPCCore
@@ -45,6 +45,13 @@ struct RunObstacle {
     }
 }
 
+/// Why a run was given up, with the cause in words.
+enum RunHindrance: Sendable {
+    /// A source or a second reader.
+    case unavailable(String)
+    case missingModel(String)
+}
+
 /// Looks at a batch while it is waited for.
 struct RunObstacles: Sendable {
     let batch: String
@@ -57,7 +64,7 @@ struct RunObstacles: Sendable {
 
     /// Says what keeps the batch from its end, and returns it when nothing has ended for as long as `patience`. Throws if
     /// the machines cannot do the rest.
-    func watch(_ admin: AdminClient) async throws -> String {
+    func watch(_ admin: AdminClient) async throws -> RunHindrance {
         var ended: UInt64 = 0
         var since = ContinuousClock.now
         var said: String?
@@ -71,7 +78,7 @@ struct RunObstacles: Sendable {
             if counts.pending + counts.running == 0 {
                 let trouble = try? await readerTrouble(status, admin)
                 if let trouble, trouble.left == stalled?.left {
-                    if ContinuousClock.now - since >= patience { return trouble.text }
+                    if ContinuousClock.now - since >= patience { return .unavailable(trouble.text) }
                 } else {
                     if let trouble { report(.waiting(trouble.text)) }
                     since = .now
@@ -82,6 +89,12 @@ struct RunObstacles: Sendable {
             let now = counts.done + counts.failed + counts.cancelled
             let isIdle = now == ended && status.work.running == 0 && !status.nodes.contains(where: \.paused)
             let fault = isIdle ? StatusReport.machineObstacle(on: status.nodes) : nil
+            if isIdle, fault == nil, let missing = missingModel(status) {
+                if said != missing { report(.waiting(missing)) }
+                said = missing
+                if ContinuousClock.now - since >= patience { return .missingModel(missing) }
+                continue
+            }
             var obstacle: RunObstacle?
             if let fault {
                 // Some of the rest may be slow downloads that the fault does not affect.
@@ -103,8 +116,14 @@ struct RunObstacles: Sendable {
             let reason = obstacle.isCertain ? obstacle.place : ""
             if said != reason { report(.waiting(obstacle.text)) }
             said = reason
-            if obstacle.isCertain, ContinuousClock.now - since >= patience { return obstacle.text }
+            if obstacle.isCertain, ContinuousClock.now - since >= patience { return .unavailable(obstacle.text) }
         }
+    }
+
+    /// What jobs wait for that no node has. Nodes do not say of which batch they are, so it is nil while another has jobs left.
+    private func missingModel(_ status: Ocr_V1_StatusResponse) -> String? {
+        guard status.batches.allSatisfy({ $0.name == batch || $0.pending == 0 }) else { return nil }
+        return StatusReport(status).missingModels.first?.text
     }
 
     /// Why the reader of a second pass does not read, and how many jobs are left to it; nil where none waits for such a one.

@@ -337,6 +337,15 @@ private final class RunOperation: Sendable {
         }
     }
 
+    private func failure(_ hindrance: RunHindrance, pending: UInt64) -> OperationError {
+        switch hindrance {
+        case .unavailable(let cause): failure(cause, pending: pending)
+        case .missingModel(let cause):
+            OperationError(
+                cause, hint: "install it (`node doctor` shows the command) and rerun the command", kind: .incomplete)
+        }
+    }
+
     private func failure(_ obstacle: String, pending: UInt64) -> OperationError {
         guard pending > 0 else {
             return OperationError(
@@ -373,10 +382,10 @@ private final class RunOperation: Sendable {
 
     /// Waits for the end of the batch and writes results meanwhile. Returns why it does not come, where nobody should wait for it
     /// any longer.
-    private func follow(_ batch: String, _ writer: RunWriter, _ admin: AdminClient) async throws -> String? {
+    private func follow(_ batch: String, _ writer: RunWriter, _ admin: AdminClient) async throws -> RunHindrance? {
         let obstacles = RunObstacles(batch: batch, patience: request.patience, report: context.report)
         defer { context.report(.phaseEnded) }
-        return try await withThrowingTaskGroup(of: String?.self) { group in
+        return try await withThrowingTaskGroup(of: RunHindrance?.self) { group in
             group.addTask { [self] in
                 try await awaitEnd(batch, writer, admin)
                 return nil
