@@ -23,7 +23,7 @@ import Wire
         }
     }
 
-    @Test func `the peer server stops without a grace period while calls arrive`() async throws {
+    @Test(.systemTier) func `the peer server stops without a grace period while calls arrive`() async throws {
         for _ in 0..<Self.roundCount {
             let handler = EchoHandler()
             let (server, endpoint) = try await start(handler)
