@@ -173,8 +173,13 @@ import Wire
             let answer = await running
             #expect(answer.failureKind == nil, "\(answer.failureText)")
             await stopped
-            let later = await clients.ask(
-                PeerMethod.Exchange.self, exchange(), at: endpoint, member: nil, timeout: Loopback.patience)
+            // A child that another test is forking has the socket until it runs its own program, and then resets.
+            let end = ContinuousClock.now + Loopback.patience
+            var later = answer
+            repeat {
+                later = await clients.ask(
+                    PeerMethod.Exchange.self, exchange(), at: endpoint, member: nil, timeout: Loopback.patience)
+            } while later.failureKind == .closed && .now < end
             #expect(later.failureKind == .refused, "\(later.failureText)")
         }
     }
