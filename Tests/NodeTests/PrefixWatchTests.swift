@@ -15,6 +15,7 @@ private final class ScriptedPrefix: PrefixLister {
         var objects: [String: String] = [:]
         var requests: [String] = []
         var failure: StoreError?
+        var isListed = true
     }
 
     let prefix = S3Location(bucket: "scans", key: Array("in/".utf8))
@@ -30,6 +31,7 @@ private final class ScriptedPrefix: PrefixLister {
             state.requests.append(token == nil && startAfter != nil ? "end" : token == nil ? "first" : "next")
             if let failure = state.failure { return .failure(failure) }
             var page = ListedPage()
+            guard state.isListed else { return .success(page) }
             let rest = state.objects.filter {
                 $0.key.utf8.lexicographicallyPrecedes(after.utf8) == false && $0.key != after
             }
@@ -336,6 +338,8 @@ private final class ScriptedQueue: EventQueue {
         async throws
     {
         let prefix = ScriptedPrefix(["in/1.png"])
+        // A listing would submit the file too, and might take the refusal that is meant for the message.
+        prefix.state.withLock { $0.isListed = false }
         let (book, pauses) = (Ledgerbook(), Pauses())
         let queue = ScriptedQueue([
             Self.record("in/1.png"), Self.record("other/2.png"), Self.record("in/3.txt"), "not of a store",
