@@ -1,5 +1,5 @@
 // Runs small networks of random numbers through every kernel that this processor can run, and through plain code, and
-// compares the results bit by bit. The VNNI kernel runs everywhere: here its one instruction is written out.
+// compares the results bit by bit. The VNNI kernels also run without VNNI: here their one instruction is written out.
 //
 // scripts/test-kernels.sh builds and starts it, also for 64-bit ARM.
 
@@ -10,11 +10,17 @@
 #include <cstdio>
 #include <cstring>
 #include <random>
+#include <utility>
 #include <vector>
 
 #include "../../Sources/Recognition/CFastEngine/kernel_lanes.h"
 
 #if defined(__x86_64__)
+// GCC 12 takes the undefined registers of its own AVX-512 header for mistakes.
+#if !defined(__clang__)
+#pragma GCC diagnostic ignored "-Wmaybe-uninitialized"
+#pragma GCC diagnostic ignored "-Wuninitialized"
+#endif
 #include <immintrin.h>
 #endif
 
@@ -99,6 +105,34 @@ inline __m256i multiply_bytes(__m256i sums, __m256i unsigned_bytes, __m256i sign
 #include "../../Sources/Recognition/CFastEngine/kernel_dot_products.h"
 
 }  // namespace emulated_vnni
+
+#if defined(__clang__)
+#pragma clang attribute pop
+#pragma clang attribute push(__attribute__((target("avx2,popcnt,avx512f,avx512bw,avx512dq,avx512vl"))), apply_to = function)
+#else
+#pragma GCC pop_options
+#pragma GCC push_options
+#pragma GCC target("avx2,popcnt,avx512f,avx512bw,avx512dq,avx512vl")
+#endif
+
+namespace emulated_avx512_vnni {
+
+namespace narrow = emulated_vnni;
+using narrow::offset, narrow::normalise;
+
+[[gnu::noinline]] __m512i multiply_bytes(__m512i sums, __m512i unsigned_bytes, __m512i signed_bytes) {
+    const __m256i low = narrow::multiply_bytes(
+        _mm512_castsi512_si256(sums), _mm512_castsi512_si256(unsigned_bytes), _mm512_castsi512_si256(signed_bytes));
+    const __m256i high = narrow::multiply_bytes(_mm512_extracti64x4_epi64(sums, 1), _mm512_extracti64x4_epi64(unsigned_bytes, 1),
+        _mm512_extracti64x4_epi64(signed_bytes, 1));
+    return _mm512_inserti64x4(_mm512_castsi256_si512(low), high, 1);
+}
+
+#include "../../Sources/Recognition/CFastEngine/kernel_avx512.h"
+#include "../../Sources/Recognition/CFastEngine/kernel_avx512_vnni_sparse.h"
+#include "../../Sources/Recognition/CFastEngine/kernel_avx512_vnni.h"
+
+}  // namespace emulated_avx512_vnni
 
 #if defined(__clang__)
 #pragma clang attribute pop
@@ -284,6 +318,8 @@ int main() {
     for (const Kernel *kernel : kernels()) others.push_back(*kernel);
 #if defined(__x86_64__)
     if (__builtin_cpu_supports("avx2")) others.push_back(emulated_vnni::kernel("VNNI, its instruction written out"));
+    if (__builtin_cpu_supports("avx512bw") && __builtin_cpu_supports("avx512dq") && __builtin_cpu_supports("avx512vl"))
+        others.push_back(emulated_avx512_vnni::kernel("AVX-512 VNNI, its instruction written out"));
 #endif
     constexpr unsigned networks = 200;
     bool is_equal = true;

@@ -64,10 +64,39 @@ namespace avx2 {
 #include "kernel_x86.h"
 #include "kernel_avx2.h"
 #include "kernel_loops.h"
-#include "kernel_avx2_products.h"
-#include "kernel_avx2_sparse.h"
-#include "kernel_avx2_memory.h"
+#include "kernel_avx2_renewal.h"
+#include "kernel_word_products.h"
+#include "kernel_word_sparse.h"
+#include "kernel_word_memory.h"
+
+constexpr Kernel kernel(const char *name) { return {name, offset, weight_offset, convolve, remember, multiply, normalise, true}; }
 }  // namespace avx2
+
+#if defined(__clang__)
+#pragma clang attribute pop
+#pragma clang attribute push(__attribute__((target("avx2,fma,popcnt,avx512f,avx512bw,avx512dq,avx512vl"))), apply_to = function)
+#else
+#pragma GCC pop_options
+#pragma GCC push_options
+#pragma GCC target("avx2,fma,popcnt,avx512f,avx512bw,avx512dq,avx512vl")
+#endif
+
+namespace avx512 {
+using avx2::offset, avx2::weight_offset;
+#include "kernel_avx512.h"
+#include "kernel_avx512_words.h"
+#include "kernel_word_products.h"
+#include "kernel_word_sparse.h"
+#include "kernel_word_memory.h"
+
+void remember_any(const Memory &memory, const Curves &curves, const Sequence *sequences, int count, int steps, int32_t *sums) {
+    (memory.states % lanes == 0 ? remember : avx2::remember)(memory, curves, sequences, count, steps, sums);
+}
+
+constexpr Kernel kernel(const char *name) {
+    return {name, offset, weight_offset, convolve, remember_any, multiply, avx2::normalise, true};
+}
+}  // namespace avx512
 
 #if defined(__clang__)
 #pragma clang attribute pop
@@ -79,6 +108,7 @@ namespace avx2 {
 #endif
 
 namespace avx512_vnni {
+namespace narrow {
 constexpr int chains = 4;
 inline __m256i multiply_bytes(__m256i sums, __m256i unsigned_bytes, __m256i signed_bytes) {
     return _mm256_dpbusd_epi32(sums, unsigned_bytes, signed_bytes);
@@ -87,8 +117,15 @@ inline __m256i multiply_bytes(__m256i sums, __m256i unsigned_bytes, __m256i sign
 #include "kernel_vnni.h"
 #include "kernel_loops.h"
 #include "kernel_dot_products.h"
-#include "kernel_avx512_sparse.h"
+}  // namespace narrow
+
+using narrow::offset, narrow::normalise;
+inline __m512i multiply_bytes(__m512i sums, __m512i unsigned_bytes, __m512i signed_bytes) {
+    return _mm512_dpbusd_epi32(sums, unsigned_bytes, signed_bytes);
+}
 #include "kernel_avx512.h"
+#include "kernel_avx512_vnni_sparse.h"
+#include "kernel_avx512_vnni.h"
 }  // namespace avx512_vnni
 
 #if defined(__clang__)
@@ -128,15 +165,17 @@ bool has_avx_vnni() {
 }  // namespace
 
 std::vector<const Kernel *> kernels() {
-    static constexpr Kernel with_avx512_vnni = avx512_vnni::wide::kernel("AVX-512 VNNI");
+    static constexpr Kernel with_avx512_vnni = avx512_vnni::kernel("AVX-512 VNNI");
     static constexpr Kernel with_avx_vnni = avx_vnni::kernel("AVX-VNNI");
+    static constexpr Kernel with_avx512 = avx512::kernel("AVX-512");
     static constexpr Kernel with_avx2 = avx2::kernel("AVX2");
     std::vector<const Kernel *> found;
     if (!__builtin_cpu_supports("avx2") || !__builtin_cpu_supports("fma")) return found;
-    if (__builtin_cpu_supports("avx512bw") && __builtin_cpu_supports("avx512dq") && __builtin_cpu_supports("avx512vl") &&
-        __builtin_cpu_supports("avx512vnni"))
-        found.push_back(&with_avx512_vnni);
+    const bool has_avx512 =
+        __builtin_cpu_supports("avx512bw") && __builtin_cpu_supports("avx512dq") && __builtin_cpu_supports("avx512vl");
+    if (has_avx512 && __builtin_cpu_supports("avx512vnni")) found.push_back(&with_avx512_vnni);
     if (has_avx_vnni()) found.push_back(&with_avx_vnni);
+    if (has_avx512) found.push_back(&with_avx512);
     found.push_back(&with_avx2);
     return found;
 }

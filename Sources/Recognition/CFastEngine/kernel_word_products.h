@@ -1,4 +1,4 @@
-// Products of a `Matrix` and rows of values with AVX2.
+// Products of a `Matrix` and rows of values without VNNI, in the registers of `kernel_avx2.h` or `kernel_avx512_words.h`.
 //
 // One instruction multiplies bytes and adds pairs of products to 16 bits; widening these to 32 bits costs as much again. But
 // values between layers are small, about 12 on average, so the products of a run of 16 values are added up in 16 bits first.
@@ -43,27 +43,21 @@ struct Sums {
     int32_t *to;
 };
 
-// Keeps compilers from regrouping sums, for which there are too few registers.
-inline __m256i settled(__m256i lanes) {
-    __asm__("" : "+x"(lanes));
-    return lanes;
-}
-
-// Gives `use` the 16-bit sums of every eight rows of weights with `count` sets of values, which stay in registers.
+// Gives `use` the 16-bit sums of each register of weights with `count` sets of values, which stay in registers.
 template <int count, int groups, typename Use>
 [[gnu::always_inline]] inline void sweep(
-    Strip strip, const __m256i (&values)[count][groups], const __m256i (&corrections)[count], Use use) {
+    Strip strip, const Register (&values)[count][groups], const Words (&corrections)[count], Use use) {
+    constexpr int registers = block_rows / lanes;
     for (int place = 0; place < strip.blocks * block_rows; place += block_rows, strip.weights += strip.block_size) {
 #pragma GCC unroll 4
         for (int r = 0; r < registers; r++) {
-            __m256i halves[count];
+            Words halves[count];
 #pragma GCC unroll 4
             for (int g = 0; g < groups; g++) {
-                const __m256i weights = load_weights(strip.weights + (g * registers + r) * lanes * group);
+                const Register weights = load_weights(strip.weights + (g * registers + r) * lanes * group);
 #pragma GCC unroll 2
                 for (int n = 0; n < count; n++)
-                    halves[n] = _mm256_add_epi16(
-                        g == 0 ? corrections[n] : settled(halves[n]), _mm256_maddubs_epi16(weights, values[n][g]));
+                    halves[n] = (g == 0 ? corrections[n] : settled(halves[n])) + multiply_pairs(weights, values[n][g]);
             }
             use(place + r * lanes, halves);
         }
@@ -72,14 +66,15 @@ template <int count, int groups, typename Use>
 
 template <int count>
 [[gnu::always_inline]] inline void add_small(Strip strip, const Run *runs, const Sums *sums) {
-    __m256i values[count][run_groups], corrections[count];
+    Register values[count][run_groups];
+    Words corrections[count];
     Sums own[count];
     for (int n = 0; n < count; n++) {
         for (int g = 0; g < run_groups; g++) values[n][g] = broadcast(runs[n].values + g * group);
-        corrections[n] = broadcast(&runs[n].correction);
+        corrections[n] = (Words)broadcast(&runs[n].correction);
         own[n] = sums[n];
     }
-    sweep(strip, values, corrections, [&](int place, const __m256i(&halves)[count]) {
+    sweep(strip, values, corrections, [&](int place, const Words(&halves)[count]) {
         for (int n = 0; n < count; n++) store(load(own[n].from + place) + add_halves(halves[n]), own[n].to + place);
     });
 }
@@ -87,16 +82,17 @@ template <int count>
 // Any values, as 16 × high + low. Both parts are so small that their sums fit even with raised weights.
 template <int groups>
 inline void add_large(Strip strip, const uint8_t *values, Sums sums) {
-    __m256i parts[2][groups], total = {};
+    Register parts[2][groups];
+    Words total = {};
     for (int g = 0; g < groups; g++) {
-        const __m256i four = broadcast(values + g * group), nibble = _mm256_set1_epi8(15), sign = _mm256_set1_epi8(8);
-        parts[0][g] = _mm256_sub_epi8(_mm256_xor_si256(_mm256_and_si256(_mm256_srli_epi16(four, 4), nibble), sign), sign);
-        parts[1][g] = _mm256_and_si256(four, nibble);
-        total = _mm256_add_epi16(total, _mm256_maddubs_epi16(_mm256_set1_epi8(1), four));
+        const Register four = broadcast(values + g * group);
+        parts[0][g] = (Register)((Bytes)four >> 4);
+        parts[1][g] = (Register)((Bytes)four & 15);
+        total += multiply_pairs((Register)(Bytes{} + 1), four);
     }
     const Ints correction = add_halves(total, -weight_offset);
-    const __m256i zeros[2] = {};
-    sweep(strip, parts, zeros, [&](int place, const __m256i(&halves)[2]) {
+    const Words zeros[2] = {};
+    sweep(strip, parts, zeros, [&](int place, const Words(&halves)[2]) {
         store(load(sums.from + place) + correction + add_halves(halves[0], 16) + add_halves(halves[1]), sums.to + place);
     });
 }

@@ -47,8 +47,8 @@ public:
                 const __m512i second[2] = {_mm512_unpacklo_epi8(loaded[2], loaded[3]), _mm512_unpackhi_epi8(loaded[2], loaded[3])};
                 for (int half = 0; half < 2; half++) {
                     __m512i *const two = sums + r + 2 * half;
-                    two[0] = _mm512_dpbusd_epi32(two[0], _mm512_unpacklo_epi16(first[half], second[half]), four);
-                    two[1] = _mm512_dpbusd_epi32(two[1], _mm512_unpackhi_epi16(first[half], second[half]), four);
+                    two[0] = multiply_bytes(two[0], _mm512_unpacklo_epi16(first[half], second[half]), four);
+                    two[1] = multiply_bytes(two[1], _mm512_unpackhi_epi16(first[half], second[half]), four);
                 }
             }
         }

@@ -1,4 +1,4 @@
-// Products with a `SparseMatrix`, in 16 bits as in `kernel_avx2_products.h`. A third to a half of the outputs of a large LSTM are
+// Products with a `SparseMatrix`, in 16 bits as in `kernel_word_products.h`. A third to a half of the outputs of a large LSTM are
 // 0, and its weights come from the second cache or the third. Those of two inputs that are not 0 are interleaved as they arrive.
 
 // For each byte, the numbers of its set bits.
@@ -45,7 +45,7 @@ public:
     }
 
 private:
-    static constexpr int tile_rows = SparseMatrix::tile_rows, rows_at_once = 128;
+    static constexpr int tile_rows = SparseMatrix::tile_rows, rows_at_once = 4 * sizeof(Register);
     // Processors cannot guess which weights come next. They are fetched so many pairs early.
     static constexpr int ahead = 8;
 
@@ -69,7 +69,7 @@ private:
             const unsigned bits = ~_mm_movemask_epi8(_mm_cmpeq_epi8(values, __m128i{}));
             for (const unsigned byte : {bits & 0xFF, bits >> 8 & 0xFF}) {
                 const __m128i numbers = _mm_loadl_epi64(reinterpret_cast<const __m128i *>(set_bits.numbers[byte]));
-                store(_mm_add_epi16(start, _mm_cvtepu8_epi16(numbers)), kept + kept_count);
+                _mm_storeu_si128(reinterpret_cast<__m128i *>(kept + kept_count), _mm_add_epi16(start, _mm_cvtepu8_epi16(numbers)));
                 kept_count += __builtin_popcount(byte);
                 start = _mm_add_epi16(start, _mm_set1_epi16(8));
             }
@@ -79,34 +79,33 @@ private:
 
     void add_products(const uint8_t *raised, int32_t *sums) const {
         const auto weights = reinterpret_cast<const int8_t *>(raised);
-        constexpr int count = rows_at_once / 16;
+        constexpr int count = rows_at_once / (2 * lanes);
         const Pair *pair = pairs_;
         for (const Span *span = spans_; span != spans_ + span_count_; span++) {
-            __m256i words[count];
+            Words words[count];
 #pragma GCC unroll 8
-            for (int r = 0; r < count; r++) words[r] = _mm256_set1_epi16(span->correction);
+            for (int r = 0; r < count; r++) words[r] = Words{} + static_cast<uint16_t>(span->correction);
             for (const Pair *const end = pairs_ + span->end; pair != end; pair++) {
                 for (int line = 0; line < rows_at_once; line += 64) {
                     __builtin_prefetch(weights + pair[ahead].first + line);
                     __builtin_prefetch(weights + pair[ahead].second + line);
                 }
-                const __m256i values = broadcast(&pair->values);
+                const Register values = broadcast(&pair->values);
 #pragma GCC unroll 4
                 for (int r = 0; r < count; r += 2) {
-                    const __m256i first = load_weights(weights + pair->first + 16 * r);
-                    const __m256i second = load_weights(weights + pair->second + 16 * r);
-                    words[r] = _mm256_add_epi16(words[r], _mm256_maddubs_epi16(_mm256_unpacklo_epi8(first, second), values));
-                    words[r + 1] =
-                        _mm256_add_epi16(words[r + 1], _mm256_maddubs_epi16(_mm256_unpackhi_epi8(first, second), values));
+                    const Register first = load_weights(weights + pair->first + 2 * lanes * r);
+                    const Register second = load_weights(weights + pair->second + 2 * lanes * r);
+                    words[r] += multiply_pairs(interleave_low(first, second), values);
+                    words[r + 1] += multiply_pairs(interleave_high(first, second), values);
                 }
             }
 #pragma GCC unroll 8
             for (int r = 0; r < count; r++) {
                 // Unpacking twice undoes the transposition of the weights.
-                int32_t *const place = sums + r / 4 * 64 + r % 2 * 32 + r / 2 % 2 * 8;
-                const __m256i signs = _mm256_srai_epi16(words[r], 15);
-                store(load(place) + as_ints(_mm256_unpacklo_epi16(words[r], signs)), place);
-                store(load(place + 16) + as_ints(_mm256_unpackhi_epi16(words[r], signs)), place + 16);
+                const int byte = r / 2 * sizeof(Register);
+                int32_t *const place = sums + byte / 64 * 64 + byte % 64 / 4 + r % 2 * 32;
+                store(load(place) + widen_low(words[r]), place);
+                store(load(place + 16) + widen_high(words[r]), place + 16);
             }
         }
     }
