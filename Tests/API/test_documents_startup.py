@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import shutil
 import subprocess
 import unittest
@@ -72,6 +73,22 @@ class OnDemand(unittest.TestCase):
         ran = self.run_after(lambda: model.unlink(missing_ok=True))
         error = ran.stderr.partition("error: ")[2]
         self.assertEqual((ran.returncode, "no node has the language eng" in error), (2, True), ran.stderr)
+        self.assertIn("shows the command); then rerun the command", error)
+
+    def test_a_run_with_a_damaged_model_writes_and_counts_what_the_others_have_read(self) -> None:
+        whole = (Path(tool("tesseract", "--list-langs").decode().split('"')[1]) / "eng.traineddata").read_bytes()
+        for name, content in (("models/eng.traineddata", whole), ("models/deu.traineddata", whole[: len(whole) // 2]),
+                              ("scans/1.png", image("anchor")), ("scans/2.png", image("barrel"))):
+            (self.folder / name).parent.mkdir(exist_ok=True)
+            (self.folder / name).write_bytes(content)
+        (self.folder / "cluster.conf").write_text(f'[ocr]\ntessdata = "{self.folder / "models"}"\n')
+        options = ["--config", "cluster.conf", "-j", "1", "--source-patience", "1s", "--language-for", "*1.png=deu"]
+        ran = command("run", "scans", "--to", "out", "--json", "--data-dir", "data", *options, cwd=self.folder)
+        result = json.loads(ran.stdout)
+        self.assertEqual(ran.returncode, 2, ran.stderr)
+        self.assertIn("cannot use the model", result["error"]["message"])
+        self.assertEqual((result.get("done"), result.get("pending")), (1, 1), result)
+        self.assertEqual([words_in(path.read_text()) for path in (self.folder / "out").glob("*.txt")], [["barrel"]])
 
     def test_a_worker_is_replaced_once_for_the_optional_codecs_whatever_files_are_called(self) -> None:
         encoded = {}

@@ -29,8 +29,8 @@ extension StatusReport {
                         text: isModel
                             ? "\(name) cannot use the model \(what): \(reason)"
                             : "\(name) cannot start \(what) workers: \(reason)",
-                        cure: (isModel ? "replace the file, or run" : "run")
-                            + " `node doctor` there: jobs wait or go to other nodes until it works", nodes: [name]))
+                        cure: (isModel ? "replace the file, or run" : "run") + " `node doctor` there",
+                        outlook: "jobs wait or go to other nodes until it works", nodes: [name]))
             }
         }
         return troubles

@@ -9,9 +9,18 @@ package struct Trouble: Hashable, Sendable {
     /// What is so, with its cause.
     package var text: String
     /// What to do about it.
-    package var cure: String
+    package var action: String
     /// Names of the nodes that are the cause; none where it is none of them.
-    package var nodes: [String] = []
+    package var nodes: [String]
+    /// What happens to the jobs of a running cluster. It does not apply to a `run` that has ended.
+    private var outlook: String?
+
+    package init(text: String, cure: String, outlook: String? = nil, nodes: [String] = []) {
+        (self.text, action, self.outlook, self.nodes) = (text, cure, outlook, nodes)
+    }
+
+    /// The advice that `status` gives.
+    package var cure: String { outlook.map { "\(action): \($0)" } ?? action }
 
     var line: String { "! \(text) → \(cure)" }
 
@@ -27,6 +36,7 @@ extension StatusReport {
     private static let shortWait = 10.0
     /// Room for a hundred thousand pages at least.
     private static let lowDiskBytes: UInt64 = 1 << 30
+    private static let resuming: String = "the jobs resume automatically"
 
     /// The worst first.
     package var troubles: [Trouble] {
@@ -164,7 +174,7 @@ extension StatusReport {
             return Trouble(
                 text: "\(Self.count(found.jobs, hasMore: found.hasMore)): no node has the language "
                     + "\(HumanText.printable(found.wait.what))\(models)",
-                cure: "install it on any node (`node doctor` shows the command): the jobs resume automatically")
+                cure: "install it on any node (`node doctor` shows the command)", outlook: Self.resuming)
         }
     }
 
@@ -182,7 +192,7 @@ extension StatusReport {
                 return Trouble(
                     text:
                         "\(Self.count(found.jobs, hasMore: found.hasMore)): no node has a working line model for --quality best",
-                    cure: "run `node models install lines` on any node: the jobs resume automatically")
+                    cure: "run `node models install lines` on any node", outlook: Self.resuming)
             }
             return Trouble(
                 text: "\(Self.count(found.jobs, hasMore: found.hasMore)) for a node that knows the option "

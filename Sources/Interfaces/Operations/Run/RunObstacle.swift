@@ -49,7 +49,8 @@ struct RunObstacle {
 enum RunHindrance: Sendable {
     /// A source or a second reader.
     case unavailable(String)
-    case missingModel(String)
+    /// A model that is missing or damaged, workers that cannot start, or an option that no node knows.
+    case machine(Trouble)
 }
 
 /// Looks at a batch while it is waited for.
@@ -62,8 +63,8 @@ struct RunObstacles: Sendable {
     private static let pause = Duration.seconds(10)
     private static let shortestPause = Duration.milliseconds(100)
 
-    /// Says what keeps the batch from its end, and returns it when nothing has ended for as long as `patience`. Throws if
-    /// the machines cannot do the rest.
+    /// Says what keeps the batch from its end, and returns it when nothing has ended for as long as `patience`, or at
+    /// once if a fault of the machines affects all that is left.
     func watch(_ admin: AdminClient) async throws -> RunHindrance {
         var ended: UInt64 = 0
         var since = ContinuousClock.now
@@ -90,9 +91,9 @@ struct RunObstacles: Sendable {
             let isIdle = now == ended && status.work.running == 0 && !status.nodes.contains(where: \.paused)
             let fault = isIdle ? StatusReport.machineObstacle(on: status.nodes) : nil
             if isIdle, fault == nil, let missing = missingModel(status) {
-                if said != missing { report(.waiting(missing)) }
-                said = missing
-                if ContinuousClock.now - since >= patience { return .missingModel(missing) }
+                if said != missing.text { report(.waiting(missing.text)) }
+                said = missing.text
+                if ContinuousClock.now - since >= patience { return .machine(missing) }
                 continue
             }
             var obstacle: RunObstacle?
@@ -102,10 +103,7 @@ struct RunObstacles: Sendable {
                     StatusReport.jobsWithoutModel(on: status.nodes) < counts.pending
                     && ContinuousClock.now - since < patience
                 if mayProgress { obstacle = try await self.obstacle(status, admin) }
-                guard obstacle != nil else {
-                    throw OperationError(
-                        fault.text, hint: "run `node doctor`, fix the fault and rerun the command", kind: .incomplete)
-                }
+                guard obstacle != nil else { return .machine(fault) }
             } else if now == ended, counts.running == 0 {
                 obstacle = try? await self.obstacle(status, admin)
             }
@@ -121,9 +119,9 @@ struct RunObstacles: Sendable {
     }
 
     /// What jobs wait for that no node has. Nodes do not say of which batch they are, so it is nil while another has jobs left.
-    private func missingModel(_ status: Ocr_V1_StatusResponse) -> String? {
+    private func missingModel(_ status: Ocr_V1_StatusResponse) -> Trouble? {
         guard status.batches.allSatisfy({ $0.name == batch || $0.pending == 0 }) else { return nil }
-        return StatusReport(status).missingModels.first?.text
+        return StatusReport(status).missingModels.first
     }
 
     /// Why the reader of a second pass does not read, and how many jobs are left to it; nil where none waits for such a one.

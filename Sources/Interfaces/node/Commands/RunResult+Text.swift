@@ -67,6 +67,6 @@ extension RunResult {
             ("pruned", .unsigned(folder?.pruned ?? 0)), ("conflicts", .unsigned(folder?.conflicts.count ?? 0)),
             ("node", JSONValue(name)), ("state_dir", JSONValue(state)),
         ]
-        return .object(members + summary.members)
+        return .object(members + summary.members + (obstacle.map { [$0.member] } ?? []))
     }
 }
