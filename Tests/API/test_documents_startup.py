@@ -75,20 +75,33 @@ class OnDemand(unittest.TestCase):
         self.assertEqual((ran.returncode, "no node has the language eng" in error), (2, True), ran.stderr)
         self.assertIn("shows the command); then rerun the command", error)
 
-    def test_a_run_with_a_damaged_model_writes_and_counts_what_the_others_have_read(self) -> None:
+    def run_with_damaged_model(self, *options: str) -> subprocess.CompletedProcess[str]:
+        """A run on two scans, of which only the one that says "barrel" has a model that loads."""
         whole = (Path(tool("tesseract", "--list-langs").decode().split('"')[1]) / "eng.traineddata").read_bytes()
         for name, content in (("models/eng.traineddata", whole), ("models/deu.traineddata", whole[: len(whole) // 2]),
                               ("scans/1.png", image("anchor")), ("scans/2.png", image("barrel"))):
             (self.folder / name).parent.mkdir(exist_ok=True)
             (self.folder / name).write_bytes(content)
         (self.folder / "cluster.conf").write_text(f'[ocr]\ntessdata = "{self.folder / "models"}"\n')
-        options = ["--config", "cluster.conf", "-j", "1", "--source-patience", "1s", "--language-for", "*1.png=deu"]
-        ran = command("run", "scans", "--to", "out", "--json", "--data-dir", "data", *options, cwd=self.folder)
-        result = json.loads(ran.stdout)
-        self.assertEqual(ran.returncode, 2, ran.stderr)
+        usual = ["--config", "cluster.conf", "-j", "1", "--source-patience", "1s", "--language-for", "*1.png=deu"]
+        ran = command("run", "scans", "--data-dir", "data", *usual, *options, cwd=self.folder)
+        self.assertEqual((ran.returncode, "cannot use the model" in ran.stderr), (2, True), ran.stderr)
+        return ran
+
+    def test_a_run_with_a_damaged_model_writes_and_counts_what_the_others_have_read(self) -> None:
+        result = json.loads(self.run_with_damaged_model("--to", "out", "--json").stdout)
         self.assertIn("cannot use the model", result["error"]["message"])
         self.assertEqual((result.get("done"), result.get("pending")), (1, 1), result)
         self.assertEqual([words_in(path.read_text()) for path in (self.folder / "out").glob("*.txt")], [["barrel"]])
+
+    def test_a_run_that_gives_up_creates_its_output_file_but_replaces_none(self) -> None:
+        output = self.folder / "all.txt"
+        self.run_with_damaged_model("-o", output.name)
+        self.assertEqual(words_in(output.read_text()), ["barrel"])
+        output.write_text("anchor barrel")
+        ran = self.run_with_damaged_model("-o", output.name)
+        self.assertEqual((output.read_text(), list(self.folder.glob("all.txt.*"))), ("anchor barrel", []))
+        self.assertIn("all.txt was not written", ran.stderr)
 
     def test_a_worker_is_replaced_once_for_the_optional_codecs_whatever_files_are_called(self) -> None:
         encoded = {}

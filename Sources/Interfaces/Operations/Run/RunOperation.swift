@@ -403,7 +403,7 @@ private final class RunOperation: Sendable {
             for try await progress in response.messages {
                 if progress.finished { return true }
                 if progress.stalled {
-                    _ = try await writer.pass(admin, batch: batch, isLast: false)
+                    _ = try await writer.pass(admin, batch: batch, isLast: false, lacksJobs: true)
                     throw progress.stall(of: batch)
                 }
                 context.report(.progress(progress))

@@ -5,6 +5,7 @@ import GRPCCore
 import Reports
 import Results
 import Submission
+import SystemSupport
 import Wire
 
 /// Writes what has ended, and sums up the last pass.
@@ -25,6 +26,9 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     private let selection: RunSelection
     /// The file that `-o` names.
     private let file: OutputFile?
+    /// Whether that file was there before this run, and whether it was left as it was.
+    private let hasEarlierFile: Bool
+    private var keepsEarlierFile: Bool = false
     var history = RunBatch.History()
     /// The source of the previous row, and whether its further rows are left out.
     private var previous: (source: SourceReference, isClosed: Bool)?
@@ -51,6 +55,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
         stage.acceptsUnfinished = false
         isFiltered = !request.list.filter.isEmpty
         file = try request.file.map { try OutputFile(path: $0) }
+        hasEarlierFile = request.file.map { FileStatus($0) != nil } ?? false
         countsTables = request.kinds.contains(.tables)
         let style = DocumentStyle(isForExcel: request.isForExcel)
         if let folder = request.folder {
@@ -73,7 +78,7 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
     var written: UInt64 {
         switch target {
         case .folder(let folder): folder.report.written
-        case .stream(let stream): stream.count
+        case .stream(let stream): keepsEarlierFile ? 0 : stream.count
         }
     }
 
@@ -97,8 +102,10 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
 
     /// Reads the whole batch once and writes every document that is new. Returns what the batch is now.
     ///
-    /// - Parameter isLast: whether every job must be there; before, what no node answers for comes with a later pass.
-    func pass(_ admin: AdminClient, batch: String, isLast: Bool) async throws -> RunSummary {
+    /// - Parameters:
+    ///   - isLast: whether every job must be there; before, what no node answers for comes with a later pass.
+    ///   - lacksJobs: the batch is known to be incomplete, even if no job is pending.
+    func pass(_ admin: AdminClient, batch: String, isLast: Bool, lacksJobs: Bool = false) async throws -> RunSummary {
         summary = RunSummary()
         (sinkProblem, previous, namedCount, tableCount) = (nil, nil, 0, 0)
         if case .folder(let folder) = target { folder.beginPass() }
@@ -110,7 +117,11 @@ final class RunWriter: RecordConsumer, @unchecked Sendable {
         try await stage.finish(write)
         if case .folder(let folder) = target { try folder.endPass() }
         if isLast { try requireAllSources() }
-        if case .stream(let stream) = target { try stream.finish() }
+        if case .stream(let stream) = target {
+            // The earlier file may have the texts that this run did not get.
+            keepsEarlierFile = hasEarlierFile && !isLast && (lacksJobs || summary.pending > 0)
+            if keepsEarlierFile { abandon() } else { try stream.finish() }
+        }
         return summary
     }
 

@@ -22,7 +22,7 @@ package struct RunCommand: AsyncParsableCommand {
             docs/guides/run.md.
 
             Exit status: 0 all done; 1 some files or pages could not be read, or another source has a document's name; \
-            2 work remains, because the node stopped or the sources or the reader were unavailable.
+            2 work remains, because the node stopped, or a source, a model, the workers or the reader were unavailable.
 
             Example: node run scans/ --to text/ -l deu
             """)
