@@ -14,6 +14,10 @@ from api_nodes import BINARY, ENVIRONMENT, LIMIT_SECONDS, SCAN, SCAN_WORD, comma
 from documents import archive, image, tool, words_in
 
 
+def english_model() -> Path:
+    return Path(tool("tesseract", "--list-langs").decode().split('"')[1]) / "eng.traineddata"
+
+
 class OnDemand(unittest.TestCase):
     def setUp(self) -> None:
         self.folder = scratch(self.addCleanup)
@@ -66,9 +70,8 @@ class OnDemand(unittest.TestCase):
         self.assertEqual((ran.returncode, "cannot start 1 of 1 workers" in ran.stderr), (2, True), ran.stderr)
 
     def test_a_run_ends_and_names_its_language_if_that_is_removed(self) -> None:
-        installed = Path(tool("tesseract", "--list-langs").decode().split('"')[1])
         (self.folder / "models").mkdir()
-        model = Path(shutil.copy(installed / "eng.traineddata", self.folder / "models"))
+        model = Path(shutil.copy(english_model(), self.folder / "models"))
         (self.folder / "cluster.conf").write_text(f'[ocr]\ntessdata = "{model.parent}"\n')
         ran = self.run_after(lambda: model.unlink(missing_ok=True))
         error = ran.stderr.partition("error: ")[2]
@@ -77,7 +80,7 @@ class OnDemand(unittest.TestCase):
 
     def run_with_damaged_model(self, *options: str) -> subprocess.CompletedProcess[str]:
         """A run on two scans, of which only the one that says "barrel" has a model that loads."""
-        whole = (Path(tool("tesseract", "--list-langs").decode().split('"')[1]) / "eng.traineddata").read_bytes()
+        whole = english_model().read_bytes()
         for name, content in (("models/eng.traineddata", whole), ("models/deu.traineddata", whole[: len(whole) // 2]),
                               ("scans/1.png", image("anchor")), ("scans/2.png", image("barrel"))):
             (self.folder / name).parent.mkdir(exist_ok=True)
