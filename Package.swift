@@ -1,12 +1,11 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-/// Settings of every Swift target: Swift 6 language mode comes with the tools version. Warnings are errors in our own
-/// targets, and only in debug builds: a newer compiler's warnings must not fail a user's release build.
+/// Settings of every Swift target: Swift 6 language mode comes with the tools version. Warnings stay warnings, so that a
+/// newer compiler cannot break a user's build. `make check` fails on them (scripts/check-build.py).
 let strict: [SwiftSetting] = [
     .enableUpcomingFeature("ExistentialAny"),
     .enableUpcomingFeature("MemberImportVisibility"),
-    .treatAllWarnings(as: .error, .when(configuration: .debug)),
 ]
 
 /// Optimised in debug builds, too: what the simulator runs, and loops over every byte of text. Their tests would take ten times
@@ -46,6 +45,23 @@ let products: [String: [String]] = [
     "swift-service-lifecycle": ["ServiceLifecycle"],
     "swift-system": ["SystemPackage"],
 ]
+
+/// One library of each indirect dependency. SwiftPM warns about a pinned package that no target uses, so a target of the
+/// tests depends on these, on a platform that is never built. Nothing more is compiled or linked.
+let indirect: [Target.Dependency] = [
+    ("swift-algorithms", "Algorithms"),
+    ("swift-async-algorithms", "AsyncAlgorithms"),
+    ("swift-atomics", "Atomics"),
+    ("swift-collections", "DequeModule"),
+    ("swift-configuration", "Configuration"),
+    ("swift-distributed-tracing", "Tracing"),
+    ("swift-http-structured-headers", "RawStructuredFieldValues"),
+    ("swift-metrics", "Metrics"),
+    ("swift-nio-http2", "NIOHTTP2"),
+    ("swift-nio-transport-services", "NIOTransportServices"),
+    ("swift-numerics", "RealModule"),
+    ("swift-service-context", "ServiceContextModule"),
+].map { .product(name: $1, package: $0, condition: .when(platforms: [.windows])) }
 
 /// Targets and libraries by their names, separated by white space.
 func dependencies(_ names: String) -> [Target.Dependency] {
@@ -118,6 +134,21 @@ let package = Package(
         .package(url: "https://github.com/grpc/grpc-swift-2.git", exact: "2.4.3"),
         .package(url: "https://github.com/grpc/grpc-swift-nio-transport.git", exact: "2.9.2"),
         .package(url: "https://github.com/grpc/grpc-swift-protobuf.git", exact: "2.4.1"),
+
+        // Indirect dependencies, pinned so that every build uses the tested versions. `make check` fails if one is missing.
+        // The default trait of swift-configuration would add a JSON parser that nothing uses.
+        .package(url: "https://github.com/apple/swift-algorithms.git", exact: "1.2.1"),
+        .package(url: "https://github.com/apple/swift-async-algorithms.git", exact: "1.1.4"),
+        .package(url: "https://github.com/apple/swift-atomics.git", exact: "1.3.0"),
+        .package(url: "https://github.com/apple/swift-collections.git", exact: "1.6.0"),
+        .package(url: "https://github.com/apple/swift-configuration.git", exact: "1.4.0", traits: []),
+        .package(url: "https://github.com/apple/swift-distributed-tracing.git", exact: "1.7.3"),
+        .package(url: "https://github.com/apple/swift-http-structured-headers.git", exact: "1.7.0"),
+        .package(url: "https://github.com/apple/swift-metrics.git", exact: "2.13.0"),
+        .package(url: "https://github.com/apple/swift-nio-http2.git", exact: "1.46.0"),
+        .package(url: "https://github.com/apple/swift-nio-transport-services.git", exact: "1.28.0"),
+        .package(url: "https://github.com/apple/swift-numerics.git", exact: "1.1.1"),
+        .package(url: "https://github.com/apple/swift-service-context.git", exact: "1.5.1"),
     ],
     targets: [
         // Core: the standard library only.
@@ -322,7 +353,7 @@ let package = Package(
             name: "bare-loop", path: "Benchmarks/bare-loop", linkerSettings: [.linkedLibrary("tesseract"), leptonica]),
 
         // What tests use and start
-        .target(name: "CTestProcess", path: "Tests/Support/CTestProcess"),
+        .target(name: "CTestProcess", dependencies: indirect, path: "Tests/Support/CTestProcess"),
         library("Tests/Support/TestHarness", uses: "CTestProcess"),
         .target(name: "CHostileProbe", path: "Tests/Support/CHostileProbe"),
         .executableTarget(
