@@ -29,11 +29,13 @@ help: ## show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /  make \1\t/' | expand -t 26
 
 demo: toolchain packages-build ## three local nodes recognise the sample scans (or SCANS=DIR LANGUAGE=eng)
-	@[ -x .build/quick/debug/node ] || echo "The first build takes 5 to 11 minutes on two cores; make test reuses it."
+	@[ -x .build/quick/debug/node ] || \
+	    echo "The first build takes up to 22 CPU minutes: 11 minutes on two cores at 2 GHz. make test reuses it."
 	@$(STAGE) Build $(QUICK) --product node
 	@$(STAGE) Demo scripts/demo.sh
 
 test: toolchain packages-test ## unit, simulation, OCR, command and API tests, or those that match FILTER=REGEX
+	@[ -x .build/quick/debug/node ] || echo "From scratch, the build and the tests take half an hour on two cores at 2 GHz."
 	@$(BUILD_TESTS)
 	@$(STAGE) Tests scripts/run-tests.sh quick "$$FILTER"
 
@@ -48,12 +50,14 @@ test-long: toolchain packages-test-system ## both, with the whole corpus and mor
 fuzz: toolchain packages-build ## decoders of bytes from the network under libFuzzer for FUZZ_SECONDS=600
 	@scripts/fuzz.sh
 
-check: toolchain packages-build packages-check ## format, linters, warnings (errors in our own targets), links of the documents
+check: toolchain packages-build packages-check ## formatting, linters, compiler warnings, pinned versions and documentation links
 	@$(STAGE) 'Swift lint' $(SWIFT) format lint -p -s -r Sources Tools Tests Benchmarks Fuzz Package.swift
 	@$(STAGE) 'Other linters' scripts/check-languages.sh
+	@$(STAGE) 'C and C++ lint' scripts/check-c.py
 	@$(STAGE) 'Links' scripts/check-docs.sh
 	@$(BUILD_TESTS) --explicit-target-dependency-import-check error
 	@for product in bench-engine ledger-bench; do $(STAGE) "Build of $$product" $(QUICK) --product $$product || exit 1; done
+	@$(STAGE) 'Warnings and pinned versions' scripts/check-build.py
 	@$(STAGE) 'Generated references' scripts/generate-reference.py --check
 
 reference: toolchain packages-build packages-check ## regenerate the command and configuration references in docs/reference
