@@ -14,12 +14,14 @@ portable=(binutils ca-certificates fontconfig-config fonts-dejavu-core fonts-urw
     libjxl-tools poppler-data)
 case "${1:-}" in
 build) wanted=("${build[@]}") ;;
-check) wanted=(python3 python3-venv shellcheck) ;;
+# One version of LLVM everywhere, because versions format differently. scripts/check-c.py calls it by its number.
+check) wanted=(clang-format-19 clang-tidy-19 python3 python3-venv shellcheck) ;;
 test | test-system)
     wanted=("${build[@]}" curl gzip jq libxml2-utils poppler-utils procps python3 python3-venv qpdf sqlite3 zstd)
     if [ "$1" = test-system ]; then
         wanted+=("${portable[@]}" openssl)
-        wanted+=(chromium g++-aarch64-linux-gnu iproute2 nftables python3-yaml qemu-user-static shellcheck systemd)
+        wanted+=(chromium clang-format-19 clang-tidy-19 g++-aarch64-linux-gnu iproute2 nftables python3-yaml qemu-user-static
+            shellcheck systemd)
     fi
     # The optional formats: their libraries come with the programs that write the tests' inputs.
     wanted+=(djvulibre-bin fonts-urw-base35 libavif-bin libheif-examples libjxl-tools tesseract-ocr)
@@ -84,17 +86,27 @@ install_from_pypi() {
     fi
 }
 # Older headers would fail with the compiler's errors, minutes into the build.
-check_versions() {
-    pkg-config --atleast-version=11 libqpdf && return
+refuse_qpdf() { # VERSION
     cat >&2 <<END
-install-packages: building needs qpdf 11 or newer, and this system has $(pkg-config --modversion libqpdf 2>/dev/null || echo none).
+install-packages: building needs qpdf 11 or newer, and this system has $1.
   Build on Debian 12, Ubuntu 24.04 or newer. The portable archive from \`make package\` then runs here, too.
 END
     exit 1
 }
+check_versions() {
+    pkg-config --atleast-version=11 libqpdf || refuse_qpdf "$(pkg-config --modversion libqpdf 2>/dev/null || echo none)"
+}
+# A release with an old qpdf also lacks other packages, so apt-get would fail first, with a less useful message.
+check_candidate() {
+    local candidate
+    # An installed version, which may be newer than the distribution's, counts as the candidate.
+    candidate=$(LC_ALL=C apt-cache policy libqpdf-dev 2>/dev/null | awk '$1 == "Candidate:" { print $2 }') || return 0
+    if [[ $candidate == [0-9]* ]] && dpkg --compare-versions "$candidate" lt 11; then refuse_qpdf "${candidate%%-*}"; fi
+}
+needs_qpdf() { [[ " ${wanted[*]} " == *" libqpdf-dev "* ]]; }
 group=$1
 finish() {
-    if [[ " ${wanted[*]} " == *" libqpdf-dev "* ]]; then check_versions; fi
+    if needs_qpdf; then check_versions; fi
     if [ "$group" = check ]; then install_from_pypi linters; fi
     if [ "$group" = bench-membership ]; then unpack serf serf "its side is not measured"; fi
     if [ "$group" = test ] || [ "$group" = test-system ]; then install_from_pypi test-tools; fi
@@ -113,7 +125,7 @@ finish() {
     exit 0
 }
 give_up() {
-    # The linters may be installed under other package names; scripts/check-languages.sh fails if one is missing.
+    # The linters may be installed under other package names; `make check` fails if one is missing.
     if [ "$group" = check ]; then finish; fi
     exit 1
 }
@@ -146,6 +158,8 @@ compgen -G '/usr/include/c++/*/vector' >/dev/null || missing+=(g++)
 command -v ld.gold >/dev/null || missing+=(binutils-gold)
 [ ${#missing[@]} -gt 0 ] || finish
 
+if needs_qpdf; then check_candidate; fi
+
 command=(apt-get install -y --no-install-recommends "${missing[@]}")
 as_root=()
 if [ "$(id -u)" -ne 0 ]; then
@@ -169,6 +183,8 @@ run() { if [ ${#as_root[@]} -gt 0 ]; then "${as_root[@]}" "$@"; else "$@"; fi; }
 if ! run apt-get update -qq >&2; then
     echo "install-packages: apt-get update failed; going on with the package lists that are there" >&2
 fi
+# The package lists may have been empty until now.
+if needs_qpdf; then check_candidate; fi
 if ! output=$(run "${command[@]}" 2>&1 </dev/null); then
     echo "$output" >&2
     cat >&2 <<END
