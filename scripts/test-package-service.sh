@@ -45,6 +45,7 @@ if /root/hidden/share/ocr-cluster/install-service.sh 2>refusal.txt; then fail "a
 grep -q "the user ocr cannot run" refusal.txt || fail "$(cat refusal.txt)"
 mv /root/hidden /opt/newer
 /opt/newer/share/ocr-cluster/install-service.sh || fail "the upgrade exited with status $?"
+env PATH=/sbin:/bin:/usr/sbin:/usr/bin ocr-node --version >/dev/null || fail "sudo on RHEL would not find ocr-node"
 grep -q '^seeds = \[\]' /etc/ocr-cluster/cluster.conf || fail "the upgrade has replaced the configuration"
 [[ "$(ocr-node status --json)" == *'"done":1'* ]] || fail "the upgrade has lost the result"
 systemctl stop ocr-node
