@@ -93,7 +93,7 @@ def argument_row(argument: dict[str, Any]) -> list[str]:
     if argument.get("defaultValue"):
         label = "Without a value" if has_optional_value(argument) else "Default"
         description += f" {label}: `{argument['defaultValue']}`."
-    if argument["isRepeating"] and argument["kind"] == "option":
+    if argument["isRepeating"] and argument["kind"] == "option" and "repeat" not in description.lower():
         description += " Repeatable."
     if not argument["isOptional"] and argument["kind"] == "option":
         description += " Required."
@@ -191,7 +191,7 @@ def configuration_sections(example: str) -> list[Section]:
 
 def configuration_page(example: str) -> str:
     """The configuration reference."""
-    top, *tables = configuration_sections(re.sub(r"(?<=[`(])node (?=[a-z])", f"{PROGRAM} ", example))
+    top, *tables = configuration_sections(example)
     blocks = [*top.paragraphs, "To start your own file, copy [cluster.conf.example](../../cluster.conf.example)."]
     for section in [Section(top.title, rows=top.rows), *tables]:
         blocks += [f"## {section.title}", *section.paragraphs, table(["Key", "Default", "Description"], section.rows)]
