@@ -153,7 +153,7 @@ class Tables(DocumentTest):
             self.ocr("submit", self.scan, "--quality", quality, *batch)
             for said in self.ocr("wait", *batch).stderr, self.ocr("export", *batch).stderr:
                 self.assertIn(f"1 page below confidence 60 (try {advice}", said)
-            self.assertIn(f"(much ink gave no words; try {advice})", self.ocr("jobs", "--below", "60", *batch).stdout)
+            self.assertIn(f"(large unrecognised areas; try {advice})", self.ocr("jobs", "--below", "60", *batch).stdout)
             [job] = self.node.json("GET", "/api/review", params={"batch": batch[1], "below": 60})["jobs"]
             self.assertEqual((job["unread_ink_pages"], job["advice"]), ([1], advice))
             self.assertRegex(self.ocr("run", self.scan, "--quality", quality).stderr, f"to review: .* try {advice}\n")

@@ -69,7 +69,7 @@ import Testing
             ("[readers.a]\ncommand = [\"/r\"]\nspending_limit = 5", "x:3: [readers.a] spending_limit: is in a table"),
             ("[readers.a]\ncommand = [\"/r\"]\nparalel = 5", "x:3: [readers.a] paralel: unknown key"),
             ("[readers.a]\ncommand = [\"/r\"]\nparallel = 500", "x:3: [readers.a] parallel: is 500"),
-            ("[readers.\"A b\"]\ncommand = [\"/r\"]", "x:1: [readers.A b]: is not a valid reader name"),
+            ("[readers.\"A b\"]\ncommand = [\"/r\"]", "x:1: [readers.A b]: is not a valid name for a fallback engine"),
             ("[readers.a]\ncommand = [\"/r\"]\npreset = \"gemini\"", "x:3: [readers.a] preset: is in a table"),
             (endpoint + "preset = \"qwen\"", "x:4: [readers.a] preset: is \"qwen\""),
             (endpoint + "image_side = 100", "x:4: [readers.a] image_side: is 100"),

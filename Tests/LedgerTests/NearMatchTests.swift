@@ -66,7 +66,7 @@ struct NearMatchTests {
         #expect(try index.search("mmmmmmmm~", batch: nil, limit: 10).gaps == [])
         let query: String = "mmmmmmmm~" + String(repeating: " OR other~", count: 7)
         let found: SearchFindings = try index.search(query, batch: nil, limit: 10)
-        #expect(found.hits.count == 2 && found.gaps.count == 1 && found.gaps[0].contains("more than 256 near words"))
+        #expect(found.hits.count == 2 && found.gaps.count == 1 && found.gaps[0].contains("more than 256 similar words"))
         // The exact hit fills this one.
         #expect(try index.search(query, batch: nil, limit: 1).gaps == [])
     }

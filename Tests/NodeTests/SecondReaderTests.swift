@@ -151,9 +151,9 @@ struct SecondReaderTests {
             "run", Self.image, "--reader", "chat", "--source-patience", "100ms", "--to", node.directory + "/text",
             "--json")
         #expect(result.exitCode == 2 && result.json["written"] as? Int == 1, "\(result.errors)")
-        #expect(result.errors.contains("waiting: reader chat: ") && result.errors.contains("401"))
+        #expect(result.errors.contains("waiting: fallback engine chat: ") && result.errors.contains("401"))
         let waiting = try BackgroundCommand(["wait"], at: node)
-        try node.wait("node wait says so, too") { waiting.errors.contains("waiting: reader chat: ") }
+        try node.wait("node wait says so, too") { waiting.errors.contains("waiting: fallback engine chat: ") }
         #expect(!server.requests.isEmpty)
     }
 
@@ -165,7 +165,7 @@ struct SecondReaderTests {
         try cluster.add("a")
         try cluster.add("b")
         let unknown = cluster.nodes[0].command("submit", "--reader", "script", "--batch", "letters", Self.image)
-        #expect(unknown.exitCode == 3 && unknown.errors.contains("no node has the reader 'script'"))
+        #expect(unknown.exitCode == 3 && unknown.errors.contains("no node has the fallback engine 'script'"))
         try cluster.add("c", configuration: try Self.program(Self.text, in: directory))
         try cluster.nodes[0].wait("all are alive") {
             RunningCluster.states(cluster.nodes[0]).values.count { $0 == "alive" } == 3

@@ -53,7 +53,7 @@ import Wire
     @Test func `the screen shows work, batches, nodes and slots`() {
         #expect(
             StatusReport(Self.response).screen(width: 120) == """
-                scans: 1 of 1 nodes alive, 1,024 shards × 1
+                scans: 1 of 1 nodes alive, 1,024 shards, replication factor 1
                 ! 7 jobs have failed permanently → `node jobs --outcome failed` shows why; `node retry --failed` requeues them
                 3,400,000 pending, 2 running, 1,200,000 done, 7 failed, 0 cancelled, 4,600,009 total
                 [##########------------------------------] 26.0 %  12.3 jobs/s  ETA 3 d 4 h
@@ -61,8 +61,8 @@ import Wire
                 BATCH        PENDING  RUNNING  DONE  FAILED  CANCELLED  TOTAL  FILES  PAGES
                 letters\u{FFFD}[2J        –        –     5       –          –      5      –      –
 
-                NODE  ADDRESS  STATE  BUSY  PENDING  DONE  FAILED  JOBS/S  AGE  BOOT
-                box            alive   1/2        –     –       –       –    –     –
+                NODE  ADDRESS  STATE  BUSY  PENDING  DONE  FAILED  JOBS/S  AGE  STARTS
+                box            alive   1/2        –     –       –       –    –       –
                 memory 91 MiB, up 1 h 1 min, sandbox seccomp+landlock, engine fast (AVX2)
 
                 SLOT  STATE  DONE  FOR  LANGUAGE  SOURCE

@@ -89,17 +89,17 @@ import Wire
     @Test func `five members in all states`() {
         #expect(
             StatusReport(Self.five).screen(width: 120) == """
-                ocr: 2 of 5 nodes alive, 1 draining, 1 suspect, 1 dead, 1 left, 1,024 shards × 3
+                ocr: 2 of 5 nodes alive, 1 draining, 1 suspect, 1 dead, 1 left, 1,024 shards, replication factor 3
                 ! gone\u{FFFD}[31m is DEAD: nothing is lost, other nodes have taken over → restart the node, or terminate the machine
                 10 pending, – running, – done, – failed, – cancelled, – total
                 PAUSED: 1 of 4 nodes: no jobs start until `node resume`
 
-                NODE       ADDRESS        STATE     BUSY  PENDING   DONE  FAILED  JOBS/S  AGE  ZONE  BOOT  NOTES
-                scan-1 *   10.0.0.1:7400  alive      1/8    1,200  1,000       0     0.5  0 s  a        1
-                scan-2     10.0.0.2:7400  draining   2/8       40  2,000       0     1.0  1 s  b        2  paused, stops within 42 s
-                scan-3     10.0.0.3:7400  SUSPECT    3/8        0  3,000       0     1.5  1 s  –        3  udp blocked
-                gone\u{FFFD}[31m  10.0.0.4:7400  DEAD       –/–        –      –       –       –    –  –        –
-                scan-5     10.0.0.5:7400  left       5/8        0  5,000       0     2.5  1 s  –        5
+                NODE       ADDRESS        STATE     BUSY  PENDING   DONE  FAILED  JOBS/S  AGE  ZONE  STARTS  NOTES
+                scan-1 *   10.0.0.1:7400  alive      1/8    1,200  1,000       0     0.5  0 s  a          1
+                scan-2     10.0.0.2:7400  draining   2/8       40  2,000       0     1.0  1 s  b          2  paused, stops within 42 s
+                scan-3     10.0.0.3:7400  SUSPECT    3/8        0  3,000       0     1.5  1 s  –          3  udp blocked
+                gone\u{FFFD}[31m  10.0.0.4:7400  DEAD       –/–        –      –       –       –    –  –          –
+                scan-5     10.0.0.5:7400  left       5/8        0  5,000       0     2.5  1 s  –          5
                 dropped: 1,203 wrong-key, 1 replay
 
                 """)
@@ -113,17 +113,17 @@ import Wire
                 ! scan-58 is DEAD: nothing is lost, other nodes have taken over → restart the node, or terminate the machine
                 10 pending, – running, – done, – failed, – cancelled, – total
 
-                NODE     ADDRESS         STATE     BUSY  PENDING    DONE  FAILED  JOBS/S  AGE  BOOT  NOTES
-                scan-57  10.0.0.57:7400  SUSPECT    3/8        0  57,000       0    28.5  1 s    57
-                scan-60  10.0.0.60:7400  alive      6/8        0  60,000       0    30.0  1 s    60  udp blocked
-                scan-59  10.0.0.59:7400  draining   5/8        0  59,000       0    29.5  1 s    59
-                scan-55  10.0.0.55:7400  alive      1/8      550  55,000       0    27.5  1 s    55
-                scan-54  10.0.0.54:7400  alive      0/8      540  54,000       0    27.0  1 s    54
-                scan-53  10.0.0.53:7400  alive      8/8      530  53,000       0    26.5  1 s    53
+                NODE     ADDRESS         STATE     BUSY  PENDING    DONE  FAILED  JOBS/S  AGE  STARTS  NOTES
+                scan-57  10.0.0.57:7400  SUSPECT    3/8        0  57,000       0    28.5  1 s      57
+                scan-60  10.0.0.60:7400  alive      6/8        0  60,000       0    30.0  1 s      60  udp blocked
+                scan-59  10.0.0.59:7400  draining   5/8        0  59,000       0    29.5  1 s      59
+                scan-55  10.0.0.55:7400  alive      1/8      550  55,000       0    27.5  1 s      55
+                scan-54  10.0.0.54:7400  alive      0/8      540  54,000       0    27.0  1 s      54
+                scan-53  10.0.0.53:7400  alive      8/8      530  53,000       0    26.5  1 s      53
                 """)
         #expect(
             lines.dropFirst(44).joined(separator: "\n") == """
-                scan-58  10.0.0.58:7400  DEAD       4/8        0  58,000       0    29.0  1 s    58
+                scan-58  10.0.0.58:7400  DEAD       4/8        0  58,000       0    29.0  1 s      58
                 and 20 more: 19 alive, 1 left; 73/152 busy, 1,900 pending
 
                 """)
@@ -168,7 +168,7 @@ import Wire
         for word in ["SUSPECT", "DEAD", "left", "draining", "udp blocked", "paused, stops within 42 s"] {
             #expect(screen.contains(word), "\(word)")
         }
-        #expect(!screen.contains("BOOT"))
+        #expect(!screen.contains("STARTS"))
     }
 
     @Test func `a cure is never cut off, and names the program as it was called`() {
@@ -264,7 +264,7 @@ import Wire
                 address             10.0.0.2:7400
                 state               draining, paused
                 version             –
-                boot                2
+                starts              2
                 incarnation         –
                 last update         1 s ago
                 zone                b

@@ -45,8 +45,8 @@ import Wire
             }
         }
         #expect(texts([("paddle", "crashed: no memory"), ("paddle", "")]).isEmpty)
-        #expect(texts([("paddle", "spent: enough")]) == ["5 jobs wait for the reader paddle: spent: enough"])
-        #expect(texts([("qwen", "")]) == ["5 jobs wait for the reader paddle: no node has it"])
+        #expect(texts([("paddle", "spent: enough")]) == ["5 jobs wait for the fallback engine paddle: spent: enough"])
+        #expect(texts([("qwen", "")]) == ["5 jobs wait for the fallback engine paddle: no node has it"])
     }
 
     @Test func `a place that does not answer is named with what it said`() {

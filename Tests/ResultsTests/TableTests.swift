@@ -61,7 +61,7 @@ import Testing
         summary.add(try Self.result(confidence: 95, words: 3, hasUnreadInk: true))
         summary.add(try Self.result(confidence: 40, words: 90, hasUnreadInk: false))
         #expect(summary.poorPages == 2 && summary.notes.count == 4, "\(summary.notes)")
-        #expect(summary.notes[0] == "to review: 1 page on which much ink gave no words → try \(option)")
+        #expect(summary.notes[0] == "to review: 1 page with large unrecognised areas → try \(option)")
         #expect(summary.notes[2].hasPrefix("to review: 1 page below confidence 60 (try \(option)"))
     }
 

@@ -169,7 +169,7 @@ extension Profile {
                 + "best: also reread low-confidence words with the line model (node models install lines)."),
         Option("shrink", \.shrinks, help: "Downscale pages with large text, such as 600 dpi scans, for speed."),
         Option(
-            "reader", \.reader, isValid: ReaderName.isValid, expected: "the name of a reader (node readers)",
+            "reader", \.reader, isValid: ReaderName.isValid, expected: "the name of a fallback engine (node readers)",
             help: "Fallback OCR engine for low-confidence pages (node readers); \"\" for none."),
         Option(
             "existing_text", \.existingText, noun: "treatment of existing text",

@@ -61,7 +61,7 @@ package struct PageReview {
         if line.unreadInkPages.isEmpty {
             parts.append("confidence \(Int(line.confidence))" + listed(line.poorPages))
         } else {
-            parts.append("much ink gave no words" + listed(line.poorPages.isEmpty ? [] : line.unreadInkPages))
+            parts.append("large unrecognised areas" + listed(line.poorPages.isEmpty ? [] : line.unreadInkPages))
             let others: [UInt32] = line.poorPages.filter { !line.unreadInkPages.contains($0) }
             if !others.isEmpty { parts.append("low confidence" + listed(others)) }
         }

@@ -208,10 +208,10 @@ extension StatusReport {
             guard let trouble = Self.trouble(ofReader: found.wait.what, on: present) else { return nil }
             let name = HumanText.printable(found.wait.what)
             return Trouble(
-                text: "\(Self.count(found.jobs, hasMore: found.hasMore)) for the reader \(name): \(trouble)",
+                text: "\(Self.count(found.jobs, hasMore: found.hasMore)) for the fallback engine \(name): \(trouble)",
                 cure: known.isEmpty
                     ? "run `node readers install` or configure [readers.\(name)] on any node; Tesseract's text is available meanwhile"
-                    : "they resume when the reader recovers; `node cancel --batch NAME` cancels them")
+                    : "they resume when the engine recovers; `node cancel --batch NAME` cancels them")
         }
     }
 

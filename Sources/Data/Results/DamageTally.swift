@@ -63,8 +63,8 @@ package struct DamageTally: Sendable {
     /// One line for each page that is named, for a caller without a screen.
     package var warnings: [String] {
         let groups: [(Group, String)] = [
-            (unread, "not read"), (readInPart, "damaged"), (partlyRead, "much ink gave no words"),
-            (wordless, "ink but no words"), (remarks, "remark"),
+            (unread, "not read"), (readInPart, "damaged"), (partlyRead, "large unrecognised areas"),
+            (wordless, "not blank, but no text recognised"), (remarks, "remark"),
         ]
         return groups.flatMap { group, what in
             group.lines(what).dropFirst().map { "\(what): \($0.drop { $0 == " " })" }
@@ -76,8 +76,9 @@ package struct DamageTally: Sendable {
 
     /// Lines that name those pages for review, with the option to try.
     package func unreadInkNotes(advice option: String) -> [String] {
-        partlyRead.lines("on which much ink gave no words → try \(option)", prefix: "to review: ")
-            + wordless.lines("with ink but no words (a picture? handwriting?) → try \(option)", prefix: "to review: ")
+        partlyRead.lines("with large unrecognised areas → try \(option)", prefix: "to review: ")
+            + wordless.lines(
+                "with content but no recognised text (a picture? handwriting?) → try \(option)", prefix: "to review: ")
     }
 
     /// Says how many pages were not recognised, because they had their text; nil if there are none.

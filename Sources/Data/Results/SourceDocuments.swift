@@ -161,7 +161,8 @@ package final class DocumentStream {
         guard kind == .text else {
             try output.synchronise()
             throw ExportError(
-                "the output takes one \(kind.rawValue) document, and there are more", hint: "specify a folder: --to DIR"
+                "the output can hold only one \(kind.rawValue) document, but there are more",
+                hint: "specify a folder: --to DIR"
             )
         }
         try output.write(kind.separator)

@@ -122,7 +122,7 @@ extension NodeAnswer {
         let known: [(String, Bool, String)] = [
             ("Address", !node.address.isEmpty, node.address), ("Version", !node.version.isEmpty, node.version),
             ("Uptime", node.hasUptimeSeconds, HumanText.duration(node.uptimeSeconds)),
-            ("Engine", node.hasEngine, node.engine), ("Functions", node.hasEngineMode, node.engineMode),
+            ("Engine", node.hasEngine, node.engine), ("Engine mode", node.hasEngineMode, node.engineMode),
             ("Languages", !node.languages.isEmpty, node.languages.joined(separator: ", ")),
             ("Sandbox", node.hasSandbox, node.sandbox), ("Memory", node.hasRssBytes, HumanText.bytes(node.rssBytes)),
             ("Data directory", node.hasDataDir, node.dataDir),
@@ -145,7 +145,7 @@ extension NodeAnswer {
         ]
         let readers: [Fact] = node.readers.map { reader in
             let cost = reader.spent > 0 ? "; $\(HumanText.amount(reader.spent)) total" : ""
-            return Fact("Reader \(reader.name)", "\(HumanText.count(reader.pages)) read since startup\(cost)")
+            return Fact("Fallback engine \(reader.name)", "\(HumanText.count(reader.pages)) read since startup\(cost)")
         }
         self.init(
             node: NodeRow(node),

@@ -80,7 +80,8 @@ package enum NodeClient {
                 "no node is responding in the data directory \(name)",
                 hint: name == DataDirectories.serviceDirectory
                     ? "check the service: systemctl status ocr-node"
-                    : "start one with `node start`, or select another with --data-dir", kind: .unavailable)
+                    : "if a node is running in another data directory, select it with --data-dir DIR or NODE_DATA_DIR; otherwise start one with `node start`",
+                kind: .unavailable)
         default:
             OperationError(
                 "no node is responding in the data directory \(name): \(Errno(rawValue: code).reason)",

@@ -31,7 +31,7 @@ extension StatusReport {
             ("address", HumanText.printable(node.address)),
             ("state", HumanText.printable(node.state) + (node.hasPaused && node.paused ? ", paused" : "")),
             ("version", node.version.isEmpty ? dash : HumanText.printable(node.version)),
-            ("boot", node.hasBoot ? String(node.boot) : dash),
+            ("starts", node.hasBoot ? String(node.boot) : dash),
             ("incarnation", node.hasIncarnation ? String(node.incarnation) : dash),
             ("last update", time(node.hasAgeSeconds, node.ageSeconds) + " ago"),
             ("zone", node.hasZone && !node.zone.isEmpty ? HumanText.printable(node.zone) : dash),
@@ -93,7 +93,7 @@ extension StatusReport {
             let trouble = reader.trouble.isEmpty ? "" : "; unavailable: \(HumanText.printable(reader.trouble))"
             facts.append(
                 (
-                    "reader \(HumanText.printable(reader.name))",
+                    "fallback engine \(HumanText.printable(reader.name))",
                     "\(HumanText.count(reader.pages)) pages, \(HumanText.count(reader.running)) running\(spent)\(trouble)"
                 ))
         }

@@ -165,7 +165,7 @@ package struct MemberTable {
                 })
         }
         columns.append(
-            Column(column: .number("BOOT"), droppedAt: 0) { $0.hasBoot ? String($0.boot) : "–" })
+            Column(column: .number("STARTS"), droppedAt: 0) { $0.hasBoot ? String($0.boot) : "–" })
         if response.nodes.contains(where: { !Self.notes($0).isEmpty }) {
             columns.append(Column(column: .text("NOTES"), droppedAt: nil) { Self.notes($0) })
         }

@@ -85,7 +85,7 @@ extension StatusReport {
         let passedOver = response.nodes.count { $0.health.passedOver }
         if passedOver > 0 { line += ", \(passedOver) passed over" }
         if cluster.hasShards, cluster.hasReplicas {
-            line += ", \(HumanText.count(cluster.shards)) shards × \(cluster.replicas)"
+            line += ", \(HumanText.count(cluster.shards)) shards, replication factor \(cluster.replicas)"
         }
         if cluster.hasUnderReplicatedShards, cluster.underReplicatedShards > 0 {
             line += ", \(HumanText.count(cluster.underReplicatedShards)) shards under-replicated"
@@ -166,7 +166,8 @@ extension StatusReport {
             var parts: [String] = []
             if pages > 0 { parts.append("\(HumanText.count(pages)) page\(pages == 1 ? "" : "s")") }
             if spent > 0 { parts.append("$\(HumanText.amount(spent)) spent") }
-            return parts.isEmpty ? nil : "reader \(HumanText.printable(name)): \(parts.joined(separator: ", "))"
+            return parts.isEmpty
+                ? nil : "fallback engine \(HumanText.printable(name)): \(parts.joined(separator: ", "))"
         }
     }
 

@@ -29,7 +29,8 @@ struct DoctorCommand: AsyncParsableCommand {
     @Option(
         name: .customLong("source"),
         help: ArgumentHelp(
-            "Also test access to an object store or web server: s3://bucket/prefix, http(s)://….", valueName: "url"))
+            "Also test access to an object store or web server: s3://bucket/prefix, http(s)://…. Repeatable.",
+            valueName: "url"))
     var sources: [String] = []
     @Option(help: "The node's data directory.") var dataDir: String?
     @Option(help: "The configuration file.") var config: String?

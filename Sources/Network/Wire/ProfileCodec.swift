@@ -143,7 +143,7 @@ extension Ocr_V1_BatchMessage {
         guard let quality = hasQuality ? Profile.Quality(rawValue: quality) : .plain else {
             throw .malformed("quality")
         }
-        guard !hasReader || ReaderName.isValid(reader) else { throw .malformed("name of a reader") }
+        guard !hasReader || ReaderName.isValid(reader) else { throw .malformed("name of a fallback engine") }
         return Profile(
             pageSegmentationMode: mode, dpi: hasDpi ? Int(dpi) : nil, outputs: outputs, models: models,
             rotatesPages: rotatesPages, deskews: deskews, quality: quality, shrinks: shrinks,

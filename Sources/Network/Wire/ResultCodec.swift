@@ -214,7 +214,7 @@ package enum ResultCodec {
         guard let wordCount = UInt32(exactly: page.wordCount), let width = UInt32(exactly: page.width),
             let height = UInt32(exactly: page.height), let dpi = UInt32(exactly: page.dpi),
             rotations.contains(page.rotationDegrees), page.confidence.map(isConfidence) ?? true
-        else { throw ResultCodecError("a page with a figure out of range") }
+        else { throw ResultCodecError("a page with a value out of range") }
         var message = Ocr_V1_PageMessage()
         message.text = page.text
         if let confidence = page.confidence { message.confidence = confidence }
@@ -225,7 +225,7 @@ package enum ResultCodec {
         message.rotationDegrees = UInt32(page.rotationDegrees)
         message.isBlank = page.isBlank
         if let findings = page.findings {
-            guard isCredible(findings) else { throw ResultCodecError("a page with a figure out of range") }
+            guard isCredible(findings) else { throw ResultCodecError("a page with a value out of range") }
             message.findings.script = findings.script ?? ""
             message.findings.scriptConfidence = findings.scriptConfidence
             message.findings.orientationConfidence = findings.orientationConfidence
@@ -254,7 +254,7 @@ package enum ResultCodec {
     private static func decode(_ message: Ocr_V1_PageMessage) throws(ResultCodecError) -> PageResult {
         let confidence = message.hasConfidence ? message.confidence : nil
         guard rotations.contains(Int(message.rotationDegrees)), confidence.map(isConfidence) ?? true else {
-            throw ResultCodecError("a page with a figure out of range")
+            throw ResultCodecError("a page with a value out of range")
         }
         var page = PageResult(
             text: message.text, confidence: confidence, wordCount: Int(message.wordCount), width: Int(message.width),
@@ -306,7 +306,7 @@ package enum ResultCodec {
             script: message.script.isEmpty ? nil : message.script, scriptConfidence: message.scriptConfidence,
             orientationConfidence: message.orientationConfidence, skewDegrees: message.skewDegrees,
             language: message.language.isEmpty ? nil : message.language)
-        guard isCredible(findings) else { throw ResultCodecError("a page with a figure out of range") }
+        guard isCredible(findings) else { throw ResultCodecError("a page with a value out of range") }
         return findings
     }
 

@@ -6,7 +6,7 @@ extension ConfigurationReader {
     /// Takes all readers of a document, each checked as a whole.
     mutating func applyReaders(_ value: TOMLValue) throws(ConfigurationError) {
         guard let readers = value.table else {
-            throw refusal(["readers"], "readers", "is not a table", "a table for each reader: [readers.NAME]")
+            throw refusal(["readers"], "readers", "is not a table", "a table for each fallback engine: [readers.NAME]")
         }
         guard readers.count <= NodeConfiguration.readerCount else {
             throw refusal(
@@ -16,7 +16,7 @@ extension ConfigurationReader {
             let key = "[readers.\(Suggestion.cut(name))]"
             guard ReaderName.isValid(name) else {
                 throw refusal(
-                    ["readers", name], key, "is not a valid reader name",
+                    ["readers", name], key, "is not a valid name for a fallback engine",
                     "1 to \(ReaderName.byteCount) lowercase letters, digits, '_' and '-'")
             }
             guard let table = content.table else {
@@ -42,7 +42,9 @@ extension ConfigurationReader {
             refusal(["readers", name, key], "[readers.\(name)] \(key)", problem, expected)
         }
         if !reader.command.isEmpty, !reader.url.isEmpty {
-            throw wrong("url", "is set together with command", "only one of them: a reader is a program or an endpoint")
+            throw wrong(
+                "url", "is set together with command", "only one of them: a fallback engine is a program or an endpoint"
+            )
         }
         if reader.command.isEmpty, reader.url.isEmpty, name != NodeConfiguration.installableReader {
             throw wrong("command", "is missing", "command for a program, or url for an endpoint")

@@ -84,7 +84,7 @@ extension ConfigurationKey {
         return [
             ConfigurationKey(
                 table, "command", .texts(\.draftReader.command, .words, atMost: 64),
-                "a program that implements the reader protocol, and its arguments"),
+                "a program that implements the fallback engine protocol, and its arguments"),
             ConfigurationKey(
                 table, "url", .text(\.draftReader.url, .storeURL), "an OpenAI-compatible endpoint, with /v1"),
             ConfigurationKey(table, "model", .text(\.draftReader.model, .words), "model name at the endpoint"),
@@ -112,7 +112,7 @@ extension ConfigurationKey {
                 "fields left out of each request"),
             ConfigurationKey(
                 table, "languages", .texts(\.draftReader.languages, .language, atMost: 200),
-                "languages that the reader supports"),
+                "languages that the engine supports"),
             ConfigurationKey(
                 table, "parallel", .integer(\.draftReader.parallelCount, 0...256),
                 "pages processed concurrently; 0 lets the node choose"),

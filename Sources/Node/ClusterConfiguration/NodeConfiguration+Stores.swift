@@ -57,7 +57,7 @@ extension ConfigurationKey {
             "s3", "max_connections", .integer(\.s3.connectionCount, 1...1_024),
             "maximum concurrent requests per endpoint"),
         ConfigurationKey(
-            "s3", "gs_endpoint", .text(\.s3.googleEndpoint, .storeURL), "endpoint for gs:// in place of Google's"),
+            "s3", "gs_endpoint", .text(\.s3.googleEndpoint, .storeURL), "endpoint for gs:// instead of Google's"),
 
         ConfigurationKey(
             "http", "per_host", .integer(\.http.perHostCount, 1...256), "maximum concurrent requests per web server"),

@@ -127,7 +127,7 @@ package enum ModelDirectory {
         let isDebian: Bool =
             directory?.hasPrefix(debianPlace)
             ?? (!Installation.current.isPortable && access("/usr/bin/apt-get", X_OK) == 0)
-        guard isDebian else { return "run \(own)" }
+        guard isDebian else { return "run \(own), with `--from DIR` if the models are already in a folder" }
         let packages: String = languages.map(debianPackage).joined(separator: " ")
         return "run `apt-get \(replacing ? "reinstall" : "install") \(packages)` or \(own)"
     }

@@ -42,7 +42,7 @@ final class OrientationDetector {
     func look(at image: OpaquePointer?, letterLimit: Int) throws(Failure) -> Look? {
         var orientation = ocr_orientation()
         guard let image, ocr_detector_look(handle, image, Int32(letterLimit), &orientation) else {
-            throw Failure(.engineError, "Tesseract could not look for the page's orientation")
+            throw Failure(.engineError, "Tesseract could not detect the page's orientation")
         }
         guard orientation.is_known else { return nil }
         let script = withUnsafeBytes(of: &orientation.script) {

@@ -102,7 +102,7 @@ extension Recogniser {
         return (
             best.reading, care,
             omission.map {
-                "page \(looks.number) got less care than --quality \(looks.profile.quality.rawValue) asks for: \($0.text)"
+                "page \(looks.number): some steps of --quality \(looks.profile.quality.rawValue) were skipped: \($0.text)"
             }, best.survey
         )
     }

@@ -120,7 +120,8 @@ extension Recogniser {
         (result.notes.remark, result.notes.textOrigin) = (remark, origin)
         if hasLoss {
             result.notes.add(
-                remark: "page \(job.number): text may be missing where the PDF's own is slanted or doubtful")
+                remark: "page \(job.number): text may be missing where the PDF's embedded text is slanted or unreliable"
+            )
         }
         return ReadText(reading: reading, result: result, original: origin == nil ? original : nil)
     }

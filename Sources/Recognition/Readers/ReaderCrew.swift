@@ -216,13 +216,14 @@ final class ReaderCrew: @unchecked Sendable {
             return ReaderFailure(.timeout, "the page was not read within \(Int(pageTimeout.inSeconds)) s")
         case .tooMuchMemory(let byteCount):
             _ = process.bury()
-            return ReaderFailure(.crashed, "the reader took \(byteCount >> 20) MiB of memory for the page")
+            return ReaderFailure(.crashed, "the fallback engine used \(byteCount >> 20) MiB of memory for the page")
         case .tooLong:
             _ = process.bury()
             return ReaderFailure(.badAnswer, "an answer of more than \(ReaderLimits.answerByteCount >> 20) MiB")
         case .ended:
             return ReaderFailure(
-                .crashed, "the reader exited while processing the page (\(process.bury(patience: .seconds(2))))")
+                .crashed,
+                "the fallback engine exited while processing the page (\(process.bury(patience: .seconds(2))))")
         }
     }
 

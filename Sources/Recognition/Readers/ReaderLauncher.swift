@@ -45,7 +45,7 @@ package enum ReaderLauncher {
         }
         guard dup2(WORKER_SOCKET_DESCRIPTOR, STDIN_FILENO) >= 0, dup2(WORKER_SOCKET_DESCRIPTOR, STDOUT_FILENO) >= 0
         else {
-            fail("the reader has no connection to its node", status: 71)
+            fail("the fallback engine has no connection to its node", status: 71)
         }
         close(WORKER_SOCKET_DESCRIPTOR)
         if launch.isConfined {

@@ -112,7 +112,7 @@ final class ReaderProcess {
     }
 
     private static var noDescriptors: ReaderFailure {
-        ReaderFailure(.unusable, "no descriptors are left for a reader", isOfReader: true)
+        ReaderFailure(.unusable, "no descriptors are left for a fallback engine", isOfReader: true)
     }
 
     /// Asks for a page and waits for the answer.

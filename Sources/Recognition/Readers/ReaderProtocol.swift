@@ -47,9 +47,11 @@ enum ReaderProtocol {
             answer = try JSONDecoder().decode(Answer.self, from: Data(line))
         } catch {
             let start = String(decoding: line.prefix(80), as: UTF8.self)
-            throw ReaderFailure(.badAnswer, "the reader's line is not an answer: \(start)")
+            throw ReaderFailure(.badAnswer, "the fallback engine's output is not a valid response: \(start)")
         }
-        guard answer.id == number else { throw ReaderFailure(.badAnswer, "the reader responded for a different page") }
+        guard answer.id == number else {
+            throw ReaderFailure(.badAnswer, "the fallback engine responded for a different page")
+        }
         guard answer.ok else {
             let kind = answer.error?.kind ?? "error"
             throw ReaderFailure(

@@ -53,7 +53,7 @@ package final class AssemblyProcess {
             case .result(let result):
                 return result.body.split(separator: 0x0A).map { String(decoding: $0, as: UTF8.self) }
             case .failure(let failure): throw failure
-            case let frame: throw Failure(.workerProtocol, "the worker sent a message out of place (\(frame.kind))")
+            case let frame: throw Failure(.workerProtocol, "the worker sent an unexpected message (\(frame.kind))")
             }
         }
     }

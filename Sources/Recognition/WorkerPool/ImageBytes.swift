@@ -25,7 +25,7 @@ struct ImageBytes: ~Copyable {
         defer { close(descriptor) }
         var status = stat()
         guard fstat(descriptor, &status) == 0 else {
-            throw Failure(.sourceUnreadable, "cannot look at the file: \(Descriptor.message(errno))")
+            throw Failure(.sourceUnreadable, "cannot read the file's metadata: \(Descriptor.message(errno))")
         }
         guard status.st_mode & S_IFMT == S_IFREG else { throw Failure(.notARegularFile, "not a regular file") }
         let size = Int(status.st_size)

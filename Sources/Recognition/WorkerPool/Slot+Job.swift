@@ -124,7 +124,7 @@ extension Slot {
                 return .answered(
                     pageCount.map { .recognisedInPart(result, pageCount: $0) } ?? .recognised(result))
             case .frame(.failure(let failure)): return .answered(.failed(failure))
-            case .frame(let frame): return .died(nonsense(worker, "a message out of place (\(frame.kind))"), page: 0)
+            case .frame(let frame): return .died(nonsense(worker, "an unexpected message (\(frame.kind))"), page: 0)
             case .broken(let error): return .died(nonsense(worker, error.text), page: 0)
             case .woken: clearWake()
             case .ended:

@@ -61,7 +61,7 @@ struct NearPatterns {
             words += found.filter { seen.insert($0).inserted }
         }
         let gap: String =
-            "'\(lookup.word.text)' has more than \(share) near words, and only that many were searched for"
+            "'\(lookup.word.text)' has more than \(share) similar words, and only that many were searched for"
         if words.count > share, !gaps.contains(gap) { gaps.append(gap) }
         words = Array(words.prefix(share))
         known[lookup] = words

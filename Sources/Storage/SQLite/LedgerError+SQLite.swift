@@ -46,5 +46,5 @@ extension LedgerError {
         "free space on the disk of the data directory: a running node resumes automatically"
     private static let corruptHint =
         "stop the node, keep a copy of the data directory, and start with an empty one: "
-        + "the other nodes hold copies of what was replicated"
+        + "the other nodes hold whatever was replicated"
 }

@@ -42,7 +42,7 @@ package struct NearQuery: Sendable {
             bytes[$0] == .tilde && [.space, UInt8(ascii: ")")].contains(bytes[$0 - 1])
                 && bytes[($0 + 1)...].first.map { $0 <= .space } ?? true
         }
-        if isStray { gaps.append("a ~ was ignored, because it does not stand directly behind a word or a phrase") }
+        if isStray { gaps.append("a ~ was ignored, because it does not directly follow a word or a phrase") }
         text = String(decoding: bytes, as: UTF8.self)
         let excluded: [Range<Int>] = QueryText.exclusions(in: bytes)
         for word in QueryWord.all(in: bytes) {

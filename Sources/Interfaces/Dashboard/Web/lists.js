@@ -58,7 +58,7 @@ function snippet(parts) {
 /** @param {HTMLElement} main @param {URLSearchParams} questions */
 export async function search(main, questions) {
   const q = questions.get("q") ?? "";
-  if (q === "") return show(main, h("p.quiet", {}, "Search for words, or for a \"phrase\". A ~ behind a word also finds it with OCR errors: Isaac~"));
+  if (q === "") return show(main, h("p.quiet", {}, "Search for words, or for a \"phrase\". Add ~ after a word to allow for OCR errors: Isaac~"));
   document.title = `${printable(q)} · search`;
   show(main, h("p.quiet", {}, "Searching…"));
   const batch = questions.get("batch");
@@ -83,6 +83,6 @@ export async function search(main, questions) {
       snippet(hit.snippet)))),
     isCut && h("p", {}, limit < MOST ? h("a", { href: address("./search", { q, batch, limit: MOST }) }, "Show more")
       : code("More pages match. Narrow the search, or use `node search --limit 10000`.")),
-    h("p.quiet", {}, "This searches the text. A ~ behind a word also finds it with OCR errors. ",
+    h("p.quiet", {}, "This searches the text. Add ~ after a word to allow for OCR errors. ",
       h("a", { href: address("./files", { q, batch }) }, "Search file names instead"))));
 }

@@ -339,10 +339,10 @@ function notes(answer) {
     answer.is_elsewhere && "The text is in the batch's sink and no longer stored in the cluster.",
     isAwaited(answer) && "Not processed yet.",
     answer.outcome === "cancelled" && "Cancelled.",
-    answer.has_unread_ink && "Much of the ink on this page gave no words. Reprocess it at a higher quality, or try a fallback engine.",
+    answer.has_unread_ink && "Large areas of this page were not recognised. Reprocess it at a higher quality, or try a fallback engine.",
     answer.reader !== null && answer.words !== null && "Only words that Tesseract also found can be highlighted on the image.",
     answer.reader === null && answer.has_same_text === false
-      && "The page was read again to locate its words. Only words that were read alike can be highlighted on the image.",
+      && "The page was read again to locate its words. Only words that match the stored text can be highlighted on the image.",
   ];
   return lines.filter(Boolean).map((line) => h("p.quiet", {}, line));
 }

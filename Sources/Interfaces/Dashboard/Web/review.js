@@ -101,7 +101,7 @@ function table(rows) {
       h("td.number", {}, row.confidence === null || row.hasUnread ? "–" : `${Math.round(row.confidence)} %`),
       h("td", {}, h("a", { href: address("./page", { job: row.job, page: row.page }) }, thumbnail(row), name(row.source)),
         row.page > 1 && h("span.quiet", {}, ` page ${row.page}`),
-        row.isUnread && h("span.damaged", {}, " · much ink gave no words"),
+        row.isUnread && h("span.damaged", {}, " · large unrecognised areas"),
         row.advice && h("span.quiet", {}, " · try ", h("code", {}, row.advice))),
       h("td.quiet.optional", {}, name(row.batch))))));
 }

@@ -14,7 +14,7 @@ const LONGEST_WAIT = 60;
 const FILE_LIMIT = 100_000;
 const LISTED = 200;
 
-const LEVELS = { plain: "fastest", better: "for poor scans, columns and tables", best: "slowest" };
+const LEVELS = { plain: "fastest", better: "for low-quality scans, columns and tables", best: "slowest" };
 
 /** @typedef {{name: string, read: () => Promise<File>}} Item */
 /** @typedef {Promise<Record<string, string>>} Settings the batch of an upload, and its options */

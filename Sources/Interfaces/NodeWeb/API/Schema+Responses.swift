@@ -102,7 +102,7 @@ extension Schema {
     static let hits: Schema = .page(
         of: hit,
         more: [
-            .required("suggestions", .array(.text()), "If nothing matches: near words on the searched pages."),
+            .required("suggestions", .array(.text()), "If nothing matches: similar words on the searched pages."),
             .required("suggested_query", .nullable(.text()), "The `q` that finds the pages with the suggestions."),
         ])
 
@@ -133,7 +133,8 @@ extension Schema {
         .object(
             ["page", "width", "height", "dpi", "rotation"].map { .required($0, .integer()) } + [
                 .required("text", .text()), .required("language", .text()), .required("confidence", .nullable(.number)),
-                .required("damage", .nullable(.text())), .required("unread_ink", .flag, "Much ink gave no words."),
+                .required("damage", .nullable(.text())),
+                .required("unread_ink", .flag, "The page has large unrecognised areas."),
                 .required("remark", .nullable(.text()), "What else was not read, or was left out."),
                 .required("words", .nullable(.array(word)), "Null in a batch without the output `words`."),
             ]))

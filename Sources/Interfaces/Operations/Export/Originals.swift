@@ -47,7 +47,7 @@ struct Originals: Sendable {
     }
 
     private static func advising(_ failure: Failure) -> Failure {
-        Failure(failure.code, "its PDF needs the original (--originals names a new place): \(failure.detail)")
+        Failure(failure.code, "its PDF needs the original (--originals gives its new location): \(failure.detail)")
     }
 
     private func fetch(_ source: SourceReference, job: String?, to path: [UInt8]) async -> Failure? {

@@ -71,7 +71,7 @@ private struct PlanOperation {
         guard let reader else { return definitions }
         guard let found = definitions.first(where: { $0.name == reader }) else {
             throw OperationError(
-                "this machine has no reader '\(reader)'", hint: "`node readers` lists the available readers",
+                "this machine has no fallback engine '\(reader)'", hint: "`node readers` lists the available ones",
                 kind: .refused)
         }
         return [found]

@@ -134,7 +134,7 @@ struct RunObstacles: Sendable {
             guard left > 0, let trouble = StatusReport.trouble(ofReader: pass.reader, on: status.nodes) else {
                 continue
             }
-            return ("reader \(HumanText.printable(pass.reader)): \(trouble)", left)
+            return ("fallback engine \(HumanText.printable(pass.reader)): \(trouble)", left)
         }
         return nil
     }

@@ -332,7 +332,7 @@ private final class RunOperation: Sendable {
             request.documents.join == nil
         {
             throw OperationError(
-                "\(request.file == nil ? "standard output" : "a file") takes one \(kind.rawValue) document, and there are "
+                "\(request.file == nil ? "standard output" : "the output file") can hold only one \(kind.rawValue) document, but there are "
                     + HumanText.count(count), hint: "specify a folder: --to DIR")
         }
     }
@@ -349,7 +349,7 @@ private final class RunOperation: Sendable {
         guard pending > 0 else {
             return OperationError(
                 "some low-confidence pages have only Tesseract's text: \(obstacle)",
-                hint: "rerun the command when the reader is available; --source-patience waits longer",
+                hint: "rerun the command when the fallback engine is available; --source-patience waits longer",
                 kind: .incomplete)
         }
         return OperationError(

@@ -27,7 +27,7 @@ struct BackupCommand: AsyncParsableCommand {
 
     @Option(
         name: .customLong("batch"),
-        help: ArgumentHelp("Back up only this batch and its second passes. Can be repeated.", valueName: "name"))
+        help: ArgumentHelp("Back up only this batch and its second passes. Repeatable.", valueName: "name"))
     var batches: [String] = []
 
     @Flag(help: "Write the backup even if jobs may be missing.")
@@ -73,7 +73,7 @@ struct RestoreCommand: AsyncParsableCommand {
 
     @Option(
         name: .customLong("batch"),
-        help: ArgumentHelp("Restore only this batch and its second passes. Can be repeated.", valueName: "name"))
+        help: ArgumentHelp("Restore only this batch and its second passes. Repeatable.", valueName: "name"))
     var batches: [String] = []
 
     @Flag(help: "Verify the file and list its batches. Needs no node.")

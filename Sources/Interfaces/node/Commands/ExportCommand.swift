@@ -41,7 +41,7 @@ package struct ExportCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Export from a sink without a cluster: s3://bucket/prefix or a folder.", valueName: "place"))
+            "Export from a sink without a cluster: s3://bucket/prefix or a folder.", valueName: "location"))
     package var from: String?
 
     @Option(
@@ -77,7 +77,7 @@ package struct ExportCommand: AsyncParsableCommand {
     @Option(
         parsing: .singleValue,
         help: ArgumentHelp(
-            "Where the originals of pdf-layer results are now, if they have moved; repeatable.", valueName: "old=new"))
+            "Where the originals of pdf-layer results are now, if they have moved. Repeatable.", valueName: "old=new"))
     package var originals: [String] = []
 
     @Flag(help: "Write one line per paragraph and join words hyphenated at line ends.")

@@ -22,7 +22,7 @@ package struct JobsCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Only done jobs with a page below this confidence (0 to 100). A page on which much ink gave no words counts as 0.",
+            "Only done jobs with a page below this confidence (0 to 100). A page with large unrecognised areas counts as 0.",
             valueName: "confidence"))
     package var below: Float?
 

@@ -10,14 +10,19 @@ import Wire
 package struct RetryCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "retry", abstract: "Requeue jobs.",
-        discussion: "Example: node retry --batch letters --failed")
+        discussion: """
+            Requeues jobs that failed, were cancelled or are missing a page; --failed leaves out the cancelled ones. \
+            If no job is named, this applies to the whole --batch or, with only --failed, to all batches.
+
+            Example: node retry --batch letters --failed
+            """)
 
     @OptionGroup package var client: ClientOptions
 
     @Option(help: ArgumentHelp("Batch name.", valueName: "name"))
     package var batch: String?
 
-    @Flag(help: "Only failed jobs.")
+    @Flag(help: "Do not requeue cancelled jobs.")
     package var failed = false
 
     @Argument(help: ArgumentHelp("Job IDs or sources.", valueName: "job"))
@@ -47,7 +52,12 @@ package struct RetryCommand: AsyncParsableCommand {
 package struct CancelCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "cancel", abstract: "Cancel unfinished jobs.",
-        discussion: "Example: node cancel --batch letters")
+        discussion: """
+            If no job is named, --batch is required, and all of its unfinished jobs are cancelled. Finished results \
+            are kept.
+
+            Example: node cancel --batch letters
+            """)
 
     @OptionGroup package var client: ClientOptions
 

@@ -12,7 +12,7 @@ import SystemSupport
 
 package struct ReadersCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "readers", abstract: "Manage readers: fallback OCR engines for low-confidence pages.",
+        commandName: "readers", abstract: "Manage fallback OCR engines for low-confidence pages.",
         discussion: "Example: node readers install paddle",
         subcommands: [ReadersListCommand.self, ReadersInstallCommand.self, ReadersTestCommand.self],
         defaultSubcommand: ReadersListCommand.self)
@@ -33,7 +33,8 @@ extension ClientOptions {
 
 struct ReadersListCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "list", abstract: "List the readers on this machine.", discussion: "Example: node readers list",
+        commandName: "list", abstract: "List the fallback engines on this machine.",
+        discussion: "Example: node readers list",
         aliases: ["ls"])
 
     @OptionGroup var client: ClientOptions
@@ -61,7 +62,7 @@ struct ReadersListCommand: AsyncParsableCommand {
             }
             if definitions.isEmpty {
                 Output.message(
-                    "no readers; run `node readers install paddle`, or configure one in [readers.NAME]")
+                    "no fallback engines; run `node readers install paddle`, or configure one in [readers.NAME]")
             }
             return 0
         }
@@ -70,7 +71,7 @@ struct ReadersListCommand: AsyncParsableCommand {
 
 struct ReadersInstallCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "install", abstract: "Install a reader in the data directory. Available: paddle.",
+        commandName: "install", abstract: "Install a fallback engine in the data directory. Available: paddle.",
         discussion: """
             Creates a virtual environment (Python 3.11 or newer) with pinned versions and downloads about 100 MB from \
             PyPI. Restart a running node afterwards.
@@ -78,7 +79,7 @@ struct ReadersInstallCommand: AsyncParsableCommand {
             Example: node readers install paddle
             """)
 
-    @Argument(help: "Reader name.") var name: String
+    @Argument(help: "Name of the fallback engine.") var name: String
     @OptionGroup var client: ClientOptions
 
     func validate() throws {
@@ -108,10 +109,10 @@ struct ReadersInstallCommand: AsyncParsableCommand {
 
 struct ReadersTestCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "test", abstract: "Run a reader on one page and print the text.",
+        commandName: "test", abstract: "Run a fallback engine on one page and print the text.",
         discussion: "Example: node readers test paddle page.png")
 
-    @Argument(help: "Reader name.") var name: String
+    @Argument(help: "Name of the fallback engine.") var name: String
     @Argument(help: "An image or PDF file. Its first page is sent as in a job.") var page: String
     @Option(help: "Language of the page, as a Tesseract language code.") var language = ""
     @OptionGroup var client: ClientOptions
@@ -122,7 +123,7 @@ struct ReadersTestCommand: AsyncParsableCommand {
             guard let definition = definitions.first(where: { $0.name == name }) else {
                 let names = definitions.map(\.name).joined(separator: ", ")
                 throw OperationError(
-                    "there is no reader '\(name)' on this machine",
+                    "there is no fallback engine '\(name)' on this machine",
                     hint: names.isEmpty ? "node readers install paddle" : "available: \(names)", kind: .refused)
             }
             let reading = try await client.context().read(page, with: definition, language: language)

@@ -29,24 +29,26 @@ package struct LanguageForOptions: ParsableArguments {
     @Option(
         name: .customLong("language-for"), parsing: .singleValue,
         help: ArgumentHelp(
-            "Language for sources whose path matches the pattern; the first match wins.", valueName: "glob=language"))
+            "Language for sources whose path matches the pattern; the first match wins. Repeatable.",
+            valueName: "glob=language"))
     package var languageFor: [String] = []
 
     @Option(
         parsing: .singleValue,
         help: ArgumentHelp(
-            "Take only files that match a pattern, such as '*.tif' or 'master/*'; repeatable.", valueName: "glob"))
+            "Take only files that match a pattern, such as '*.tif' or 'master/*'. Repeatable.", valueName: "glob"))
     package var include: [String] = []
 
     @Option(
         parsing: .singleValue,
-        help: ArgumentHelp("Leave out files that match a pattern, such as '*/thumbs/*'; repeatable.", valueName: "glob")
+        help: ArgumentHelp("Leave out files that match a pattern, such as '*/thumbs/*'. Repeatable.", valueName: "glob")
     )
     package var exclude: [String] = []
 
     @Option(
         help: ArgumentHelp(
-            "Take a METS file's images from this group, such as DEFAULT, not from the best.", valueName: "use"))
+            "Take a METS file's images from this group, such as DEFAULT, instead of the highest-quality one.",
+            valueName: "use"))
     package var fileGroup: String?
 
     package init() {}

@@ -14,15 +14,19 @@ package struct RunCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "run", abstract: "Run OCR on files or folders and write the results.",
         discussion: """
-            Results are written to the --to folder as they finish, mirroring the source tree. Ctrl-C stops the work: \
-            rerun the command to resume. A rerun recognises new and changed files, but not moved ones, and retries \
-            failures that were not caused by the file itself.
+            Results are written to the --to folder as they finish, mirroring the source tree. The format's \
+            extension is added to the source's name: scan.pdf gives scan.pdf.txt or scan.pdf.pdf. With \
+            --strip-extension, it gives scan.txt or scan.pdf.
+
+            Ctrl-C stops the work: rerun the command to resume. A rerun recognises new and changed files, but not \
+            moved ones, and retries failures that were not caused by the file itself.
 
             Uses the local node if one is running and can read the sources; otherwise starts a temporary node. See \
             docs/guides/run.md.
 
             Exit status: 0 all done; 1 some files or pages could not be read, or another source has a document's name; \
-            2 work remains, because the node stopped, or a source, a model, the workers or the reader were unavailable.
+            2 work remains, because the node stopped, or a source, a model, the workers or the fallback engine were \
+            unavailable.
 
             Example: node run scans/ --to text/ -l deu
             """)
@@ -64,7 +68,7 @@ package struct RunCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "How long to wait for unavailable object stores, web servers and readers, such as 90s or 2h (default: 5m).",
+            "How long to wait for unavailable object stores, web servers and fallback engines, such as 90s or 2h (default: 5m).",
             valueName: "time")
     )
     package var sourcePatience: TimeSpan?

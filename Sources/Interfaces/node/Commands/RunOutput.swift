@@ -38,7 +38,7 @@ package struct RunOutput: ParsableArguments {
         if to != nil, output != nil { throw ValidationError("Specify either --to or --output.") }
         if name.isEmpty { throw ValidationError("The output must be a path, or - for standard output.") }
         if try askedKinds().count > 1, isStream {
-            throw ValidationError("Standard output takes one --format; specify a folder: --to DIR.")
+            throw ValidationError("Standard output can hold only one format; specify a folder: --to DIR.")
         }
     }
 
@@ -82,7 +82,8 @@ package struct RunOutput: ParsableArguments {
             }
         guard isFile else { return (.folder(path), kinds) }
         guard kinds.count == 1 else {
-            throw OperationError.badUsage("a file takes one --format", hint: "specify a folder: --to DIR")
+            throw OperationError.badUsage(
+                "the output file can hold only one format", hint: "specify a folder: --to DIR")
         }
         let parts: [Substring] = name.split(separator: "/").last?.split(separator: ".") ?? []
         if asked.isEmpty, implied == nil, parts.count > 1, let ending = parts.last, ending.lowercased() != "text" {

@@ -13,8 +13,8 @@ package struct SearchCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "search", abstract: "Search the recognised text.",
         discussion:
-            "Prints one line for each matching page. A ~ behind a word also finds it with OCR errors; exact matches come first. "
-            + "Exits with status 1 if nothing is found, and suggests near words.\n\nExample: node search 'Isaac~ AND 1900'"
+            "Prints one line for each matching page. Add ~ after a word to allow for OCR errors; exact matches come first. "
+            + "Exits with status 1 if nothing is found, and suggests similar words.\n\nExample: node search 'Isaac~ AND 1900'"
     )
 
     @OptionGroup package var client: ClientOptions

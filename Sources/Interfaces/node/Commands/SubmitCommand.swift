@@ -60,7 +60,7 @@ package struct SubmitCommand: AsyncParsableCommand {
     @Option(
         help: ArgumentHelp(
             "Move results out of the cluster as they finish: to s3://bucket/prefix, or a folder shared by all nodes.",
-            valueName: "place"))
+            valueName: "location"))
     package var sink: String?
 
     @Flag(help: "Keep submitting new files as they arrive.")

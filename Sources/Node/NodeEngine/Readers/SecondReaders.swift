@@ -124,7 +124,9 @@ package final class SecondReaders: Sendable {
                 Self.choose(reading, of: name, for: &result.pages[index], doubt)
             } catch {
                 if cancellation.isCancelled || error.kind == .cancelled { return .returned }
-                if error.isOfReader { return .failed(Failure(.languageUnavailable, "reader \(name): \(error.text)")) }
+                if error.isOfReader {
+                    return .failed(Failure(.languageUnavailable, "fallback engine \(name): \(error.text)"))
+                }
                 result.pages[index].notes.secondReading = SecondReading(
                     reader: name, trouble: error.text, costMicros: error.costMicros,
                     milliseconds: error.milliseconds ?? 0)
@@ -143,7 +145,7 @@ package final class SecondReaders: Sendable {
         _ page: ReaderPage, by name: String, _ cancellation: SourceCancellation
     ) throws(ReaderFailure) -> PageReading? {
         guard let reader = readers[name] else {
-            throw ReaderFailure(.unusable, "this node has no such reader", isOfReader: true)
+            throw ReaderFailure(.unusable, "this node has no such fallback engine", isOfReader: true)
         }
         guard reader.definition.reads(page.language) else { return nil }
         guard access(page.path, R_OK) == 0 else {

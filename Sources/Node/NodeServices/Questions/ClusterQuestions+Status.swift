@@ -317,7 +317,7 @@ extension ClusterQuestions {
             guard let reader = batch.profile.reader,
                 let trouble = StatusReport.trouble(ofReader: reader, on: survey.nodes.values.map(\.node))
             else { continue }
-            return "reader \(reader): \(trouble)"
+            return "fallback engine \(reader): \(trouble)"
         }
         return ""
     }

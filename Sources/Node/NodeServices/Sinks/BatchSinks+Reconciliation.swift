@@ -189,7 +189,7 @@ extension BatchSinks {
                 }
             } catch {
                 let warning =
-                    "the sink of batch \(batch.id) has not recorded an order, which a repair or a new cluster may undo: \(error)"
+                    "this cancel, retry or relabel was not recorded in the sink of batch \(batch.id), so a repair or a new cluster may undo it: \(error)"
                 indexes.logger.warning("\(warning)", metadata: ["batch": "\(batch.id.name)"])
                 warnings.append(warning)
             }
