@@ -95,6 +95,12 @@ func pixelCode(_ name: String, uses: String = "", linking: [LinkerSetting] = [])
 /// by the bounds of sections, which must not be collected.
 let lld: LinkerSetting = .unsafeFlags(["-use-ld=lld", "-Xlinker", "-z", "-Xlinker", "nostart-stop-gc"])
 
+/// The symbol of `ParsableArguments._validate`, which debug builds of `node` skip (CShims/argument_validation.c).
+let validate = "$s14ArgumentParser17ParsableArgumentsPAAE9_validate6parentyAA8InputKeyVSg_tKFZ"
+let skipValidation: LinkerSetting = .unsafeFlags(["-Xlinker", "--wrap=\(validate)"], .when(configuration: .debug))
+let keepValidation: LinkerSetting = .unsafeFlags(
+    ["-Xlinker", "--defsym=__wrap_\(validate)=__real_\(validate)"], .when(configuration: .debug))
+
 func program(_ path: String, uses: String) -> Target {
     .executableTarget(
         name: name(of: path), dependencies: dependencies(uses), path: path, swiftSettings: strict, linkerSettings: [lld]
@@ -107,10 +113,10 @@ let testIndex: [SwiftSetting] =
         [.unsafeFlags(["-index-store-path", $0, "-index-ignore-system-modules", "-index-ignore-clang-modules"])]
     } ?? []
 
-func tests(_ path: String, uses: String, exclude: [String] = []) -> Target {
+func tests(_ path: String, uses: String, exclude: [String] = [], linking: [LinkerSetting] = []) -> Target {
     .testTarget(
         name: name(of: path), dependencies: dependencies(uses + " TestHarness"), path: path, exclude: exclude,
-        swiftSettings: strict + testIndex)
+        swiftSettings: strict + testIndex, linkerSettings: linking)
 }
 
 let package = Package(
@@ -158,7 +164,7 @@ let package = Package(
         library("Sources/Core/NodeCore", uses: "ClusterModel Coordination Membership", settings: hot + optimised),
 
         // Platform
-        .target(name: "CShims", path: "Sources/Platform/CShims"),
+        .target(name: "CShims", path: "Sources/Platform/CShims", linkerSettings: [skipValidation]),
         .target(
             name: "CCompression", path: "Sources/Platform/CCompression",
             linkerSettings: [.linkedLibrary("z"), .linkedLibrary("zstd")]),
@@ -395,7 +401,7 @@ let package = Package(
                 NodeEngine NodeObservation NodeServices NodeSupport NodeWeb ObjectStorage Operations PageFiles
                 Readers Results ServiceLifecycle Submission SystemSupport Terminal Transport Wire WorkerPool
                 bare-loop bench-cluster node
-                """),
+                """, linking: [keepValidation]),
         tests(
             "Tests/OCRTests",
             uses:
