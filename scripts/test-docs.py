@@ -2,8 +2,9 @@
 """Tests the commands in the documentation: scripts/test-docs.py [BINARY]
 
 Every `ocr-node` and `make` command in a code block of any page must use a real subcommand, flag or target. The commands
-of the `console` blocks in docs/start are also run, one shell per page, and must exit with status 0; a block after
-`<!-- not run -->` is left out. The output that a page shows is not compared.
+of the `console` blocks in README.md and docs/start are also run, one shell per page, and must exit with status 0; a
+block after `<!-- not run -->` is left out. They run as typed, except that each fixed loopback port is replaced by a
+free one. The output that a page shows is not compared.
 
 Nothing leaves this machine: AWS is moto on loopback, and a local node stands in for the instances.
 """
@@ -19,6 +20,7 @@ import shlex
 import shutil
 import signal
 import socket
+import struct
 import subprocess
 import sys
 import tempfile
@@ -31,6 +33,9 @@ ROOT = Path(__file__).resolve().parent.parent
 PAGE_LIMIT_SECONDS = 900
 SCAN_COUNT = 2
 BLOCK = re.compile(r"^(?P<skip><!-- not run -->\n)? *```(?P<kind>\w*)\n(?P<body>.*?)^ *```$", re.MULTILINE | re.DOTALL)
+FIXED_PORT = re.compile(r"(?<=127\.0\.0\.1:)[1-9]\d*")
+# Where `make demo` leaves the binary.
+QUICK_BUILD = ".build/quick/debug/node"
 
 # The pages run in a shell where `sudo` does nothing and `aws` can reach only the mock.
 PRELUDE = """
@@ -150,11 +155,18 @@ def usage_errors(binary: Path) -> list[str]:
     return errors if count else ["no ocr-node command was found in any page"]
 
 
-def free_port() -> int:
-    """A loopback port that is free now."""
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return int(probe.getsockname()[1])
+def free_ports(count: int) -> list[int]:
+    """Distinct loopback ports that are free now."""
+    with contextlib.ExitStack() as stack:
+        probes = [stack.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in range(count)]
+        return [probe.getsockname()[1] for probe in probes]
+
+
+def with_free_ports(script: str) -> str:
+    """Replaces each fixed loopback port by a free one, so that nothing else on this machine is contacted."""
+    fixed = sorted(set(FIXED_PORT.findall(script)))
+    replacements = dict(zip(fixed, free_ports(len(fixed)), strict=True))
+    return FIXED_PORT.sub(lambda port: str(replacements[port[0]]), script)
 
 
 @contextlib.contextmanager
@@ -163,7 +175,7 @@ def mock_aws(path: str, scratch: Path) -> Iterator[str]:
     for tool in ("moto_server", "aws"):
         if not shutil.which(tool, path=path):
             raise Failure(f"{tool} is not installed: run scripts/install-packages.sh test")
-    port = free_port()
+    [port] = free_ports(1)
     with subprocess.Popen(["moto_server", "-H", "127.0.0.1", "-p", str(port)], env={**os.environ, "PATH": path},
                           cwd=scratch, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as server:
         try:
@@ -190,26 +202,32 @@ def prepare(folder: Path) -> None:
     (folder / "packaging").symlink_to(ROOT / "packaging")
     blocks = BLOCK.finditer((ROOT / "docs/guides/s3.md").read_text())
     (folder / "policy.json").write_text(next(block["body"] for block in blocks if block["kind"] == "json"))
-    (folder / "cluster.conf").write_text(
-        f'[cloud]\nprovider = "none"\n[listen]\naddress = "127.0.0.1:{free_port()}"\n[work]\nworkers = 1\n')
+    [port] = free_ports(1)
+    (folder / "cluster.conf").write_text(f'[listen]\naddress = "127.0.0.1:{port}"\n[work]\nworkers = 1\n')
 
 
-def run_page(page: Path, folder: Path, path: str, endpoint: str) -> None:
-    """Runs a page's commands in order, up to the first that fails."""
+def kill_nodes(folder: Path) -> None:
+    """Kills the nodes whose data directories are below a folder. Each node's socket gives its process ID."""
+    for path in folder.rglob("node.sock"):
+        with socket.socket(socket.AF_UNIX) as connection, contextlib.suppress(OSError):
+            connection.connect(str(path))
+            pid, _, _ = struct.unpack("3i", connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))
+            os.kill(pid, signal.SIGKILL)
+
+
+def run_page(page: Path, folder: Path, variables: dict[str, str]) -> None:
+    """Runs a page's commands in a folder, in order, up to the first that fails."""
     steps = [command for command in commands(page) if command.is_run]
     if not steps:
         raise Failure(f"{page.relative_to(ROOT)} has no command to run")
-    prepare(folder)
     # `set -e` ignores a failure on the left of `&&`, so each status is checked as well.
-    script = PRELUDE + SETUP.get(page.name, "") + "".join(
-        f"echo {shlex.quote(f'== {step.place}: {step.text}')}\n{step.text}\n[ $? = 0 ]\n" for step in steps)
+    script = PRELUDE + SETUP.get(page.name, "") + with_free_ports("".join(
+        f"echo {shlex.quote(f'== {step.place}: {step.text}')}\n{step.text}\n[ $? = 0 ]\n" for step in steps))
     inherited = {name: value for name, value in os.environ.items()
                  if not name.startswith(("AWS_", "NODE_")) and not name.lower().endswith("_proxy")}
-    environment = inherited | {
-        "PATH": path, "NODE_DATA_DIR": str(folder / "node-data"), "XDG_STATE_HOME": str(folder / "state"),
-        "AWS_ENDPOINT_URL": endpoint, "AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test",
-        "AWS_DEFAULT_REGION": "us-east-1", "AWS_EC2_METADATA_DISABLED": "true", "AWS_PAGER": "",
-        "AWS_CONFIG_FILE": os.devnull, "AWS_SHARED_CREDENTIALS_FILE": os.devnull,
+    environment = inherited | variables | {
+        "XDG_STATE_HOME": str(folder / "state"), "TMPDIR": str(folder), "NODE_CLOUD_PROVIDER": "none",
+        "AWS_EC2_METADATA_DISABLED": "true",
     }
     log = folder.with_suffix(".log")
     try:
@@ -219,16 +237,40 @@ def run_page(page: Path, folder: Path, path: str, endpoint: str) -> None:
     except (subprocess.CalledProcessError, subprocess.TimeoutExpired) as error:
         raise Failure(log.read_text().rpartition("\n== ")[2].removeprefix("== ").strip()) from error
     finally:
-        status = subprocess.run(["ocr-node", "status", "--json"], cwd=folder, env=environment, capture_output=True,
-                                check=False)
-        if status.stdout:
-            os.kill(json.loads(status.stdout)["nodes"][0]["pid"], signal.SIGKILL)
+        kill_nodes(folder)
     print(f"ran {len(steps)} commands of {page.relative_to(ROOT)}", flush=True)
+
+
+def run_readme(binary: Path, scratch: Path) -> None:
+    """Runs the README in a stand-in for a clone after `make demo`. Its own commands must put `ocr-node` on the PATH."""
+    clone = scratch / "clone"
+    (clone / QUICK_BUILD).parent.mkdir(parents=True)
+    (clone / QUICK_BUILD).symlink_to(binary)
+    shutil.copytree(ROOT / "Samples", clone / "Samples")
+    # The seeds of a node that is installed on this machine must not apply.
+    configuration = scratch / "empty.conf"
+    configuration.touch()
+    run_page(ROOT / "README.md", clone, {"NODE_CONFIG": str(configuration)})
+
+
+def run_tutorials(binary: Path, scratch: Path) -> None:
+    """Runs the pages of docs/start, with `ocr-node` installed and a mock of AWS."""
+    (scratch / "ocr-node").symlink_to(binary)
+    path = os.pathsep.join([str(scratch), str(ROOT / ".build/moto/bin"), os.environ["PATH"]])
+    with mock_aws(path, scratch) as endpoint:
+        for page in sorted(ROOT.glob("docs/start/*.md")):
+            folder = scratch / page.stem
+            prepare(folder)
+            run_page(page, folder, {
+                "PATH": path, "NODE_DATA_DIR": str(folder / "node-data"), "AWS_ENDPOINT_URL": endpoint,
+                "AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test", "AWS_DEFAULT_REGION": "us-east-1",
+                "AWS_PAGER": "", "AWS_CONFIG_FILE": os.devnull, "AWS_SHARED_CREDENTIALS_FILE": os.devnull,
+            })
 
 
 def main() -> int:
     """Returns the exit status."""
-    binary = Path(sys.argv[1] if len(sys.argv) > 1 else ROOT / ".build/quick/debug/node").resolve()
+    binary = Path(sys.argv[1] if len(sys.argv) > 1 else ROOT / QUICK_BUILD).resolve()
     if not binary.is_file():
         print(f"error: {binary} does not exist: run make test, which builds it", file=sys.stderr)
         return 1
@@ -237,15 +279,11 @@ def main() -> int:
     errors = usage_errors(binary)
     # In /tmp, because a Unix socket's path must be short.
     with tempfile.TemporaryDirectory(prefix="ocr-docs.", dir="/tmp", ignore_cleanup_errors=True) as name:
-        scratch = Path(name)
-        (scratch / "ocr-node").symlink_to(binary)
-        path = os.pathsep.join([name, str(ROOT / ".build/moto/bin"), os.environ["PATH"]])
-        try:
-            with mock_aws(path, scratch) as endpoint:
-                for page in sorted(ROOT.glob("docs/start/*.md")):
-                    run_page(page, scratch / page.stem, path, endpoint)
-        except Failure as failure:
-            errors.append(str(failure))
+        for run in (run_readme, run_tutorials):
+            try:
+                run(binary, Path(name))
+            except Failure as failure:
+                errors.append(str(failure))
     for error in errors:
         print(f"error: {error}", file=sys.stderr)
     return 1 if errors else 0
