@@ -222,7 +222,7 @@ extension SeededGenerator {
                     }, watches: list(0...2) { $0.watch() }), wantsAnswer: isLucky())
         case 17:
             let stamps = list(0...9) { RecordStamp(key: $0.jobKey(), value: $0.next()) }
-            return isLucky() ? .sunk(stamps) : .unsunk(stamps)
+            return isLucky() ? .delivered(stamps) : .undelivered(stamps)
         case 8:
             let batch = batch()
             return .admit(

@@ -19,8 +19,8 @@ struct SinkTests {
         return cluster
     }
 
-    private func unsunk(_ member: MiniCluster.Member) throws -> Set<JobKey> {
-        Set(try member.ledger.unsunk(afterSequence: 0, limit: .max).map(\.key))
+    private func undelivered(_ member: MiniCluster.Member) throws -> Set<JobKey> {
+        Set(try member.ledger.undelivered(afterSequence: 0, limit: .max).map(\.key))
     }
 
     private func isWhole(_ number: Int, at member: MiniCluster.Member) throws -> Bool {
@@ -31,7 +31,7 @@ struct SinkTests {
     private func tell(_ cluster: MiniCluster, _ member: MiniCluster.Member) throws -> [Int] {
         let own = Self.numbers.filter { cluster.primary(of: $0) === member }
         let stamps = try own.compactMap { try cluster.record($0, at: member)?.stamp }
-        try cluster.step(member, [.sunk(cluster.request(), stamps)])
+        try cluster.step(member, [.delivered(cluster.request(), stamps)])
         try cluster.settle()
         return own
     }
@@ -40,22 +40,23 @@ struct SinkTests {
     func leaves() throws {
         let cluster = try finished()
         for member in cluster.members {
-            #expect(try unsunk(member) == Set(Self.numbers.map(MiniCluster.key)))
-            #expect(member.core.snapshot.unsunkCount == Self.numbers.count)
+            #expect(try undelivered(member) == Set(Self.numbers.map(MiniCluster.key)))
+            #expect(member.core.snapshot.undeliveredCount == Self.numbers.count)
         }
-        var sunk: [Int] = []
+        var delivered: [Int] = []
         for member in cluster.members {
-            sunk += try tell(cluster, member)
+            delivered += try tell(cluster, member)
             for other in cluster.members {
-                #expect(try unsunk(other) == Set(Self.numbers.filter { !sunk.contains($0) }.map(MiniCluster.key)))
+                #expect(
+                    try undelivered(other) == Set(Self.numbers.filter { !delivered.contains($0) }.map(MiniCluster.key)))
                 for number in Self.numbers {
-                    #expect(try isWhole(number, at: other) == !sunk.contains(number))
+                    #expect(try isWhole(number, at: other) == !delivered.contains(number))
                     // The record is what it was: replicas agree.
                     #expect(try cluster.record(number, at: other)?.outcome == .done)
                 }
             }
         }
-        #expect(sunk.sorted() == Array(Self.numbers))
+        #expect(delivered.sorted() == Array(Self.numbers))
         let digests = try cluster.members.map { member in
             try (0..<MiniCluster.layout.count).map { try member.ledger.digests(ShardIndex($0)) }
         }
@@ -65,17 +66,17 @@ struct SinkTests {
     @Test("A replica that missed the word asks for it, and learns it from whoever is primary then")
     func asks() throws {
         let cluster = try finished()
-        cluster.holds = { _, _, message in if case .sunk = message { true } else { false } }
+        cluster.holds = { _, _, message in if case .delivered = message { true } else { false } }
         for member in cluster.members { _ = try tell(cluster, member) }
         let late = cluster.members[2]
-        #expect(try !unsunk(late).isEmpty)
+        #expect(try !undelivered(late).isEmpty)
         cluster.holds = nil
         try cluster.crash(cluster.members[0])
         try cluster.advance(.seconds(40))
-        #expect(try unsunk(late).isSubset(of: Set(Self.numbers.map(MiniCluster.key))))
+        #expect(try undelivered(late).isSubset(of: Set(Self.numbers.map(MiniCluster.key))))
         try cluster.restart(cluster.members[0])
         try cluster.advance(.seconds(40))
-        for member in cluster.members { #expect(try unsunk(member).isEmpty) }
+        for member in cluster.members { #expect(try undelivered(member).isEmpty) }
     }
 
     @Test("A job that began anew since its segment was written stays whole, and is written again")
@@ -94,12 +95,12 @@ struct SinkTests {
                         selection: .allBatches))
             ])
         try cluster.settle()
-        #expect(try !unsunk(primary).contains(MiniCluster.key(number)))
+        #expect(try !undelivered(primary).contains(MiniCluster.key(number)))
         try cluster.finishAll()
-        try cluster.step(primary, [.sunk(cluster.request(), [old])])
+        try cluster.step(primary, [.delivered(cluster.request(), [old])])
         try cluster.settle()
         for member in cluster.members {
-            #expect(try unsunk(member).contains(MiniCluster.key(number)) && isWhole(number, at: member))
+            #expect(try undelivered(member).contains(MiniCluster.key(number)) && isWhole(number, at: member))
         }
     }
 
@@ -115,7 +116,7 @@ struct SinkTests {
             #expect(try cluster.record(number, at: fresh)?.outcome == .done)
             #expect(try fresh.ledger.result(MiniCluster.key(number))?.body == [])
         }
-        #expect(try unsunk(fresh).isEmpty, "it has asked the other replicas")
+        #expect(try undelivered(fresh).isEmpty, "it has asked the other replicas")
     }
 
     @Test("A node that drains leaves what no sink has to others, with its text, even where it had the only copy")
@@ -125,7 +126,7 @@ struct SinkTests {
         try cluster.submit(Self.numbers, at: cluster.members[0])
         try cluster.finishAll()
         let leaving = cluster.members[2]
-        #expect(try !unsunk(leaving).isEmpty)
+        #expect(try !undelivered(leaving).isEmpty)
         cluster.standings[leaving.id] = .draining
         try cluster.step(leaving, [.drain(DrainOrder(mode: .leave, deadline: .seconds(60)))])
         try cluster.tellMembers()
@@ -135,7 +136,7 @@ struct SinkTests {
         try cluster.crash(leaving)
         for number in Self.numbers {
             let primary = cluster.primary(of: number)
-            #expect(try unsunk(primary).contains(MiniCluster.key(number)) && isWhole(number, at: primary))
+            #expect(try undelivered(primary).contains(MiniCluster.key(number)) && isWhole(number, at: primary))
         }
     }
 
@@ -153,7 +154,7 @@ struct SinkTests {
         try cluster.tellMembers()
         try cluster.advance(.seconds(2))
         let stamps = try own.compactMap { try cluster.record($0, at: leaving)?.stamp }
-        try cluster.step(leaving, [.sunk(cluster.request(), stamps)])
+        try cluster.step(leaving, [.delivered(cluster.request(), stamps)])
         try cluster.advance(.seconds(10))
         #expect(leaving.core.snapshot.drain?.phase == .safe)
         for number in own {
@@ -162,15 +163,15 @@ struct SinkTests {
     }
 
     /// A submission of a job that the sink has as done, of a source that had this size then.
-    private func sunkSubmission(_ number: Int, of batch: BatchID, byteCount: Int64 = 1) -> Submission {
+    private func deliveredSubmission(_ number: Int, of batch: BatchID, byteCount: Int64 = 1) -> Submission {
         let entry = MiniCluster.submission(number, batch: batch)
-        let remainder = StoredResult(digest: MiniCluster.result(entry.key).digest, body: [])
+        let stub = StoredResult(digest: MiniCluster.result(entry.key).digest, body: [])
         var record = Record(key: entry.key, specification: entry.specification, attempts: 1)
         record.specification.fingerprint = SourceFingerprint(byteCount: byteCount, modifiedNanoseconds: 0)
-        record.end(with: remainder, damage: nil)
+        record.end(with: stub, damage: nil)
         return Submission(
             key: entry.key, specification: entry.specification,
-            sunk: RecordCopy(sequence: 0, record: record, result: remainder))
+            sinkEntry: RecordCopy(sequence: 0, record: record, result: stub))
     }
 
     @Test("What the sink has is done at every replica when its submission is answered, and never runs")
@@ -179,7 +180,7 @@ struct SinkTests {
         let first = cluster.members[0]
         try cluster.open(at: first, sink: "/sink")
         let batch = try cluster.openedBatch(at: first)
-        try cluster.step(first, [.submit(cluster.request(), Self.numbers.map { sunkSubmission($0, of: batch) })])
+        try cluster.step(first, [.submit(cluster.request(), Self.numbers.map { deliveredSubmission($0, of: batch) })])
         try cluster.settle()
         guard case .submitted(let admission)? = first.replies.last else { throw Failure(.engineError, "no answer") }
         #expect(admission.known == Self.numbers.count && admission.copies == 3)
@@ -188,7 +189,7 @@ struct SinkTests {
             for number in Self.numbers { #expect(try cluster.record(number, at: member)?.outcome == .done) }
         }
         try cluster.advance(.seconds(40))
-        for member in cluster.members { #expect(try unsunk(member).isEmpty) }
+        for member in cluster.members { #expect(try undelivered(member).isEmpty) }
     }
 
     @Test("A source that has changed since the sink got its result runs in a later epoch, once")
@@ -198,7 +199,7 @@ struct SinkTests {
         try cluster.open(at: first, sink: "/sink")
         let batch = try cluster.openedBatch(at: first)
         for _ in 0..<2 {
-            try cluster.step(first, [.submit(cluster.request(), [sunkSubmission(1, of: batch, byteCount: 2)])])
+            try cluster.step(first, [.submit(cluster.request(), [deliveredSubmission(1, of: batch, byteCount: 2)])])
             try cluster.settle()
             let record = try cluster.record(1, at: first)
             #expect(record?.outcome == .pending && record?.epoch == NextEpoch.changedFile(after: 0))
@@ -216,7 +217,11 @@ struct SinkTests {
         try cluster.submit([1, 2], at: first)
         try cluster.step(
             first,
-            [.submit(cluster.request(), [sunkSubmission(1, of: batch), sunkSubmission(2, of: batch, byteCount: 2)])])
+            [
+                .submit(
+                    cluster.request(),
+                    [deliveredSubmission(1, of: batch), deliveredSubmission(2, of: batch, byteCount: 2)])
+            ])
         try cluster.settle()
         #expect(try [1, 2].map { try cluster.record($0, at: first)?.outcome } == [.done, .pending])
     }

@@ -20,9 +20,9 @@ import Wire
     }
 
     /// A done job of a cluster that had the batch under other keys.
-    private func sunk(
-        _ pages: PageRange, version: Int64 = 1, epoch: UInt32 = 0, kind: SunkJob.Kind = .whole, confidence: Float = 95
-    ) throws -> SunkJob {
+    private func sinkEntry(
+        _ pages: PageRange, version: Int64 = 1, epoch: UInt32 = 0, kind: SinkEntry.Kind = .whole, confidence: Float = 95
+    ) throws -> SinkEntry {
         let page = PageResult(
             text: "a", confidence: confidence, wordCount: 1, width: 1, height: 1, dpi: 300, rotationDegrees: 0,
             isBlank: false)
@@ -39,10 +39,10 @@ import Wire
             key: JobKeys.key(batch: earlier, source: Self.source, pages: pages), specification: specification,
             epoch: epoch, attempts: 1)
         record.end(with: whole, damage: nil)
-        return SunkJob(kind: kind, record: record, remainder: ResultCodec.remainder(of: whole))
+        return SinkEntry(kind: kind, record: record, stub: ResultCodec.stub(of: whole))
     }
 
-    private func adoption(_ jobs: [SunkJob], version: Int64 = 1) -> Adoption {
+    private func adoption(_ jobs: [SinkEntry], version: Int64 = 1) -> Adoption {
         let entry = Submission(
             key: JobKeys.key(batch: Self.batch, source: Self.source, pages: .all),
             specification: JobSpecification(
@@ -51,46 +51,46 @@ import Wire
     }
 
     @Test func `a first part that is done brings all further parts, under this cluster's keys`() throws {
-        let found = adoption([try sunk(.all), try sunk(Self.ranges[1])])
+        let found = adoption([try sinkEntry(.all), try sinkEntry(Self.ranges[1])])
         #expect(found.isAdopted && found.parts.map(\.specification.pages) == Self.ranges)
-        #expect(found.parts.map { $0.sunk != nil } == Self.ranges.indices.map { $0 == 1 })
+        #expect(found.parts.map { $0.sinkEntry != nil } == Self.ranges.indices.map { $0 == 1 })
         for entry in found.parts + [found.first] {
             #expect(entry.key == JobKeys.key(batch: Self.batch, source: Self.source, pages: entry.specification.pages))
-            #expect(entry.sunk?.record.key ?? entry.key == entry.key)
+            #expect(entry.sinkEntry?.record.key ?? entry.key == entry.key)
             #expect(entry.specification.fingerprint == Self.version(1))
         }
     }
 
     @Test func `further parts are restored without their first part, which runs`() throws {
-        let found = adoption([try sunk(Self.ranges[0])])
-        #expect(!found.isAdopted && found.first.sunk == nil && found.first.fileEpoch == 0)
-        #expect(found.parts.map(\.sunk?.record.outcome) == [.done])
+        let found = adoption([try sinkEntry(Self.ranges[0])])
+        #expect(!found.isAdopted && found.first.sinkEntry == nil && found.first.fileEpoch == 0)
+        #expect(found.parts.map(\.sinkEntry?.record.outcome) == [.done])
     }
 
     @Test func `of a source that has changed no part is made, and none goes back to the old version`() throws {
-        let found = adoption([try sunk(.all), try sunk(Self.ranges[0])], version: 2)
-        #expect(!found.isAdopted && found.first.sunk?.record.specification.fingerprint == Self.version(1))
+        let found = adoption([try sinkEntry(.all), try sinkEntry(Self.ranges[0])], version: 2)
+        #expect(!found.isAdopted && found.first.sinkEntry?.record.specification.fingerprint == Self.version(1))
         #expect(found.parts.map(\.specification.fingerprint) == [nil])
         // Its run must look for parts beyond its new end.
-        #expect(NextEpoch.hasBegunAnew(adoption([try sunk(Self.ranges[0])], version: 2).first.fileEpoch))
+        #expect(NextEpoch.hasBegunAnew(adoption([try sinkEntry(Self.ranges[0])], version: 2).first.fileEpoch))
     }
 
     @Test func `parts get the epoch of the file's version, not that of a better result`() throws {
         let changed = NextEpoch.changedFile(after: 0)
         for block in [0, changed] {
             let better = NextEpoch.betterResult(quality: 900, in: "deu", after: block)
-            #expect(Set(adoption([try sunk(.all, epoch: better)]).parts.map(\.fileEpoch)) == [block])
+            #expect(Set(adoption([try sinkEntry(.all, epoch: better)]).parts.map(\.fileEpoch)) == [block])
         }
     }
 
     @Test func `a line of an earlier release is adopted only for a source that is older than its batch`() throws {
-        let line = try sunk(.all, kind: .unversioned)
+        let line = try sinkEntry(.all, kind: .unversioned)
         #expect(adoption([line], version: 100).isAdopted)
         #expect(!adoption([line], version: 101).isAdopted)
     }
 
     @Test func `low-confidence pages that no fallback engine has read are named with their range`() throws {
-        let found = adoption([try sunk(.all, confidence: 10), try sunk(Self.ranges[0])])
+        let found = adoption([try sinkEntry(.all, confidence: 10), try sinkEntry(Self.ranges[0])])
         #expect(found.unread.map(\.pages) == [PageSplit.firstPart(pageCount: Self.pageCount)])
     }
 }

@@ -82,10 +82,10 @@ import Testing
         #expect(watch.decide(Self.fleet { $0.nodes.removeLast(2) }, at: Self.at(660)) == .stopCluster)
     }
 
-    @Test(arguments: [NodeHoldings(sinklessCount: 1), NodeHoldings(unsunkCount: 1)])
+    @Test(arguments: [NodeHoldings(sinklessCount: 1), NodeHoldings(undeliveredCount: 1)])
     func `one result outside a sink keeps as many nodes as there are replicas`(holdings: NodeHoldings) {
         var fleet = Self.fleet { $0.nodes[1].holdings = holdings }
-        #expect(fleet.obstacle == (holdings.unsunkCount > 0 ? .unsunk : .noSink))
+        #expect(fleet.obstacle == (holdings.undeliveredCount > 0 ? .undelivered : .noSink))
         #expect(Self.decision(fleet) == .drain([Self.id(4), Self.id(5)]))
         fleet.nodes[4].isLeaving = true
         #expect(Self.decision(fleet) == .drain([Self.id(4)]))

@@ -57,12 +57,12 @@ import Testing
         waiters.publish(snapshot)
         let (looks, look) = AsyncStream<Int>.makeStream()
         async let waiting: Void = waiters.wait { snapshot in
-            look.yield(snapshot.unsunkCount)
-            return snapshot.unsunkCount > 0
+            look.yield(snapshot.undeliveredCount)
+            return snapshot.undeliveredCount > 0
         }
         var seen = looks.makeAsyncIterator()
         #expect(await seen.next() == 0)
-        snapshot.unsunkCount = 1
+        snapshot.undeliveredCount = 1
         waiters.publish(snapshot)
         await waiting
         #expect(await seen.next() == 1)

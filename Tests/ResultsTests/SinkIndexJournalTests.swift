@@ -31,14 +31,14 @@ import Wire
             var bytes = try SinkJournal.bytes(of: [record])
             if outcome == .cancelled, Bool.random(using: &random) {
                 var summary = SegmentSummary()
-                try summary.add(SunkJob(kind: .whole, record: record, remainder: nil))
+                try summary.add(SinkEntry(kind: .whole, record: record, stub: nil))
                 bytes = try summary.finish()
                 lines.insert(record)
             }
             #expect(try index.add("\(number)", summary: bytes))
         }
         for record in merged.values {
-            let expected = SunkJob(kind: lines.contains(record) ? .whole : .journalled, record: record, remainder: nil)
+            let expected = SinkEntry(kind: lines.contains(record) ? .whole : .journalled, record: record, stub: nil)
             #expect(try index.jobs(of: record.specification.source) == [expected])
         }
         let journalled = merged.values.count { !lines.contains($0) }

@@ -32,15 +32,15 @@ import Wire
 
     @Test func `a remainder has the figures and the digest of the whole, and no text`() throws {
         let stored = try ResultCodec.encode(Self.resultWithOutputs)
-        let remainder = try #require(ResultCodec.remainder(of: stored))
-        #expect(remainder.digest == stored.digest && remainder.body.count < stored.body.count)
-        let decoded = try ResultCodec.decode(remainder.body)
+        let stub = try #require(ResultCodec.stub(of: stored))
+        #expect(stub.digest == stored.digest && stub.body.count < stored.body.count)
+        let decoded = try ResultCodec.decode(stub.body)
         #expect(!decoded.isWhole && ResultCodec.digest(of: decoded) == stored.digest)
         #expect(decoded.pages.map(\.text) == ["", ""] && decoded.outputs.isEmpty)
         #expect(decoded.confidence == Self.result.confidence && decoded.wordCount == Self.result.wordCount)
         #expect(decoded.sourceSHA256 == Self.result.sourceSHA256 && decoded.models == Self.result.models)
-        #expect(ResultCodec.remainder(of: remainder) == remainder)
-        #expect(ResultCodec.remainder(of: StoredResult(digest: stored.digest, body: [0xFF])) == nil)
+        #expect(ResultCodec.stub(of: stub) == stub)
+        #expect(ResultCodec.stub(of: StoredResult(digest: stored.digest, body: [0xFF])) == nil)
         // What says that it is one, and has a text, is none.
         var liar = Self.result
         liar.wholeDigest = stored.digest

@@ -57,12 +57,12 @@ import Wire
     }
 
     @Test func `are added to a remainder without their texts`() throws {
-        let remainder = try #require(ResultCodec.remainder(of: Self.stored("D€ar S1r", nil, Self.qwen)))
-        #expect(try Self.notes(remainder).otherReadings.map(\.otherText) == [""])
+        let stub = try #require(ResultCodec.stub(of: Self.stored("D€ar S1r", nil, Self.qwen)))
+        #expect(try Self.notes(stub).otherReadings.map(\.otherText) == [""])
         let noted = try #require(
-            ResultCodec.adding(readingsOf: Self.stored("D€ar S1r", Self.refusal), to: remainder))
+            ResultCodec.adding(readingsOf: Self.stored("D€ar S1r", Self.refusal), to: stub))
         let result = try ResultCodec.decode(noted.body)
-        #expect(!result.isWhole && noted.digest == remainder.digest)
+        #expect(!result.isWhole && noted.digest == stub.digest)
         #expect(result.pages[0].notes.otherReadings.map(\.costMicros) == [500, 2_000])
         #expect(result.pages[0].notes.otherReadings.allSatisfy { $0.otherText.isEmpty })
     }

@@ -24,7 +24,7 @@ package final class InMemoryLedger: Ledger {
     private var debts: [JobKey: [Debt]] = [:]
     private var outboxes: [NodeID: SortedList<OwedKey>] = [:]
     private var origins: [JobKey: Shelf] = [:]
-    private var unsunk = SortedList<Arrival>()
+    private var undelivered = SortedList<Arrival>()
     private var settings: [String: String] = [:]
     private var tally = Tally()
 
@@ -63,7 +63,7 @@ package final class InMemoryLedger: Ledger {
                 key,
                 Entry(
                     sequence: entry.sequence, record: entry.record, result: entry.result,
-                    isDivergent: entry.isDivergent, isUnsunk: entry.isUnsunk, shelf: shelf(entry.shelf)))
+                    isDivergent: entry.isDivergent, isUndelivered: entry.isUndelivered, shelf: shelf(entry.shelf)))
         }
         for (key, list) in debts { for debt in list { copy.place(key, debt.target, debt.sequence) } }
         for (key, original) in origins { copy.place(key, originOf: shelf(original), isNoted: true) }
@@ -137,9 +137,9 @@ package final class InMemoryLedger: Ledger {
             if let queued = old?.queued { queue.remove(queued) }
             if let queued = new?.queued { queue.insert(queued) }
         }
-        if old?.isUnsunk != new?.isUnsunk {
-            if let old, old.isUnsunk { unsunk.remove(Arrival(sequence: old.sequence, key: key)) }
-            if let new, new.isUnsunk { unsunk.insert(Arrival(sequence: new.sequence, key: key)) }
+        if old?.isUndelivered != new?.isUndelivered {
+            if let old, old.isUndelivered { undelivered.remove(Arrival(sequence: old.sequence, key: key)) }
+            if let new, new.isUndelivered { undelivered.insert(Arrival(sequence: new.sequence, key: key)) }
         }
         if old?.sequence != new?.sequence {
             if let old {
@@ -218,12 +218,12 @@ package final class InMemoryLedger: Ledger {
         if old == nil { tally.nextRecord += 1 }
         if old?.record != merged || old?.isDivergent != decision.isDivergent {
             let kept = merged.outcome == .done ? (decision.storesResult ? result : old?.result) : nil
-            let isUnsunk = shelf.batch.sink != nil && (decision.isUnsunk ?? old?.isUnsunk ?? false)
+            let isUndelivered = shelf.batch.sink != nil && (decision.isUndelivered ?? old?.isUndelivered ?? false)
             set(
                 incoming.key,
                 Entry(
                     sequence: sequence, record: merged, result: kept, isDivergent: decision.isDivergent,
-                    isUnsunk: isUnsunk, shelf: shelf))
+                    isUndelivered: isUndelivered, shelf: shelf))
             tally.divergentCount += (decision.isDivergent ? 1 : 0) - (old?.isDivergent == true ? 1 : 0)
         }
         return MergeEffect(
@@ -285,7 +285,7 @@ package final class InMemoryLedger: Ledger {
             if hasOtherSink {
                 for arrival in shelf.arrivals.elements {
                     guard let entry = entries[arrival.key] else { continue }
-                    set(arrival.key, entry.with(isUnsunk: merged.sink != nil && entry.record.outcome != .pending))
+                    set(arrival.key, entry.with(isUndelivered: merged.sink != nil && entry.record.outcome != .pending))
                 }
             }
         }
@@ -401,20 +401,20 @@ package final class InMemoryLedger: Ledger {
 
     // MARK: Sinks
 
-    package func unsunk(afterSequence: Int64, limit: Int) throws(LedgerError) -> [(sequence: Int64, key: JobKey)] {
-        unsunk.suffix { $0.sequence > afterSequence }.prefix(max(0, limit)).map { ($0.sequence, $0.key) }
+    package func undelivered(afterSequence: Int64, limit: Int) throws(LedgerError) -> [(sequence: Int64, key: JobKey)] {
+        undelivered.suffix { $0.sequence > afterSequence }.prefix(max(0, limit)).map { ($0.sequence, $0.key) }
     }
 
-    package func unsunkCount() throws(LedgerError) -> Int { unsunk.count }
+    package func undeliveredCount() throws(LedgerError) -> Int { undelivered.count }
 
-    package func isUnsunk(_ key: JobKey) throws(LedgerError) -> Bool { entries[key]?.isUnsunk ?? false }
+    package func isUndelivered(_ key: JobKey) throws(LedgerError) -> Bool { entries[key]?.isUndelivered ?? false }
 
     @discardableResult
-    package func noteSunk(_ key: JobKey, remainder: StoredResult?) throws(LedgerError) -> Bool {
+    package func markDelivered(_ key: JobKey, stub: StoredResult?) throws(LedgerError) -> Bool {
         try requireTransaction()
-        guard let entry = entries[key], entry.isUnsunk else { return false }
-        try MergeDecision.check(remainder: remainder, of: entry.record)
-        set(key, entry.with(isUnsunk: false, remainder: remainder))
+        guard let entry = entries[key], entry.isUndelivered else { return false }
+        try MergeDecision.check(stub: stub, of: entry.record)
+        set(key, entry.with(isUndelivered: false, stub: stub))
         return true
     }
 
@@ -485,27 +485,27 @@ private final class Entry {
     let record: Record
     let result: StoredResult?
     let isDivergent: Bool
-    let isUnsunk: Bool
+    let isUndelivered: Bool
     let stamp: RecordStamp
     let shelf: Shelf
 
     init(
-        sequence: Int64, record: Record, result: StoredResult?, isDivergent: Bool, isUnsunk: Bool, shelf: Shelf
+        sequence: Int64, record: Record, result: StoredResult?, isDivergent: Bool, isUndelivered: Bool, shelf: Shelf
     ) {
         self.sequence = sequence
         self.record = record
         self.result = result
         self.isDivergent = isDivergent
-        self.isUnsunk = isUnsunk
+        self.isUndelivered = isUndelivered
         self.shelf = shelf
         stamp = record.stamp
     }
 
-    /// - Parameter remainder: takes the place of the result.
-    func with(isUnsunk: Bool, remainder: StoredResult? = nil) -> Entry {
+    /// - Parameter stub: takes the place of the result.
+    func with(isUndelivered: Bool, stub: StoredResult? = nil) -> Entry {
         Entry(
-            sequence: sequence, record: record, result: remainder ?? result, isDivergent: isDivergent,
-            isUnsunk: isUnsunk, shelf: shelf)
+            sequence: sequence, record: record, result: stub ?? result, isDivergent: isDivergent,
+            isUndelivered: isUndelivered, shelf: shelf)
     }
 
     /// The place in the queue, nil unless pending.

@@ -159,17 +159,17 @@ package protocol Ledger: AnyObject {
     // MARK: Sinks
 
     // A record of a batch with a sink is *unsunk* from the transaction in which it ends, or gets another result, until
-    // `noteSunk`, or until it is pending again. Whatever the way by which it came: so what is not unsunk is in the sink.
+    // `markDelivered`, or until it is pending again. Whatever the way by which it came: so what is not unsunk is in the sink.
 
     /// Unsunk records in order of arrival, `sequence` strictly after the given one.
-    func unsunk(afterSequence: Int64, limit: Int) throws(LedgerError) -> [(sequence: Int64, key: JobKey)]
+    func undelivered(afterSequence: Int64, limit: Int) throws(LedgerError) -> [(sequence: Int64, key: JobKey)]
     /// How many there are.
-    func unsunkCount() throws(LedgerError) -> Int
-    func isUnsunk(_ key: JobKey) throws(LedgerError) -> Bool
-    /// The sink has this record. Puts `remainder` in place of its result; nil keeps what is there. Throws `invalid` for a
+    func undeliveredCount() throws(LedgerError) -> Int
+    func isUndelivered(_ key: JobKey) throws(LedgerError) -> Bool
+    /// The sink has this record. Puts `stub` in place of its result; nil keeps what is there. Throws `invalid` for a
     /// remainder with another digest than the record's. Returns whether the record was unsunk.
     @discardableResult
-    func noteSunk(_ key: JobKey, remainder: StoredResult?) throws(LedgerError) -> Bool
+    func markDelivered(_ key: JobKey, stub: StoredResult?) throws(LedgerError) -> Bool
 
     // MARK: Outbox
 

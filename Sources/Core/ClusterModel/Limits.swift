@@ -120,7 +120,7 @@ package enum Limits {
     // MARK: Sinks
 
     /// Records in one word that sinks have them, and in one question for it.
-    package static let sunkCount = 1_024
+    package static let deliveredCount = 1_024
     /// Uncompressed bytes of lines behind which a segment ends, and records that are read for it at once, with the bytes
     /// of their results.
     package static let segmentByteCount = 64 << 20

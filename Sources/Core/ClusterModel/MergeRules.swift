@@ -8,7 +8,7 @@ package struct MergeDecision {
     /// Whether the record has seen two different results in its epoch.
     package let isDivergent: Bool
     /// Whether it is unsunk from now on, where its batch has a sink; nil leaves that as it is.
-    package let isUnsunk: Bool?
+    package let isUndelivered: Bool?
 
     /// - Parameters:
     ///   - old: the record as it stands, nil if there is none; `wasDivergent` belongs to it.
@@ -23,7 +23,7 @@ package struct MergeDecision {
             merged = incoming
             storesResult = result != nil
             isDivergent = false
-            isUnsunk = incoming.outcome != .pending
+            isUndelivered = incoming.outcome != .pending
             return
         }
         // The key is a hash of these, so copies that differ in them are not copies of one job.
@@ -39,7 +39,7 @@ package struct MergeDecision {
         isDivergent = (wasDivergent && merged.epoch == old.epoch) || Record.diverges(old, incoming)
         let hasNewEnd =
             merged.epoch != old.epoch || merged.outcome != old.outcome || merged.resultDigest != old.resultDigest
-        isUnsunk = hasNewEnd ? merged.outcome != .pending : nil
+        isUndelivered = hasNewEnd ? merged.outcome != .pending : nil
     }
 
     private static func check(_ incoming: Record, _ result: StoredResult?) throws(LedgerError) {
@@ -67,9 +67,9 @@ package struct MergeDecision {
     }
 
     /// Throws `invalid` for what cannot stand in place of a record's result.
-    package static func check(remainder: StoredResult?, of record: Record) throws(LedgerError) {
-        guard let remainder else { return }
-        guard remainder.digest == record.resultDigest, remainder.body.count <= Limits.resultByteCount else {
+    package static func check(stub: StoredResult?, of record: Record) throws(LedgerError) {
+        guard let stub else { return }
+        guard stub.digest == record.resultDigest, stub.body.count <= Limits.resultByteCount else {
             throw .invalid("what is to stay of the result of job \(record.key) is not of that result")
         }
     }

@@ -199,8 +199,9 @@ extension Coordinator {
         if entries.count > 1 { step.ledger.expect(entries.map(\.key), of: batch.id) }
         for entry in entries where entry.specification.batch == batch.id {
             var record = Record(key: entry.key, specification: entry.specification, epoch: entry.fileEpoch)
-            if let sunk = entry.sunk, try adopt(sunk, by: &choice, in: &step), isInSink(entry, of: batch) {
-                try step.ledger.noteSunk(entry.key, remainder: nil)
+            if let sinkEntry = entry.sinkEntry, try adopt(sinkEntry, by: &choice, in: &step), isInSink(entry, of: batch)
+            {
+                try step.ledger.markDelivered(entry.key, stub: nil)
             }
             let existing = try step.ledger.record(entry.key)
             if existing == nil, entry.isBeyondEnd { continue }

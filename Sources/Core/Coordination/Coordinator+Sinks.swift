@@ -9,7 +9,7 @@
 import ClusterModel
 
 /// Records that this node holds and does not know to be in the sinks of their batches.
-struct UnsunkRecords: Hashable, Sendable {
+struct UndeliveredRecords: Hashable, Sendable {
     /// At the end of the latest step.
     var count = 0
     /// Up to where the primaries have been asked for them in this round.
@@ -19,21 +19,21 @@ struct UnsunkRecords: Hashable, Sendable {
 extension Coordinator {
     /// The sinks of their batches have these records, durably: the word of this node's shell, or of another node. Records
     /// that have changed since are left alone. Returns those that were not known to be there.
-    mutating func takeSunk(_ stamps: [RecordStamp], ledger: some Ledger) throws(LedgerError) -> [RecordStamp] {
+    mutating func applyDelivered(_ stamps: [RecordStamp], ledger: some Ledger) throws(LedgerError) -> [RecordStamp] {
         var news: [RecordStamp] = []
-        for stamp in stamps.prefix(Limits.sunkCount) {
-            guard try ledger.isUnsunk(stamp.key), let record = try ledger.record(stamp.key), record.stamp == stamp
+        for stamp in stamps.prefix(Limits.deliveredCount) {
+            guard try ledger.isUndelivered(stamp.key), let record = try ledger.record(stamp.key), record.stamp == stamp
             else { continue }
             let result = record.outcome == .done ? try ledger.result(stamp.key) : nil
-            try ledger.noteSunk(stamp.key, remainder: result.flatMap(configuration.makeRemainder))
+            try ledger.markDelivered(stamp.key, stub: result.flatMap(configuration.makeStub))
             news.append(stamp)
         }
         return news
     }
 
     /// Takes the word of this node's shell, and passes it on to the other replicas. One that does not hear it asks.
-    mutating func noteSunk(_ stamps: [RecordStamp], in step: inout Step<some Ledger>) throws(LedgerError) {
-        let news = try takeSunk(stamps, ledger: step.ledger)
+    mutating func markDelivered(_ stamps: [RecordStamp], in step: inout Step<some Ledger>) throws(LedgerError) {
+        let news = try applyDelivered(stamps, ledger: step.ledger)
         var byReplica: [NodeID: [RecordStamp]] = [:]
         for stamp in news {
             for replica in placement.replicas(of: stamp.key) where replica != node {
@@ -41,16 +41,16 @@ extension Coordinator {
             }
         }
         for (replica, stamps) in byReplica.inOrder where members.isAlive(replica) {
-            send(.sunk(stamps), to: replica, in: &step)
+            send(.delivered(stamps), to: replica, in: &step)
         }
     }
 
     /// Restores a record that a sink or a backup has and this node lacks, or has in an earlier state: the cluster is new, or
     /// has lost it. Called before its submission is admitted, so the job is never queued. Returns whether it was stored.
-    mutating func adopt(_ sunk: RecordCopy, by choice: inout CohortChoice, in step: inout Step<some Ledger>)
+    mutating func adopt(_ delivered: RecordCopy, by choice: inout CohortChoice, in step: inout Step<some Ledger>)
         throws(LedgerError) -> Bool
     {
-        var record = sunk.record
+        var record = delivered.record
         if let own = try step.ledger.record(record.key) {
             guard (own.epoch, own.outcome) < (record.epoch, record.outcome) else { return false }
             // Within an epoch the merge would give the result of one version of a source to another.
@@ -65,53 +65,53 @@ extension Coordinator {
             let cell = InventoryCell(key: record.key, pages: record.specification.pages, layout: layout)
             record.cohorts = cohorts(in: cell, by: &choice)
         }
-        try store(record, result: sunk.result, in: &step)
+        try store(record, result: delivered.result, in: &step)
         return true
     }
 
     /// Whether the sink has the record that comes with a submission. Of a backup's, only a remainder proves that.
     func isInSink(_ entry: Submission, of batch: Batch) -> Bool {
         guard entry.isRestored else { return true }
-        guard batch.sink != nil, let result = entry.sunk?.result else { return false }
-        return configuration.makeRemainder(result) == result
+        guard batch.sink != nil, let result = entry.sinkEntry?.result else { return false }
+        return configuration.makeStub(result) == result
     }
 
     /// Whether a drain that has just begun lets the shell write to the sinks before it hands records over: what is sunk by
     /// then travels without its text.
     func awaitsSinks(at now: Instant) -> Bool {
-        guard let drain, unsunk.count > 0, !configuration.isReadOnly else { return false }
+        guard let drain, undelivered.count > 0, !configuration.isReadOnly else { return false }
         let patience = min(timing.sinkFlush, drain.order.deadline / 4)
         return now < drain.deadline - drain.order.deadline + patience
     }
 
     /// Another node's answer, or its news.
-    mutating func handleSunk(_ stamps: [RecordStamp], in step: inout Step<some Ledger>) throws(LedgerError) {
-        let news = try takeSunk(stamps, ledger: step.ledger)
+    mutating func handleDelivered(_ stamps: [RecordStamp], in step: inout Step<some Ledger>) throws(LedgerError) {
+        let news = try applyDelivered(stamps, ledger: step.ledger)
         // Where a page of questions was worth it, the next one is too.
-        if !news.isEmpty, unsunk.afterSequence > 0 { timers[.sinks] = step.now }
+        if !news.isEmpty, undelivered.afterSequence > 0 { timers[.sinks] = step.now }
     }
 
     /// Tells a replica which of the records that it takes for unsunk are in their sinks.
-    mutating func handleUnsunk(
+    mutating func handleUndelivered(
         _ stamps: [RecordStamp], to peer: NodeID, in step: inout Step<some Ledger>
     ) throws(LedgerError) {
-        var sunk: [RecordStamp] = []
-        for stamp in stamps.prefix(Limits.sunkCount) {
+        var delivered: [RecordStamp] = []
+        for stamp in stamps.prefix(Limits.deliveredCount) {
             guard let record = try step.ledger.record(stamp.key), record.stamp == stamp, record.outcome != .pending,
                 try step.ledger.batch(record.specification.batch)?.sink != nil,
-                try !step.ledger.isUnsunk(stamp.key)
+                try !step.ledger.isUndelivered(stamp.key)
             else { continue }
-            sunk.append(stamp)
+            delivered.append(stamp)
         }
-        if !sunk.isEmpty { send(.sunk(sunk), to: peer, in: &step) }
+        if !delivered.isEmpty { send(.delivered(delivered), to: peer, in: &step) }
     }
 
     /// Asks the primaries, a page at a time, for what has been unsunk here for a while: they may have written it, and the
     /// word of it was lost. A primary asks its replicas, which deliver for it when it cannot.
-    mutating func askForSunk(in step: inout Step<some Ledger>) throws(LedgerError) {
-        unsunk.count = try step.ledger.unsunkCount()
-        guard unsunk.count > 0 else {
-            unsunk.afterSequence = 0
+    mutating func requestDeliveryStatus(in step: inout Step<some Ledger>) throws(LedgerError) {
+        undelivered.count = try step.ledger.undeliveredCount()
+        guard undelivered.count > 0 else {
+            undelivered.afterSequence = 0
             timers[.sinks] = nil
             return
         }
@@ -120,8 +120,8 @@ extension Coordinator {
             return
         }
         guard timers.isDue(.sinks, at: step.now) else { return }
-        let page = try step.ledger.unsunk(afterSequence: unsunk.afterSequence, limit: Limits.sunkCount)
-        unsunk.afterSequence = page.count < Limits.sunkCount ? 0 : page.last?.sequence ?? 0
+        let page = try step.ledger.undelivered(afterSequence: undelivered.afterSequence, limit: Limits.deliveredCount)
+        undelivered.afterSequence = page.count < Limits.deliveredCount ? 0 : page.last?.sequence ?? 0
         timers[.sinks] = step.now + jittered(timing.sinkQuestion)
         var asked: [NodeID: [RecordStamp]] = [:]
         for (_, key) in page {
@@ -132,7 +132,7 @@ extension Coordinator {
             }
         }
         for (peer, stamps) in asked.inOrder {
-            send(.unsunk(stamps), to: peer, in: &step)
+            send(.undelivered(stamps), to: peer, in: &step)
         }
     }
 }

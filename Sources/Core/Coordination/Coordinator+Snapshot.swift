@@ -44,7 +44,8 @@ extension Coordinator {
             backlog: unstarted,
             secondsToDrain: secondsToDrain, leased: leased, held: held.count, placement: placement,
             replicaShards: ownShards.replica, primaryShards: ownShards.primary, syncedShards: synced,
-            strayShards: handOver.strays, outboxCount: outboxCount, unsunkCount: unsunk.count, drain: drainProgress,
+            strayShards: handOver.strays, outboxCount: outboxCount, undeliveredCount: undelivered.count,
+            drain: drainProgress,
             watches: watches, servingNodes: servingNodes, links: links.report,
             inventoryDigest: inventories.digest ^ catalogue.digest)
     }

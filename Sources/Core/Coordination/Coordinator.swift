@@ -107,7 +107,7 @@ package struct Coordinator: Sendable {
     package internal(set) var counters = CoordinatorCounters()
     /// The numbers that the snapshot needs from the ledger, read at the end of a step.
     var outboxCount = 0
-    var unsunk = UnsunkRecords()
+    var undelivered = UndeliveredRecords()
 
     /// Starts with nothing claimed: whatever an earlier process was running is pending in the ledger, with its attempt
     /// mark. `restore` must be called before the first `handle`.
@@ -210,8 +210,8 @@ package struct Coordinator: Sendable {
         case .stopWatches(let request, let selection):
             step.reply(try stop(selection, in: &step), to: request)
         case .claimWatch(let watch, let folder): try claim(watch, folder, in: &step)
-        case .sunk(let request, let stamps):
-            try noteSunk(stamps, in: &step)
+        case .delivered(let request, let stamps):
+            try markDelivered(stamps, in: &step)
             step.reply(.done, to: request)
         case .drain(let order): beginDrain(order, in: &step)
         case .cancelDrain: cancelDrain(in: &step)
@@ -271,8 +271,8 @@ package struct Coordinator: Sendable {
         case .renew(let jobs): try handleRenew(jobs, by: sender, in: &step)
         case .lost(let jobs): handleLost(jobs, to: sender)
         case .giveBack(let jobs): try handleGiveBack(jobs, from: sender, in: &step)
-        case .sunk(let stamps): try handleSunk(stamps, in: &step)
-        case .unsunk(let stamps): try handleUnsunk(stamps, to: sender, in: &step)
+        case .delivered(let stamps): try handleDelivered(stamps, in: &step)
+        case .undelivered(let stamps): try handleUndelivered(stamps, to: sender, in: &step)
         case .operate(let request): handleOperate(request, from: sender)
         case .operated(let answer): handleOperated(answer, from: sender, in: &step)
         case .improve(let request): try handleImprove(request, of: sender, in: &step)
@@ -338,7 +338,7 @@ package struct Coordinator: Sendable {
         }
         endAbandoned(in: &step)
         try continueProofs(in: &step)
-        try askForSunk(in: &step)
+        try requestDeliveryStatus(in: &step)
         // What is owed by anything above leaves in this step: nothing else would wake the core for it.
         try releaseBatch(in: &step)
         if hasPeers { try replicate(in: &step) }

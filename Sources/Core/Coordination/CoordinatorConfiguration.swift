@@ -54,7 +54,7 @@ package struct CoordinatorConfiguration: Sendable {
         return JobKey(Bits128(high: generator.next(), low: generator.next()))
     }
     /// What stays of a result when the sink of its batch has it, under the same digest; nil keeps the whole.
-    package var makeRemainder: @Sendable (StoredResult) -> StoredResult? = { StoredResult(digest: $0.digest, body: []) }
+    package var makeStub: @Sendable (StoredResult) -> StoredResult? = { StoredResult(digest: $0.digest, body: []) }
     /// The quality, 0...1,000, of the result of a second pass (given first) where it is better than that of the first one, as
     /// whoever decodes results knows; nil where it is not. The default is for results that are no texts.
     package var betterQuality: @Sendable (StoredResult, StoredResult) -> Int? = { second, first in

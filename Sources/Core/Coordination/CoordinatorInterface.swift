@@ -140,8 +140,8 @@ package enum CoordinatorInput: Hashable, Sendable {
     /// This node sees the folder of a watch of which it is the origin, or whose origin is away; with the watch as it was
     /// when that was found.
     case claimWatch(Watch, FolderIdentity?)
-    /// The sinks of their batches have these records, durably. At most `Limits.sunkCount`.
-    case sunk(RequestID, [RecordStamp])
+    /// The sinks of their batches have these records, durably. At most `Limits.deliveredCount`.
+    case delivered(RequestID, [RecordStamp])
     /// Begins to drain; follow it in the snapshot. A second order shortens or lengthens the deadline of the first.
     case drain(DrainOrder)
     /// Ends a drain that has not ended itself: the node works again.
@@ -197,8 +197,8 @@ extension CoordinationMessage {
         case .receipts, .digests, .comparison, .keys, .keyAnswer, .lost, .catalogueDigest, .catalogueConfirmation,
             .linkProbe:
             true
-        case .copies, .catalogue, .admit, .admitted, .steal, .grant, .renew, .giveBack, .operate, .operated, .sunk,
-            .unsunk, .improve, .improved, .inventory:
+        case .copies, .catalogue, .admit, .admitted, .steal, .grant, .renew, .giveBack, .operate, .operated, .delivered,
+            .undelivered, .improve, .improved, .inventory:
             false
         }
     }
@@ -211,9 +211,10 @@ extension CoordinatorEffect {
         guard case .send(_, let message) = self else { return false }
         switch message {
         case .copies, .digests, .comparison, .keys, .keyAnswer, .renew, .giveBack, .catalogueDigest, .catalogue,
-            .unsunk, .linkProbe:
+            .undelivered, .linkProbe:
             return true
-        case .receipts, .catalogueConfirmation, .admit, .admitted, .steal, .grant, .lost, .operate, .operated, .sunk,
+        case .receipts, .catalogueConfirmation, .admit, .admitted, .steal, .grant, .lost, .operate, .operated,
+            .delivered,
             .improve, .improved, .inventory:
             return false
         }

@@ -104,7 +104,7 @@ package struct CoordinatorSnapshot: Hashable, Sendable {
     package var strayShards: ShardSet
     package var outboxCount: Int
     /// Records that this node holds and does not know to be in the sinks of their batches.
-    package var unsunkCount: Int
+    package var undeliveredCount: Int
     package var drain: DrainProgress?
     /// In the order of their ids, stopped ones included.
     package var watches: [Watch]

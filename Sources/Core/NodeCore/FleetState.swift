@@ -10,12 +10,12 @@ package struct NodeHoldings: Hashable, Sendable {
     /// Results of batches that have no sink.
     package var sinklessCount: UInt64
     /// Results that have yet to be written to the sink of their batch.
-    package var unsunkCount: UInt64
+    package var undeliveredCount: UInt64
 
-    package init(pendingCount: UInt64 = 0, sinklessCount: UInt64 = 0, unsunkCount: UInt64 = 0) {
+    package init(pendingCount: UInt64 = 0, sinklessCount: UInt64 = 0, undeliveredCount: UInt64 = 0) {
         self.pendingCount = pendingCount
         self.sinklessCount = sinklessCount
-        self.unsunkCount = unsunkCount
+        self.undeliveredCount = undeliveredCount
     }
 
     /// Whether the disk holds no work and no result that a sink lacks.
@@ -66,7 +66,7 @@ package struct FleetState: Hashable, Sendable {
         case unverifiable
         case noSink
         /// Some results have yet to reach their sink.
-        case unsunk
+        case undelivered
     }
 
     package var nodes: [Node]
@@ -102,6 +102,6 @@ package struct FleetState: Hashable, Sendable {
         if holdings.contains(where: { $0.pendingCount > 0 }) { return .pendingJobs }
         if holdings.count < nodes.count { return .unverifiable }
         if holdings.contains(where: { $0.sinklessCount > 0 }) { return .noSink }
-        return holdings.contains { $0.unsunkCount > 0 } ? .unsunk : nil
+        return holdings.contains { $0.undeliveredCount > 0 } ? .undelivered : nil
     }
 }

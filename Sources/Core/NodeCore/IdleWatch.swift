@@ -131,7 +131,7 @@ package struct IdleWatch: Sendable {
                 return .stay
             }
             return .shrink(Self.surplus(stalled, of: serving, keeping: fleet.replicas))
-        case .unverifiable, .noSink, .unsunk, nil: stall = nil
+        case .unverifiable, .noSink, .undelivered, nil: stall = nil
         }
         let idle = Standstill(extent, after: idle, at: now)
         self.idle = idle

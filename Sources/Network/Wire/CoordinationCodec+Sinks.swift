@@ -21,7 +21,7 @@ extension CoordinationCodec {
     }
 
     /// The record that comes with the submission of a job.
-    static func sunk(_ message: Ocr_V1_CopyMessage, of key: JobKey) throws(PacketError) -> RecordCopy {
+    static func sinkEntry(_ message: Ocr_V1_CopyMessage, of key: JobKey) throws(PacketError) -> RecordCopy {
         let copy = try decode(message)
         guard copy.record.key == key, copy.record.outcome != .pending else { throw .malformed("record of a sink") }
         return copy

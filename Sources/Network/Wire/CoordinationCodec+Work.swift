@@ -17,7 +17,7 @@ extension CoordinationCodec {
             message.fileEpoch = entry.fileEpoch
             message.isBeyondEnd = entry.isBeyondEnd
             message.isRestored = entry.isRestored
-            if let sunk = entry.sunk { message.sunk = Self.message(of: sunk) }
+            if let sinkEntry = entry.sinkEntry { message.sunk = Self.message(of: sinkEntry) }
             if let rejection = entry.rejection {
                 message.rejection.code = UInt32(rejection.code.rawValue)
                 message.rejection.detail = rejection.detail
@@ -139,7 +139,7 @@ extension CoordinationCodec {
                     key: key, specification: specification, fileEpoch: try counter(entry.fileEpoch, "epoch"),
                     isBeyondEnd: entry.isBeyondEnd,
                     rejection: entry.hasRejection ? try decode(entry.rejection).failure : nil,
-                    sunk: entry.hasSunk ? try sunk(entry.sunk, of: key) : nil, isRestored: entry.isRestored))
+                    sinkEntry: entry.hasSunk ? try sinkEntry(entry.sunk, of: key) : nil, isRestored: entry.isRestored))
         }
         return AdmitRequest(number: message.number, batch: batch, entries: entries, floor: message.floor)
     }

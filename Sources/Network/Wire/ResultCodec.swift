@@ -148,7 +148,7 @@ package enum ResultCodec {
 
     /// What stays of a result whose texts and outputs are in a sink: the figures, under the digest of the whole. Nil for
     /// bytes that are no result. The remainder of a remainder is itself.
-    package static func remainder(of stored: StoredResult) -> StoredResult? {
+    package static func stub(of stored: StoredResult) -> StoredResult? {
         guard var result = try? decode(stored.body, withOutputs: false) else { return nil }
         guard result.isWhole else { return stored }
         for index in result.pages.indices {

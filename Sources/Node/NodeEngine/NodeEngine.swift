@@ -187,7 +187,7 @@ package struct NodeEngine: Sendable {
             }
         }
         configuration.makeKey = JobKeys.key
-        configuration.makeRemainder = { ResultCodec.remainder(of: $0) }
+        configuration.makeStub = { ResultCodec.stub(of: $0) }
         configuration.betterQuality = { ResultCodec.quality(of: $0, betterThan: $1) }
         configuration.addReadings = { ResultCodec.adding(readingsOf: $0, to: $1) }
         configuration.damage = { result, pages in

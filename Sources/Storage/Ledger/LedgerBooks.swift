@@ -43,7 +43,7 @@ struct LedgerBooks: RowNames {
     var nextOwed: Int64 = 1
     var divergentCount: Int64 = 0
     /// Rows of `unsunk`.
-    var unsunkCount = 0
+    var undeliveredCount = 0
     /// Changes of `counts` that `commit` writes.
     var shardChanges: [ShardCell: OutcomeCounts] = [:]
     /// The same of `parts`.
@@ -138,7 +138,7 @@ extension LedgerBooks {
         nextResult = try number("next_result")
         nextOwed = try number("next_owed")
         divergentCount = try number("divergent")
-        unsunkCount = Int(try connection.integer("SELECT count(*) FROM unsunk") ?? 0)
+        undeliveredCount = Int(try connection.integer("SELECT count(*) FROM unsunk") ?? 0)
     }
 }
 

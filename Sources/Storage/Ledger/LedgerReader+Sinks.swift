@@ -29,11 +29,11 @@ extension LedgerReader {
 
     /// Batches of which records in some shards are unsunk, by id; none of removed ones. Takes time with the number of
     /// unsunk records: a few ms for 100,000.
-    package func unsunk(shards: ShardSet) throws(LedgerError) -> [UnsunkBatch] {
+    package func undelivered(shards: ShardSet) throws(LedgerError) -> [UndeliveredBatch] {
         try read { snapshot, names in
             let query = try snapshot.prepare(
                 "SELECT batch, shard, count(*), min(record) FROM unsunk GROUP BY batch, shard")
-            var waiting: [Int: [UnsunkBatch.Shard]] = [:]
+            var waiting: [Int: [UndeliveredBatch.Shard]] = [:]
             while try query.step() {
                 let (batch, shard) = (Int(query.integer(0)) - 1, Int(query.integer(1)))
                 guard names.books.indices.contains(batch), (0..<shards.layout.count).contains(shard) else {
@@ -41,16 +41,16 @@ extension LedgerReader {
                 }
                 guard shards.contains(ShardIndex(shard)) else { continue }
                 waiting[batch, default: []].append(
-                    UnsunkBatch.Shard(ShardIndex(shard), count: Int(query.integer(2)), oldest: query.integer(3)))
+                    UndeliveredBatch.Shard(ShardIndex(shard), count: Int(query.integer(2)), oldest: query.integer(3)))
             }
             let pending = try snapshot.prepare("SELECT shard FROM counts WHERE batch = ? AND pending > 0")
-            var found: [UnsunkBatch] = []
+            var found: [UndeliveredBatch] = []
             for (index, entries) in waiting where !names.books[index].batch.isRemoved {
                 pending.bind(1, index + 1)
                 var pendingShards = ShardSet(layout: shards.layout)
                 while try pending.step() { pendingShards.insert(ShardIndex(Int(pending.integer(0)))) }
                 found.append(
-                    UnsunkBatch(batch: names.books[index].batch, shards: entries, pendingShards: pendingShards))
+                    UndeliveredBatch(batch: names.books[index].batch, shards: entries, pendingShards: pendingShards))
             }
             return found.sorted { $0.batch.id < $1.batch.id }
         }
@@ -58,7 +58,7 @@ extension LedgerReader {
 
     /// The next unsunk records of a batch in some shards, at most `limit`, in order of arrival and strictly after the given
     /// sequence number. `records(at:)` reads their results.
-    package func unsunk(_ batch: BatchID, shards: ShardSet, afterSequence: Int64, limit: Int) throws(LedgerError)
+    package func undelivered(_ batch: BatchID, shards: ShardSet, afterSequence: Int64, limit: Int) throws(LedgerError)
         -> [(sequence: Int64, record: Record)]
     {
         try read { snapshot, names in

@@ -14,7 +14,8 @@ struct LedgerStatements {
     let removedRecords: SQLStatement
     let insertOwed, deleteOwed, acknowledgeOwed, deleteOwedRecord, owedTo: SQLStatement
     let creditors, stamps, noteOrigin, origin, originsOfBatch, deleteOrigin: SQLStatement
-    let addUnsunk, endedOfBatch, deleteUnsunk, deleteUnsunkOfBatch, isUnsunk, listUnsunk: SQLStatement
+    let addUndelivered, endedOfBatch, deleteUndelivered, deleteUndeliveredOfBatch, isUndelivered,
+        listUndelivered: SQLStatement
     let replaceResult: SQLStatement
     let setting, setSetting, settingsBetween, removeSetting: SQLStatement
     let inventories: InventoryStatements
@@ -106,15 +107,15 @@ struct LedgerStatements {
         originsOfBatch = try prepare("SELECT key FROM origins WHERE key > ? AND batch = ? ORDER BY key LIMIT ?")
         deleteOrigin = try prepare("DELETE FROM origins WHERE key = ?")
 
-        addUnsunk = try prepare("INSERT OR IGNORE INTO unsunk(record, batch, shard) VALUES (?, ?, ?)")
+        addUndelivered = try prepare("INSERT OR IGNORE INTO unsunk(record, batch, shard) VALUES (?, ?, ?)")
         endedOfBatch = try prepare(
             """
             SELECT \(columns) FROM records WHERE sequence >= ? AND sequence <= ? AND +batch = ? AND +outcome <> 0
             """)
-        deleteUnsunk = try prepare("DELETE FROM unsunk WHERE record = ?")
-        deleteUnsunkOfBatch = try prepare("DELETE FROM unsunk WHERE batch = ?")
-        isUnsunk = try prepare("SELECT 1 FROM unsunk WHERE record = ?")
-        listUnsunk = try prepare(
+        deleteUndelivered = try prepare("DELETE FROM unsunk WHERE record = ?")
+        deleteUndeliveredOfBatch = try prepare("DELETE FROM unsunk WHERE batch = ?")
+        isUndelivered = try prepare("SELECT 1 FROM unsunk WHERE record = ?")
+        listUndelivered = try prepare(
             """
             SELECT u.record, r.key FROM unsunk u CROSS JOIN records r ON r.sequence = u.record
             WHERE u.record > ? ORDER BY u.record LIMIT ?

@@ -24,7 +24,7 @@ extension SQLiteLedger {
                 if !merged.isRemoved { books.batches[index].detachedSequence = 0 }
                 books.batches[index].batch = merged
                 books.batches[index].isChanged = true
-                if hasOtherSink { try resetUnsunk(batch: index) }
+                if hasOtherSink { try resetUndelivered(batch: index) }
             }
             return merged
         }

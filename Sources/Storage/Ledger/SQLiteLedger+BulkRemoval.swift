@@ -91,6 +91,6 @@ extension SQLiteLedger {
             try connection.execute("DELETE FROM \(table) WHERE batch = \(index + 1)")
         }
         try connection.execute("DELETE FROM unsunk WHERE batch = \(index + 1)")
-        books.unsunkCount -= connection.changeCount
+        books.undeliveredCount -= connection.changeCount
     }
 }

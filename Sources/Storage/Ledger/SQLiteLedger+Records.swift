@@ -156,7 +156,7 @@ extension SQLiteLedger {
         if let result = row.resultID {
             try deleteResult(result)
         }
-        try setUnsunk(row, batch: batch, false)
+        try setUndelivered(row, batch: batch, false)
         count(batch: batch, from: row.record, to: nil)
         if row.isDivergent { books.divergentCount -= 1 }
         places[row.record.key] = nil
@@ -171,7 +171,7 @@ extension SQLiteLedger {
         pending.record.resultDigest = nil
         pending.record.outcome = .pending
         try deleteResult(result)
-        try setUnsunk(row, batch: batch, false)
+        try setUndelivered(row, batch: batch, false)
         try update(from: row, to: pending, batch: batch)
     }
 

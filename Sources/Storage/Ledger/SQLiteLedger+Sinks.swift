@@ -4,10 +4,10 @@ import ClusterModel
 import SQLite
 
 extension SQLiteLedger {
-    package func unsunk(afterSequence: Int64, limit: Int) throws(LedgerError) -> [(sequence: Int64, key: JobKey)] {
+    package func undelivered(afterSequence: Int64, limit: Int) throws(LedgerError) -> [(sequence: Int64, key: JobKey)] {
         try reading { () throws(LedgerError) in
-            guard limit > 0, books.unsunkCount > 0 else { return [] }
-            let statement = statements.listUnsunk
+            guard limit > 0, books.undeliveredCount > 0 else { return [] }
+            let statement = statements.listUndelivered
             statement.bind(1, afterSequence)
             statement.bind(2, limit)
             defer { statement.reset() }
@@ -20,43 +20,43 @@ extension SQLiteLedger {
         }
     }
 
-    package func unsunkCount() throws(LedgerError) -> Int {
-        try reading { () throws(LedgerError) in books.unsunkCount }
+    package func undeliveredCount() throws(LedgerError) -> Int {
+        try reading { () throws(LedgerError) in books.undeliveredCount }
     }
 
-    package func isUnsunk(_ key: JobKey) throws(LedgerError) -> Bool {
+    package func isUndelivered(_ key: JobKey) throws(LedgerError) -> Bool {
         try reading { () throws(LedgerError) in
-            guard books.unsunkCount > 0, let row = try row(key) else { return false }
-            return try isUnsunk(row.sequence)
+            guard books.undeliveredCount > 0, let row = try row(key) else { return false }
+            return try isUndelivered(row.sequence)
         }
     }
 
-    private func isUnsunk(_ sequence: Int64) throws(LedgerError) -> Bool {
-        statements.isUnsunk.bind(1, sequence)
-        defer { statements.isUnsunk.reset() }
-        return try statements.isUnsunk.step()
+    private func isUndelivered(_ sequence: Int64) throws(LedgerError) -> Bool {
+        statements.isUndelivered.bind(1, sequence)
+        defer { statements.isUndelivered.reset() }
+        return try statements.isUndelivered.step()
     }
 
     @discardableResult
-    package func noteSunk(_ key: JobKey, remainder: StoredResult?) throws(LedgerError) -> Bool {
+    package func markDelivered(_ key: JobKey, stub: StoredResult?) throws(LedgerError) -> Bool {
         try writing { () throws(LedgerError) in
-            guard let row = try row(key), try isUnsunk(row.sequence) else { return false }
-            try MergeDecision.check(remainder: remainder, of: row.record)
-            statements.deleteUnsunk.bind(1, row.sequence)
-            try statements.deleteUnsunk.run()
-            books.unsunkCount -= 1
-            if let remainder, let result = row.resultID { try replace(result, of: row.sequence, by: remainder) }
+            guard let row = try row(key), try isUndelivered(row.sequence) else { return false }
+            try MergeDecision.check(stub: stub, of: row.record)
+            statements.deleteUndelivered.bind(1, row.sequence)
+            try statements.deleteUndelivered.run()
+            books.undeliveredCount -= 1
+            if let stub, let result = row.resultID { try replace(result, of: row.sequence, by: stub) }
             return true
         }
     }
 
     /// Puts another body in place of that of a row of `results`. It is small: it goes into the row.
-    private func replace(_ id: Int64, of sequence: Int64, by remainder: StoredResult) throws(LedgerError) {
+    private func replace(_ id: Int64, of sequence: Int64, by stub: StoredResult) throws(LedgerError) {
         try doomFile(ofResult: id)
         let statement = statements.replaceResult
-        let outcome = remainder.body.withUnsafeBytes { body in
+        let outcome = stub.body.withUnsafeBytes { body in
             Result { () throws(LedgerError) in
-                statement.bind(1, StoredResult.checksum(sequence: sequence, digest: remainder.digest, body: body))
+                statement.bind(1, StoredResult.checksum(sequence: sequence, digest: stub.digest, body: body))
                 statement.bindBorrowed(2, body)
                 statement.bind(3, id)
                 try statement.run()
@@ -69,31 +69,31 @@ extension SQLiteLedger {
 
     /// What a merge says of a record whose batch may have a sink.
     func note(_ decision: MergeDecision, _ row: RecordRow, batch: Int) throws(LedgerError) {
-        guard let isUnsunk = decision.isUnsunk, books.batches[batch].batch.sink != nil else { return }
-        try setUnsunk(row, batch: batch, isUnsunk)
+        guard let isUndelivered = decision.isUndelivered, books.batches[batch].batch.sink != nil else { return }
+        try setUndelivered(row, batch: batch, isUndelivered)
     }
 
-    func setUnsunk(_ row: RecordRow, batch: Int, _ isUnsunk: Bool) throws(LedgerError) {
-        guard isUnsunk else {
-            guard books.unsunkCount > 0 else { return }
-            statements.deleteUnsunk.bind(1, row.sequence)
-            try statements.deleteUnsunk.run()
-            books.unsunkCount -= connection.changeCount
+    func setUndelivered(_ row: RecordRow, batch: Int, _ isUndelivered: Bool) throws(LedgerError) {
+        guard isUndelivered else {
+            guard books.undeliveredCount > 0 else { return }
+            statements.deleteUndelivered.bind(1, row.sequence)
+            try statements.deleteUndelivered.run()
+            books.undeliveredCount -= connection.changeCount
             return
         }
-        statements.addUnsunk.bind(1, row.sequence)
-        statements.addUnsunk.bind(2, batch + 1)
-        statements.addUnsunk.bind(3, layout.shard(of: row.record.key).rawValue)
-        try statements.addUnsunk.run()
-        books.unsunkCount += connection.changeCount
+        statements.addUndelivered.bind(1, row.sequence)
+        statements.addUndelivered.bind(2, batch + 1)
+        statements.addUndelivered.bind(3, layout.shard(of: row.record.key).rawValue)
+        try statements.addUndelivered.run()
+        books.undeliveredCount += connection.changeCount
     }
 
     /// The batch has another sink than before, which has nothing of it. Only where two nodes made it at the same moment:
     /// there are few records yet.
-    func resetUnsunk(batch: Int) throws(LedgerError) {
-        statements.deleteUnsunkOfBatch.bind(1, batch + 1)
-        try statements.deleteUnsunkOfBatch.run()
-        books.unsunkCount -= connection.changeCount
+    func resetUndelivered(batch: Int) throws(LedgerError) {
+        statements.deleteUndeliveredOfBatch.bind(1, batch + 1)
+        try statements.deleteUndeliveredOfBatch.run()
+        books.undeliveredCount -= connection.changeCount
         guard books.batches[batch].batch.sink != nil else { return }
         let query = statements.endedOfBatch
         query.bind(1, books.batches[batch].firstSequence)
@@ -101,7 +101,7 @@ extension SQLiteLedger {
         query.bind(3, batch + 1)
         defer { query.reset() }
         while try query.step() {
-            try setUnsunk(try RecordRow(columnsOf: query, names: books), batch: batch, true)
+            try setUndelivered(try RecordRow(columnsOf: query, names: books), batch: batch, true)
         }
     }
 }

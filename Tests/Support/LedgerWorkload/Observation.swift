@@ -26,7 +26,7 @@ package struct Observation: Hashable, Sendable {
     var creditors: [[NodeID]] = []
     /// Of every key that a workload can know, batch by batch.
     var origins: [Bool] = []
-    var unsunk: [JobKey] = []
+    var undelivered: [JobKey] = []
     /// Encoded, batch by batch.
     var inventories: [[UInt8]] = []
     /// Of every cell with records, batch by batch.
@@ -72,10 +72,10 @@ package struct Observation: Hashable, Sendable {
             outboxes.append(entries)
         }
         try compare(ledger)
-        var unsunkPage = try ledger.unsunk(afterSequence: 0, limit: 4)
-        while let last = unsunkPage.last {
-            unsunk += unsunkPage.map(\.key)
-            unsunkPage = try ledger.unsunk(afterSequence: last.sequence, limit: 4)
+        var undeliveredPage = try ledger.undelivered(afterSequence: 0, limit: 4)
+        while let last = undeliveredPage.last {
+            undelivered += undeliveredPage.map(\.key)
+            undeliveredPage = try ledger.undelivered(afterSequence: last.sequence, limit: 4)
         }
         for name in ["s0", "s1", "s2", "none"] { settings.append(try ledger.setting(name)) }
         for prefix in ["s", "s1", "none"] {
@@ -162,7 +162,7 @@ package struct Observation: Hashable, Sendable {
         let ended = records.filter {
             $0.record.outcome != .pending && sinks[$0.record.specification.batch] != .some(nil)
         }
-        if !Set(unsunk).isSubset(of: ended.map(\.record.key)) { found.append("what is no end of a job is unsunk") }
+        if !Set(undelivered).isSubset(of: ended.map(\.record.key)) { found.append("what is no end of a job is unsunk") }
         return found + comparisonContradictions(records.map(\.record))
     }
 

@@ -18,8 +18,8 @@ package enum LedgerCall: Sendable {
     case noteOrigin([JobKey], BatchID)
     /// Drops the records of these jobs by their stamps, which are off by `skew`.
     case drop([JobKey], skew: UInt64)
-    /// The sink has the n-th of the unsunk records; something stays of its result where `withRemainder` is set.
-    case noteSunk(index: Int, withRemainder: Bool)
+    /// The sink has the n-th of the unsunk records; something stays of its result where `withStub` is set.
+    case markDelivered(index: Int, withStub: Bool)
 }
 
 /// A sequence of transactions over a small set of jobs, so that copies of the same job meet often.
@@ -87,8 +87,8 @@ package struct Workload: Sendable {
         case 0..<52: return merge(batch, number, &random)
         case 52..<55: return .mark(batch, submission: UInt64(number % 4 + 1))
         case 55..<60:
-            return .noteSunk(
-                index: Int.random(in: 0..<6, using: &random), withRemainder: Bool.random(using: &random))
+            return .markDelivered(
+                index: Int.random(in: 0..<6, using: &random), withStub: Bool.random(using: &random))
         case 60..<65:
             let keys = (0..<Int.random(in: 1...4, using: &random)).map { key(batch, number + $0) }
             return .drop(keys, skew: Int.random(in: 0..<5, using: &random) == 0 ? 1 : 0)
@@ -195,13 +195,15 @@ extension LedgerCall {
             // The last a second time: it is gone by then.
             let dropped = try ledger.drop(stamps + stamps.suffix(1))
             return "dropped \(dropped) \(try keys.map { key in try ledger.isOrigin(of: key) })"
-        case .noteSunk(let index, let withRemainder):
-            guard let last = try ledger.unsunk(afterSequence: 0, limit: index + 1).last else { return "nothing unsunk" }
+        case .markDelivered(let index, let withStub):
+            guard let last = try ledger.undelivered(afterSequence: 0, limit: index + 1).last else {
+                return "nothing unsunk"
+            }
             let digest = try ledger.record(last.key)?.resultDigest
-            let remainder = withRemainder ? digest.map { StoredResult(digest: $0, body: [1, 2, 3]) } : nil
-            let wasUnsunk = try ledger.noteSunk(last.key, remainder: remainder)
+            let stub = withStub ? digest.map { StoredResult(digest: $0, body: [1, 2, 3]) } : nil
+            let wasUndelivered = try ledger.markDelivered(last.key, stub: stub)
             // A second time nothing happens.
-            return "sunk \(last) \(wasUnsunk) \(try ledger.noteSunk(last.key, remainder: nil))"
+            return "sunk \(last) \(wasUndelivered) \(try ledger.markDelivered(last.key, stub: nil))"
         case .set(let name, let value):
             if let value { try ledger.setSetting(name, to: value) } else { try ledger.removeSetting(name) }
             return "set"

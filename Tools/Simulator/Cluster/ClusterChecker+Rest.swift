@@ -30,7 +30,7 @@ extension ClusterWorld {
             if snapshot.syncedShards != snapshot.replicaShards { return "\(node.name) has not compared all" }
         }
         if Set(running.map(batches)).count > 1 { return "not all know the same batches" }
-        return unsunk() ?? unequalShard() ?? unequalInventory()
+        return undelivered() ?? unequalShard() ?? unequalInventory()
     }
 
     private func debts(of node: ClusterNode) -> String {

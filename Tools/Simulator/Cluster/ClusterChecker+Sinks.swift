@@ -5,9 +5,9 @@ internal import Coordination
 
 extension ClusterWorld {
     /// What lost its text in a step is in the sink, with its PDF.
-    func checkSunk(_ records: [Record], by node: ClusterNode) {
+    func checkDelivered(_ records: [Record], by node: ClusterNode) {
         for record in records {
-            if !store.written.contains(SunkLine(record)) {
+            if !store.written.contains(SinkLine(record)) {
                 violate(.sink, "\(node.name) dropped the text of \(ClusterText.text(record)), which no sink has")
             }
             checkPDF(of: record)
@@ -22,11 +22,11 @@ extension ClusterWorld {
     }
 
     /// Whose records are not in the sink, or not known to be there; nil when all are.
-    func unsunk() -> String? {
+    func undelivered() -> String? {
         guard settings.writesToSinks else { return nil }
         for node in running {
             do throws(LedgerError) {
-                let count = try node.disk.unsunkCount()
+                let count = try node.disk.undeliveredCount()
                 if count > 0 { return "\(count) records are unsunk at \(node.name)" }
             } catch { return "\(node.name) cannot read: \(error)" }
         }
@@ -41,7 +41,7 @@ extension ClusterWorld {
         let isThere: Bool = store.lines(of: record.key).contains { line in
             record.outcome == .done && line.resultDigest == record.resultDigest
                 || (line.epoch, line.outcome) >= (record.epoch, record.outcome)
-                    && (settings.isFleet || SunkLine(line) == SunkLine(record))
+                    && (settings.isFleet || SinkLine(line) == SinkLine(record))
         }
         if !isThere { violate(.sink, "\(ClusterText.text(record)) is not in the sink") }
         checkPDF(of: record)

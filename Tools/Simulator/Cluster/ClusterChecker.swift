@@ -129,7 +129,7 @@ extension ClusterWorld {
                 violate(.drop, "\(node.name) dropped \(ClusterText.text(record)), which nobody else has")
             }
         }
-        checkSunk(notes.sunk, by: node)
+        checkDelivered(notes.delivered, by: node)
         noteBroadcasts(notes, by: node)
         for key in notes.settled where !notes.copied.contains(key) { checkSettled(key, by: node) }
         for case .finished(_, let assignment, let outcome) in inputs where outcome != .returned {

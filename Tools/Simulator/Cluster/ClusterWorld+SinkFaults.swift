@@ -8,7 +8,7 @@ extension ClusterWorld {
     private static let formats = SinkFormats(
         key: { batch, source, _ in JobBook.key(batch, source.text.split(separator: "/").last.flatMap { Int($0) } ?? 0)
         },
-        figures: { _ in nil }, remainder: { StoredResult(digest: $0.digest, body: []) }, isDoubtful: { _ in false })
+        figures: { _ in nil }, stub: { StoredResult(digest: $0.digest, body: []) }, isDoubtful: { _ in false })
 
     /// What clients ask for: two of three worlds with sinks have PDFs.
     func draft(_ name: String, language: String, improves: BatchID? = nil) -> BatchDraft {
@@ -26,7 +26,7 @@ extension ClusterWorld {
             Adoption(of: $0, store.states(of: $0.key), createdSeconds: 0, formats: Self.formats)
         }
         store.add(
-            journal: adoptions.compactMap(\.acceptance).map { SunkJob(kind: .journalled, record: $0, remainder: nil) })
+            journal: adoptions.compactMap(\.acceptance).map { SinkEntry(kind: .journalled, record: $0, stub: nil) })
         return adoptions.map(\.first)
     }
 
@@ -81,7 +81,7 @@ extension ClusterWorld {
         for batch in batches(of: node) where batch.sink != nil && !batch.isRemoved {
             var (lost, absent): ([Record], [Submission]) = ([], [])
             for job in jobs.jobs where job.batch == batch.id {
-                let states: [SunkJob] = store.states(of: job.key)
+                let states: [SinkEntry] = store.states(of: job.key)
                 if let record = running.lazy.compactMap({ self.record(job.key, on: $0) }).first {
                     if SinkReconciler.isLost(record, among: states) { lost.append(record) }
                 } else if let entry = Adoption.entry(

@@ -5,7 +5,7 @@ internal import Coordination
 internal import NodeCore
 
 extension ClusterWorld {
-    private typealias Unsunk = (sequence: Int64, record: Record, result: StoredResult?)
+    private typealias UndeliveredRecord = (sequence: Int64, record: Record, result: StoredResult?)
 
     /// Starts the delivery of a process.
     func startDelivery(_ node: ClusterNode) {
@@ -25,17 +25,17 @@ extension ClusterWorld {
             waiting(at: node), snapshot, isLeaving: node.drain != nil, at: node.member.local(now))
         for order in orders {
             trace(node, "delivers \(order.kind) of \(order.batch.id), shards \(order.shards.shards.map(\.rawValue))")
-            let records: [Unsunk] = unsunk(at: node).filter {
+            let records: [UndeliveredRecord] = undelivered(at: node).filter {
                 $0.record.specification.batch == order.batch.id && order.shards.contains($0.record.key)
             }
             if order.kind == .text { writeText(records, order, by: node) } else { writePDFs(records, order, by: node) }
         }
     }
 
-    private func unsunk(at node: ClusterNode) -> [Unsunk] {
-        var found: [Unsunk] = []
+    private func undelivered(at node: ClusterNode) -> [UndeliveredRecord] {
+        var found: [UndeliveredRecord] = []
         do throws(LedgerError) {
-            for (sequence, key) in try node.disk.unsunk(afterSequence: 0, limit: Limits.sunkCount) {
+            for (sequence, key) in try node.disk.undelivered(afterSequence: 0, limit: Limits.deliveredCount) {
                 if let record = try node.disk.record(key) {
                     found.append((sequence, record, try node.disk.result(key)))
                 }
@@ -44,9 +44,9 @@ extension ClusterWorld {
         return found
     }
 
-    /// As `LedgerReader.unsunk(shards:)`.
-    private func waiting(at node: ClusterNode) -> [UnsunkBatch] {
-        let byBatch = Dictionary(grouping: unsunk(at: node), by: \.record.specification.batch)
+    /// As `LedgerReader.undelivered(shards:)`.
+    private func waiting(at node: ClusterNode) -> [UndeliveredBatch] {
+        let byBatch = Dictionary(grouping: undelivered(at: node), by: \.record.specification.batch)
         guard !byBatch.isEmpty else { return [] }
         return batches(of: node).filter { !$0.isRemoved }.compactMap { batch in
             guard let records = byBatch[batch.id] else { return nil }
@@ -57,44 +57,44 @@ extension ClusterWorld {
             {
                 pending.insert(settings.layout.shard(of: entry.record.key))
             }
-            return UnsunkBatch(
+            return UndeliveredBatch(
                 batch: batch,
                 shards: shards.sorted { $0.key < $1.key }.map {
-                    UnsunkBatch.Shard($0.key, count: $0.value.count, oldest: $0.value[0].sequence)
+                    UndeliveredBatch.Shard($0.key, count: $0.value.count, oldest: $0.value[0].sequence)
                 }, pendingShards: pending)
         }
     }
 
-    private static func concernsPDF(_ entry: Unsunk, of batch: Batch) -> Bool {
+    private static func concernsPDF(_ entry: UndeliveredRecord, of batch: Batch) -> Bool {
         batch.profile.outputs.contains(.pdfLayer)
             && PDFBook.concernsPDF(entry.record, hasLayer: entry.result?.body.isEmpty == false)
     }
 
-    private func writeText(_ records: [Unsunk], _ order: DeliveryPlanner.Order, by node: ClusterNode) {
+    private func writeText(_ records: [UndeliveredRecord], _ order: DeliveryPlanner.Order, by node: ClusterNode) {
         let (id, life) = (order.batch.id, node.life)
-        var (lines, receipts): ([SunkJob], [SunkJob]) = ([], [])
+        var (lines, receipts): ([SinkEntry], [SinkEntry]) = ([], [])
         var (delivered, owed): ([RecordStamp], [RecordStamp]) = ([], [])
         for entry in records {
             let (record, stamp) = (entry.record, entry.record.stamp)
-            let remainder: StoredResult? = entry.result.map { StoredResult(digest: $0.digest, body: []) }
+            let stub: StoredResult? = entry.result.map { StoredResult(digest: $0.digest, body: []) }
             switch node.planner[id].step(for: stamp, concernsPDF: Self.concernsPDF(entry, of: order.batch)) {
             case .wait: break
             case .confirm:
-                receipts.append(SunkJob(kind: .printed, record: record, remainder: remainder))
+                receipts.append(SinkEntry(kind: .printed, record: record, stub: stub))
                 delivered.append(stamp)
             case .write(isOwed: true):
-                lines.append(SunkJob(kind: .unprinted, record: record, remainder: entry.result))
+                lines.append(SinkEntry(kind: .unprinted, record: record, stub: entry.result))
                 owed.append(stamp)
             case .write:
                 // A remainder says by itself that the sink has the whole.
                 if entry.result?.body.isEmpty != true {
-                    lines.append(SunkJob(kind: .whole, record: record, remainder: remainder))
+                    lines.append(SinkEntry(kind: .whole, record: record, stub: stub))
                 }
                 delivered.append(stamp)
             }
         }
         let gone: Set<RecordStamp> = node.planner[id].stamps.subtracting(records.map(\.record.stamp))
-        if settings.sabotage.contains(.sinkBeforeDurable) { noteSunk(delivered, by: node) }
+        if settings.sabotage.contains(.sinkBeforeDurable) { markDelivered(delivered, by: node) }
         request(by: node) { [self] in
             store.add(segment: lines)
             store.add(journal: receipts)
@@ -103,16 +103,20 @@ extension ClusterWorld {
             if isWritten {
                 node.planner[id].noteWritten(owed)
                 node.planner[id].forget(gone.union(delivered))
-                noteSunk(delivered, by: node)
+                markDelivered(delivered, by: node)
             }
             node.planner.end(order, trouble: isWritten ? nil : "refused", at: node.member.local(now))
         }
     }
 
-    private func writePDFs(_ records: [Unsunk], _ order: DeliveryPlanner.Order, by node: ClusterNode) {
+    private func writePDFs(_ records: [UndeliveredRecord], _ order: DeliveryPlanner.Order, by node: ClusterNode) {
         let (id, life) = (order.batch.id, node.life)
-        let due: [Unsunk] = records.filter { node.planner[id].isDue($0.record.stamp, at: node.member.local(now)) }
-        let printable: [Unsunk] = due.filter { $0.record.outcome == .done && Self.concernsPDF($0, of: order.batch) }
+        let due: [UndeliveredRecord] = records.filter {
+            node.planner[id].isDue($0.record.stamp, at: node.member.local(now))
+        }
+        let printable: [UndeliveredRecord] = due.filter {
+            $0.record.outcome == .done && Self.concernsPDF($0, of: order.batch)
+        }
         let lost: Set<JobKey> = store.lostOriginals
         request(by: node, isRefused: now < store.refusesPDFsUntil && !printable.isEmpty) { [self] in
             store.printed.formUnion(
@@ -150,7 +154,7 @@ extension ClusterWorld {
         }
     }
 
-    private func noteSunk(_ stamps: [RecordStamp], by node: ClusterNode) {
-        if !stamps.isEmpty { ask(node, .change) { .sunk($0, stamps) } }
+    private func markDelivered(_ stamps: [RecordStamp], by node: ClusterNode) {
+        if !stamps.isEmpty { ask(node, .change) { .delivered($0, stamps) } }
     }
 }

@@ -16,7 +16,7 @@ final class SimulatedDisk: Ledger {
         /// To whom jobs were noted to be owed.
         var owed: [JobKey: Set<NodeID>] = [:]
         /// Records whose texts were dropped as being in a sink.
-        var sunk: [Record] = []
+        var delivered: [Record] = []
         /// Jobs that came into a batch that was removed.
         var revived: [JobKey] = []
     }
@@ -172,19 +172,19 @@ final class SimulatedDisk: Ledger {
 
     // MARK: Sinks
 
-    func unsunk(afterSequence: Int64, limit: Int) throws(LedgerError) -> [(sequence: Int64, key: JobKey)] {
-        try ledger.unsunk(afterSequence: afterSequence, limit: limit)
+    func undelivered(afterSequence: Int64, limit: Int) throws(LedgerError) -> [(sequence: Int64, key: JobKey)] {
+        try ledger.undelivered(afterSequence: afterSequence, limit: limit)
     }
 
-    func unsunkCount() throws(LedgerError) -> Int { try ledger.unsunkCount() }
-    func isUnsunk(_ key: JobKey) throws(LedgerError) -> Bool { try ledger.isUnsunk(key) }
+    func undeliveredCount() throws(LedgerError) -> Int { try ledger.undeliveredCount() }
+    func isUndelivered(_ key: JobKey) throws(LedgerError) -> Bool { try ledger.isUndelivered(key) }
 
     @discardableResult
-    func noteSunk(_ key: JobKey, remainder: StoredResult?) throws(LedgerError) -> Bool {
+    func markDelivered(_ key: JobKey, stub: StoredResult?) throws(LedgerError) -> Bool {
         let hadText = try ledger.result(key)?.body.isEmpty == false
-        let wasUnsunk = try ledger.noteSunk(key, remainder: remainder)
-        if wasUnsunk, hadText, let record = try ledger.record(key) { notes.sunk.append(record) }
-        return wasUnsunk
+        let wasUndelivered = try ledger.markDelivered(key, stub: stub)
+        if wasUndelivered, hadText, let record = try ledger.record(key) { notes.delivered.append(record) }
+        return wasUndelivered
     }
 
     // MARK: Outbox

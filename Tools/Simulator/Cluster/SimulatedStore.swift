@@ -3,7 +3,7 @@
 internal import ClusterModel
 
 /// What a line of a sink is about. Equal results have equal texts.
-struct SunkLine: Hashable {
+struct SinkLine: Hashable {
     let key: JobKey
     let epoch: UInt32
     let outcome: Outcome
@@ -23,27 +23,27 @@ struct SimulatedStore {
     /// Jobs whose originals are gone, so that no PDF can be made of them.
     var lostOriginals: Set<JobKey> = []
     /// Every line that it has ever been given.
-    private(set) var written: Set<SunkLine> = []
+    private(set) var written: Set<SinkLine> = []
     /// The results of which a PDF was written.
     var printed: Set<Bits128> = []
     /// Changes whenever a sink loses something, as if its user submitted again.
     private(set) var opening: Int = 0
     private(set) var segmentCount: Int = 0
     /// With the number of their segment; nil in the journal.
-    private var entries: [JobKey: [(segment: Int?, job: SunkJob)]] = [:]
+    private var entries: [JobKey: [(segment: Int?, job: SinkEntry)]] = [:]
 
     func accepts(from node: ClusterNode, at now: Instant) -> Bool {
         now >= downUntil && now >= refusesNodeUntil[node.index] ?? .origin
     }
 
-    mutating func add(segment jobs: [SunkJob]) {
+    mutating func add(segment jobs: [SinkEntry]) {
         guard !jobs.isEmpty else { return }
         for job in jobs { entries[job.record.key, default: []].append((segmentCount, job)) }
-        written.formUnion(jobs.map { SunkLine($0.record) })
+        written.formUnion(jobs.map { SinkLine($0.record) })
         segmentCount += 1
     }
 
-    mutating func add(journal jobs: [SunkJob]) {
+    mutating func add(journal jobs: [SinkEntry]) {
         for job in jobs { entries[job.record.key, default: []].append((nil, job)) }
     }
 
@@ -59,10 +59,10 @@ struct SimulatedStore {
     func lines(of key: JobKey) -> [Record] { (entries[key] ?? []).filter { $0.segment != nil }.map(\.job.record) }
 
     /// What `SinkIndex` would say of a job.
-    func states(of key: JobKey) -> [SunkJob] {
-        let jobs: [SunkJob] = (entries[key] ?? []).map(\.job)
-        return SunkJob.states(
-            of: [SunkJob.Slot.state, .readings, .receipt].compactMap { slot in
+    func states(of key: JobKey) -> [SinkEntry] {
+        let jobs: [SinkEntry] = (entries[key] ?? []).map(\.job)
+        return SinkEntry.states(
+            of: [SinkEntry.Slot.state, .readings, .receipt].compactMap { slot in
                 jobs.filter { $0.slot == slot }.max { $0.rank.lexicographicallyPrecedes($1.rank) }
             })
     }

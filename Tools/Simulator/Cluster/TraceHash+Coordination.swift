@@ -31,7 +31,7 @@ extension TraceHash {
         case .startWatches(let request, let watches): add(112 << 32 | request.rawValue &+ UInt64(watches.count) << 24)
         case .stopWatches(let request, _): add(113 << 32 | request.rawValue)
         case .claimWatch(let watch, _): add(114 << 32 | watch.version)
-        case .sunk(let request, let stamps):
+        case .delivered(let request, let stamps):
             add(115 << 32 | request.rawValue)
             for stamp in stamps { add(stamp) }
         case .drain(let order): add(108 << 32 | order.deadline.nanoseconds.magnitude)
@@ -149,10 +149,10 @@ extension TraceHash {
         case .giveBack(let jobs):
             add(144)
             add(jobs)
-        case .sunk(let stamps):
+        case .delivered(let stamps):
             add(148)
             for stamp in stamps { add(stamp) }
-        case .unsunk(let stamps):
+        case .undelivered(let stamps):
             add(149)
             for stamp in stamps { add(stamp) }
         case .operate(let request): add(145 << 32 | request.number)

@@ -46,10 +46,10 @@ package enum CoordinationMessage: Hashable, Sendable {
     case giveBack([HeldJob])
 
     // MARK: Sinks
-    /// "The sinks of their batches have these": at most `Limits.sunkCount`.
-    case sunk([RecordStamp])
-    /// "Have they these?": answered by `sunk` for those of which it is so.
-    case unsunk([RecordStamp])
+    /// "The sinks of their batches have these": at most `Limits.deliveredCount`.
+    case delivered([RecordStamp])
+    /// "Have they these?": answered by `sinkEntry` for those of which it is so.
+    case undelivered([RecordStamp])
 
     // MARK: Operators' changes
     case operate(OperateRequest)
@@ -260,18 +260,18 @@ package struct Submission: Hashable, Sendable {
     /// without a rejection.
     package var rejection: Failure?
     /// What the sink of the batch has of this job: an ended record, with a remainder where it is done.
-    package var sunk: RecordCopy? { if case .copy(let copy) = boxedSunk { copy } else { nil } }
-    /// The job comes from a backup: it ended as `sunk`, whose result may be whole, or is pending in `fileEpoch`. It says
+    package var sinkEntry: RecordCopy? { if case .copy(let copy) = boxedSinkEntry { copy } else { nil } }
+    /// The job comes from a backup: it ended as `sinkEntry`, whose result may be whole, or is pending in `fileEpoch`. It says
     /// nothing about the source as it is now, so a known job changes only if the backup has a later state of it.
     package let isRestored: Bool
 
     /// Few entries have a copy. Stored inline, it would more than double the memory of the chunks in flight.
     private indirect enum Boxed: Hashable, Sendable { case copy(RecordCopy) }
-    private let boxedSunk: Boxed?
+    private let boxedSinkEntry: Boxed?
 
     package init(
         key: JobKey, specification: JobSpecification, fileEpoch: UInt32 = 0, isBeyondEnd: Bool = false,
-        rejection: Failure? = nil, sunk: RecordCopy? = nil, isRestored: Bool = false
+        rejection: Failure? = nil, sinkEntry: RecordCopy? = nil, isRestored: Bool = false
     ) {
         self.isRestored = isRestored
         self.rejection = rejection
@@ -279,7 +279,7 @@ package struct Submission: Hashable, Sendable {
         self.specification = specification
         self.fileEpoch = fileEpoch
         self.isBeyondEnd = isBeyondEnd
-        boxedSunk = sunk.map(Boxed.copy)
+        boxedSinkEntry = sinkEntry.map(Boxed.copy)
     }
 }
 

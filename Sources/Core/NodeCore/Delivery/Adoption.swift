@@ -14,20 +14,20 @@ internal import Coordination
 package struct SinkFormats: Sendable {
     let key: @Sendable (BatchID, SourceReference, PageRange) -> JobKey
     let figures: @Sendable (StoredResult) -> JobResult?
-    let remainder: @Sendable (StoredResult) -> StoredResult?
+    let stub: @Sendable (StoredResult) -> StoredResult?
     let isDoubtful: @Sendable (JobResult) -> Bool
 
     /// - Parameters:
     ///   - figures: decodes a result; its outputs are not needed.
-    ///   - remainder: as `CoordinatorConfiguration.makeRemainder`.
+    ///   - stub: as `CoordinatorConfiguration.makeStub`.
     ///   - isDoubtful: whether a fallback engine should see some of its pages.
     package init(
         key: @escaping @Sendable (BatchID, SourceReference, PageRange) -> JobKey,
         figures: @escaping @Sendable (StoredResult) -> JobResult?,
-        remainder: @escaping @Sendable (StoredResult) -> StoredResult?,
+        stub: @escaping @Sendable (StoredResult) -> StoredResult?,
         isDoubtful: @escaping @Sendable (JobResult) -> Bool
     ) {
-        (self.key, self.figures, self.remainder, self.isDoubtful) = (key, figures, remainder, isDoubtful)
+        (self.key, self.figures, self.stub, self.isDoubtful) = (key, figures, stub, isDoubtful)
     }
 }
 
@@ -59,7 +59,7 @@ package struct Adoption: Sendable {
     /// - Parameters:
     ///   - jobs: all that the sink has of the source.
     ///   - createdSeconds: when the batch in the sink was first created.
-    package init(of entry: Submission, _ jobs: [SunkJob], createdSeconds: Int64, formats: SinkFormats) {
+    package init(of entry: Submission, _ jobs: [SinkEntry], createdSeconds: Int64, formats: SinkFormats) {
         (first, self.formats) = (entry, formats)
         let submitted = entry.specification
         let known = jobs.map {
@@ -109,7 +109,7 @@ package struct Adoption: Sendable {
     ///
     /// - Parameter origin: gets the node through which the source was submitted, and returns the one that reads it now.
     package static func entry(
-        restoring jobs: [SunkJob], to batch: BatchID, formats: SinkFormats, origin: (NodeID?) -> NodeID?
+        restoring jobs: [SinkEntry], to batch: BatchID, formats: SinkFormats, origin: (NodeID?) -> NodeID?
     ) -> Submission? {
         guard var specification = jobs.first?.record.specification else { return nil }
         (specification.batch, specification.pages) = (batch, .all)
@@ -123,7 +123,7 @@ package struct Adoption: Sendable {
     private func submission(
         _ specification: JobSpecification, epoch: UInt32, _ known: Known?, like entry: Submission
     ) -> Submission {
-        var (specification, epoch, sunk, isRestored) = (specification, epoch, known?.copy, entry.isRestored)
+        var (specification, epoch, sinkEntry, isRestored) = (specification, epoch, known?.copy, entry.isRestored)
         // Like a record of a backup, it has yet to be delivered.
         if known?.isUnprinted == true { isRestored = true }
         let rejection = specification.pages == .all ? entry.rejection : nil
@@ -131,14 +131,15 @@ package struct Adoption: Sendable {
             epoch = max(epoch, known.record.epoch)
             if known.record.epoch > 0 { specification.language = known.record.specification.language }
             if known.record.outcome == .pending || known.record.outcome == .failed && rejection != nil {
-                sunk = nil
+                sinkEntry = nil
             } else {
                 isRestored = true
             }
         }
         return Submission(
             key: formats.key(specification.batch, specification.source, specification.pages),
-            specification: specification, fileEpoch: epoch, rejection: rejection, sunk: sunk, isRestored: isRestored)
+            specification: specification, fileEpoch: epoch, rejection: rejection, sinkEntry: sinkEntry,
+            isRestored: isRestored)
     }
 
     /// A further part as the run of the first one would submit it.
@@ -153,7 +154,7 @@ package struct Adoption: Sendable {
 
     /// The record of a sink as one of this cluster: under its key, and with the node through which the source is read now.
     private static func restored(
-        _ job: SunkJob, for submitted: JobSpecification, _ created: Int64, _ formats: SinkFormats
+        _ job: SinkEntry, for submitted: JobSpecification, _ created: Int64, _ formats: SinkFormats
     ) -> RecordCopy {
         let old = job.record
         var specification = submitted
@@ -166,13 +167,13 @@ package struct Adoption: Sendable {
             key: formats.key(submitted.batch, submitted.source, specification.pages),
             specification: specification, epoch: old.epoch, outcome: old.outcome, attempts: old.attempts,
             failures: old.failures, lastFailure: old.lastFailure, resultDigest: old.resultDigest)
-        if job.kind == .unversioned, let remainder = job.remainder {
-            let result = formats.figures(remainder)
-            record.end(with: remainder, damage: result?.recordedDamage(firstPage: specification.pages.firstPage))
+        if job.kind == .unversioned, let stub = job.stub {
+            let result = formats.figures(stub)
+            record.end(with: stub, damage: result?.recordedDamage(firstPage: specification.pages.firstPage))
         }
         return RecordCopy(
             sequence: 0, record: record,
-            result: job.kind == .unprinted ? job.remainder : job.remainder.map { formats.remainder($0) ?? $0 })
+            result: job.kind == .unprinted ? job.stub : job.stub.map { formats.stub($0) ?? $0 })
     }
 
     /// The version of a source that an earlier release recognised: the present one if that is older than the batch, else one

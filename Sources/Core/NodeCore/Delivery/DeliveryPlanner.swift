@@ -47,7 +47,7 @@ package struct DeliveryPlanner: Sendable {
         var count: Int = 0
         var oldest: Int64 = .max
 
-        mutating func add(_ shard: UnsunkBatch.Shard) {
+        mutating func add(_ shard: UndeliveredBatch.Shard) {
             shards.insert(shard.index)
             (count, oldest) = (count + shard.count, min(oldest, shard.oldest))
         }
@@ -96,7 +96,7 @@ package struct DeliveryPlanner: Sendable {
     ///
     /// - Parameter waiting: all that the ledger has, of any shard.
     package mutating func plan(
-        _ waiting: [UnsunkBatch], _ snapshot: CoordinatorSnapshot, isLeaving: Bool, at now: Instant
+        _ waiting: [UndeliveredBatch], _ snapshot: CoordinatorSnapshot, isLeaving: Bool, at now: Instant
     )
         -> [Order]
     {
@@ -145,7 +145,8 @@ package struct DeliveryPlanner: Sendable {
 
     /// The orders that one batch needs, each with the time that it should wait.
     private mutating func wishes(
-        _ entry: UnsunkBatch, _ snapshot: CoordinatorSnapshot, isLeaving: Bool, _ standing: inout [Standby: Backlog],
+        _ entry: UndeliveredBatch, _ snapshot: CoordinatorSnapshot, isLeaving: Bool,
+        _ standing: inout [Standby: Backlog],
         at now: Instant
     ) -> [(order: Order, grace: Duration)] {
         let (id, placement) = (entry.batch.id, snapshot.placement)

@@ -68,7 +68,7 @@ package struct PDFBook: Sendable {
         next.end(with: result, damage: damage)
         return Submission(
             key: record.key, specification: record.specification,
-            sunk: RecordCopy(sequence: 0, record: next, result: result), isRestored: true)
+            sinkEntry: RecordCopy(sequence: 0, record: next, result: result), isRestored: true)
     }
 
     /// - Parameter concernsPDF: true where the record's result has not been read yet.

@@ -12,7 +12,7 @@ package struct SinkReconciler: Sendable {
     package init() {}
 
     /// Whether a job has ended, and none of the states that the sink has of its source delivers it.
-    package static func isLost(_ record: Record, among states: [SunkJob]) -> Bool {
+    package static func isLost(_ record: Record, among states: [SinkEntry]) -> Bool {
         record.outcome != .pending && !states.contains { $0.accountsFor(record) }
     }
 
@@ -34,7 +34,7 @@ package struct SinkReconciler: Sendable {
             let result: StoredResult? = kept[record.key]
             return Submission(
                 key: record.key, specification: record.specification, fileEpoch: next.epoch,
-                sunk: record.outcome == .done && result == nil
+                sinkEntry: record.outcome == .done && result == nil
                     ? nil : RecordCopy(sequence: 0, record: next, result: result),
                 isRestored: true)
         }

@@ -1,7 +1,7 @@
 // The summary of a segment: its records without texts and outputs, with the version of each source. A cluster that resumes
 // from a sink reads summaries instead of segments, which can be a thousand times larger (docs/reference/formats.md#sink-layout).
 //
-// Format: one Zstandard frame of entries. An entry is its length (4 bytes, big-endian), a `SunkJob.Kind` and a `CopyMessage`.
+// Format: one Zstandard frame of entries. An entry is its length (4 bytes, big-endian), a `SinkEntry.Kind` and a `CopyMessage`.
 //
 // Invariant: a summary is written before its segment and counts only where the segment exists.
 
@@ -9,12 +9,12 @@ internal import CCompression
 import ClusterModel
 internal import Wire
 
-extension SunkJob {
+extension SinkEntry {
     /// The entry, without its length.
     package var bytes: [UInt8] {
         get throws(ExportError) {
             do throws(PacketError) {
-                let copy = RecordCopy(sequence: 0, record: record, result: remainder)
+                let copy = RecordCopy(sequence: 0, record: record, result: stub)
                 return [kind.rawValue] + (try CoordinationCodec.bytes(of: copy))
             } catch {
                 throw ExportError("job \(record.key) cannot be encoded: \(error)")
@@ -27,7 +27,7 @@ extension SunkJob {
         guard let kind = bytes.first.flatMap(Kind.init(rawValue:)) else { throw ExportError("an entry is damaged") }
         do throws(PacketError) {
             let copy = try CoordinationCodec.copy(from: Array(bytes.dropFirst()))
-            self.init(kind: kind, record: copy.record, remainder: copy.result)
+            self.init(kind: kind, record: copy.record, stub: copy.result)
         } catch {
             throw ExportError("an entry is damaged: \(error)")
         }
@@ -46,17 +46,17 @@ extension SunkJob {
         var record = Record(
             key: JobKeys.key(batch: specification.batch, source: job.source, pages: job.pageRange),
             specification: specification, epoch: job.epoch, outcome: outcome, attempts: UInt32(clamping: job.attempts))
-        var remainder: StoredResult?
+        var stub: StoredResult?
         if var result = job.result {
             result.outputs = []
             guard let digest = read.digest, let body = try? ResultCodec.encode(result).body else { throw damaged }
-            remainder = ResultCodec.remainder(of: StoredResult(digest: digest, body: body))
+            stub = ResultCodec.stub(of: StoredResult(digest: digest, body: body))
             record.resultDigest = digest
         } else if let failure = job.failure {
             record.lastFailure = AttemptFailure(attempt: outcome == .failed ? record.attempts : 0, failure: failure)
         }
-        guard record.isConsistent, (outcome == .done) == (remainder != nil) else { throw damaged }
-        self.init(kind: .unversioned, record: record, remainder: remainder)
+        guard record.isConsistent, (outcome == .done) == (stub != nil) else { throw damaged }
+        self.init(kind: .unversioned, record: record, stub: stub)
     }
 }
 
@@ -81,8 +81,8 @@ package struct SegmentSummary: Sendable {
 
     package var isFull: Bool { entries.count >= Self.fullByteCount }
 
-    package mutating func add(_ job: SunkJob) throws(ExportError) {
-        var job: SunkJob = job
+    package mutating func add(_ job: SinkEntry) throws(ExportError) {
+        var job: SinkEntry = job
         // Others can read a sink. The submission that resumes from it brings its own signature.
         job.record.specification.signedURL = nil
         let bytes = try job.bytes
@@ -100,7 +100,7 @@ package struct SegmentSummary: Sendable {
     }
 
     /// Gives each job of a file with the bytes of its entry. Throws for a damaged file, possibly after some of its jobs.
-    static func read(_ packed: [UInt8], _ body: (SunkJob, ArraySlice<UInt8>) throws -> Void) throws {
+    static func read(_ packed: [UInt8], _ body: (SinkEntry, ArraySlice<UInt8>) throws -> Void) throws {
         let size = Int(zstandard_declared_size(packed, packed.count))
         guard (1...byteLimit).contains(size) else { throw ExportError("it is damaged") }
         let entries = [UInt8](unsafeUninitializedCapacity: size) { buffer, count in
@@ -112,7 +112,7 @@ package struct SegmentSummary: Sendable {
             let length = rest.prefix(4).reduce(0) { $0 << 8 | Int($1) }
             guard rest.count >= 4 + length else { throw ExportError("it ends too early") }
             let entry = rest.dropFirst(4).prefix(length)
-            try body(try SunkJob(bytes: entry), entry)
+            try body(try SinkEntry(bytes: entry), entry)
             rest = rest.dropFirst(4 + length)
         }
     }

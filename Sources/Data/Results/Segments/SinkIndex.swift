@@ -85,7 +85,7 @@ package final class SinkIndex: Sendable {
         try use { database in
             let reader = try SegmentReader()
             try reader.read(segment) { line throws(ExportError) in
-                guard let job = try SunkJob(line: line) else { return }
+                guard let job = try SinkEntry(line: line) else { return }
                 let entry = try job.bytes
                 do {
                     try Self.insert(job, entry, of: name, database)
@@ -99,7 +99,7 @@ package final class SinkIndex: Sendable {
         }
     }
 
-    private static func insert(_ job: SunkJob, _ entry: [UInt8], of file: String, _ database: SQLConnection) throws {
+    private static func insert(_ job: SinkEntry, _ entry: [UInt8], of file: String, _ database: SQLConnection) throws {
         let (first, last) = columns(of: job.record.specification.pages)
         try database.query(
             """
@@ -120,8 +120,8 @@ package final class SinkIndex: Sendable {
     }
 
     /// Only of epoch 0: a later result may be that of a second pass with other options.
-    private static func noteProfile(of job: SunkJob, _ database: SQLConnection) throws {
-        guard job.record.epoch == 0, let body = job.remainder?.body else { return }
+    private static func noteProfile(of job: SinkEntry, _ database: SQLConnection) throws {
+        guard job.record.epoch == 0, let body = job.stub?.body else { return }
         let digest = try ResultCodec.decode(body).profileDigest
         try database.query("INSERT OR IGNORE INTO profiles VALUES (?, ?)", [job.record.specification.language, digest])
             .run()
@@ -131,9 +131,9 @@ package final class SinkIndex: Sendable {
 
     /// Whether the newest state of a job is only in the journal, or owes a PDF for which there is no receipt.
     private static let isUndelivered: String = """
-        (kind = \(SunkJob.Kind.journalled.rawValue) OR kind = \(SunkJob.Kind.unprinted.rawValue) AND NOT EXISTS (
+        (kind = \(SinkEntry.Kind.journalled.rawValue) OR kind = \(SinkEntry.Kind.unprinted.rawValue) AND NOT EXISTS (
           SELECT 1 FROM jobs r WHERE r.source = jobs.source AND r.first_page = jobs.first_page
-            AND r.last_page = jobs.last_page AND r.slot = \(SunkJob.Slot.receipt.rawValue) AND r.rank = jobs.rank))
+            AND r.last_page = jobs.last_page AND r.slot = \(SinkEntry.Slot.receipt.rawValue) AND r.rank = jobs.rank))
         """
 
     /// Takes time with the number of jobs.
@@ -158,13 +158,13 @@ package final class SinkIndex: Sendable {
     }
 
     /// The newest state of each job of a source, in the order of pages; the job that was submitted comes first.
-    package func jobs(of source: SourceReference) throws -> [SunkJob] {
+    package func jobs(of source: SourceReference) throws -> [SinkEntry] {
         try use { database in
             let row = try database.query(
                 "SELECT entry FROM jobs WHERE source = ? ORDER BY first_page, last_page, slot", [source.bytes])
-            var winners: [SunkJob] = []
-            while try row.step() { winners.append(try SunkJob(bytes: row.bytes(0)[...])) }
-            return SunkJob.states(of: winners)
+            var winners: [SinkEntry] = []
+            while try row.step() { winners.append(try SinkEntry(bytes: row.bytes(0)[...])) }
+            return SinkEntry.states(of: winners)
         }
     }
 
@@ -189,7 +189,7 @@ package final class SinkIndex: Sendable {
                 [[Outcome.failed.rawValue]])
             var sources: [SourceReference] = []
             while sources.count < limit, try row.step() {
-                let record = try SunkJob(bytes: row.bytes(0)[...]).record
+                let record = try SinkEntry(bytes: row.bytes(0)[...]).record
                 if record.attempts == 0 { sources.append(record.specification.source) }
             }
             return sources
@@ -209,7 +209,7 @@ package final class SinkIndex: Sendable {
         try use { database in
             let row = try database.query(
                 """
-                SELECT source, first_page, last_page, kind = \(SunkJob.Kind.journalled.rawValue) FROM jobs
+                SELECT source, first_page, last_page, kind = \(SinkEntry.Kind.journalled.rawValue) FROM jobs
                 WHERE source > ? AND slot = 0
                 ORDER BY source, first_page, last_page
                 """, [last?.bytes ?? [0]])

@@ -23,7 +23,7 @@ package struct SinkJournal: Hashable, Sendable {
     /// The contents of a file with records that are not done.
     package static func bytes(of records: [Record]) throws(ExportError) -> [UInt8] {
         var summary = SegmentSummary()
-        for record in records { try summary.add(SunkJob(kind: .journalled, record: record, remainder: nil)) }
+        for record in records { try summary.add(SinkEntry(kind: .journalled, record: record, stub: nil)) }
         return try summary.finish()
     }
 }

@@ -25,7 +25,7 @@ extension OperationContext {
         let first: ExportRecord? =
             request.after.firstPage > 0 || !request.after.job.isEmpty
             ? try await admin.firstPart(of: request.after.source, in: request.batch) : nil
-        let sunk: Ocr_V1_ExportHeader? = try await admin.export(request) { response in
+        let sinkHeader: Ocr_V1_ExportHeader? = try await admin.export(request) { response in
             var sieve = FileSieve()
             // A stream that resumes within a file does not repeat the part that tells its version.
             if let first { _ = sieve.pass(first) }
@@ -54,9 +54,9 @@ extension OperationContext {
             }
             return nil
         }
-        guard let sunk else { return }
+        guard let sinkHeader else { return }
         try await readRecords(
-            fromSink: sunk.sink, batch: sunk.counts.name, expected: Int(clamping: sunk.counts.total),
+            fromSink: sinkHeader.sink, batch: sinkHeader.counts.name, expected: Int(clamping: sinkHeader.counts.total),
             isNatural: request.natural, into: consumer)
     }
 

@@ -20,7 +20,7 @@ package struct SubmissionTally: Sendable {
     package var new: UInt64 = 0
     package var known: UInt64 = 0
     /// Of the known ones, those that the sink of the batch has.
-    package var sunk: UInt64 = 0
+    package var delivered: UInt64 = 0
     /// Of the known ones, those whose jobs keep another language than the submitted one.
     var otherLanguage: UInt64 = 0
     /// Says that a language was asked for and not applied; nil if it was.
@@ -70,7 +70,7 @@ package struct SubmissionTally: Sendable {
         }
         new += listing.newCount
         known += listing.knownCount
-        sunk += listing.sunkCount
+        delivered += listing.sunkCount
         otherLanguage += listing.otherLanguageCount
         changed += listing.changedCount
         failed += listing.failedCount
@@ -109,7 +109,7 @@ package struct SubmissionTally: Sendable {
     package var json: JSONValue {
         .object([
             ("batch", .text(batch)), ("submitted", .unsigned(submitted)), ("new", .unsigned(new)),
-            ("known", .unsigned(known)), ("in_sink", .unsigned(sunk)), ("changed", .unsigned(changed)),
+            ("known", .unsigned(known)), ("in_sink", .unsigned(delivered)), ("changed", .unsigned(changed)),
             (
                 "skipped",
                 .array(skipped.map { .object([("source", .text($0.source)), ("reason", .text($0.reason))]) })
@@ -350,7 +350,7 @@ final class SubmissionSession: Sendable {
             tally.failed += UInt64(progress.rejected.count)
             tally.new += progress.newCount
             tally.known += progress.knownCount
-            tally.sunk += progress.sunkCount
+            tally.delivered += progress.sunkCount
             tally.otherLanguage += progress.otherLanguageCount
             tally.changed += progress.changedCount
             tally.unanswered += progress.unanswered

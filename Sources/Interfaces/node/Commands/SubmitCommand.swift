@@ -159,7 +159,7 @@ package struct SubmitCommand: AsyncParsableCommand {
             "batch \(HumanText.printable(tally.batch)): \(HumanText.count(tally.submitted)) \(verb) "
                 + "(\(HumanText.count(tally.new)) new, \(HumanText.count(tally.changed)) changed), "
                 + "\(HumanText.count(tally.known)) already submitted, \(HumanText.count(tally.skippedTotal)) skipped")
-        if tally.sunk > 0 { Output.message("note: \(HumanText.count(tally.sunk)) are already in the sink") }
+        if tally.delivered > 0 { Output.message("note: \(HumanText.count(tally.delivered)) are already in the sink") }
         if !dryRun, tally.copies < tally.wantedCopies {
             Output.message("note: \(tally.copies) of \(tally.wantedCopies) replicas")
         }

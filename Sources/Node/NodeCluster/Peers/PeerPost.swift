@@ -168,14 +168,14 @@ extension CoordinationMessage {
         case .admit(let request):
             request.entries.reduce(256) { sum, entry in
                 let job = 128 + entry.specification.source.bytes.count
-                return sum + job + (entry.sunk.map { job + ($0.result?.body.count ?? 0) } ?? 0)
+                return sum + job + (entry.sinkEntry.map { job + ($0.result?.body.count ?? 0) } ?? 0)
             }
         case .grant(let grant):
             grant.jobs.reduce(256 * (1 + grant.batches.count)) {
                 $0 + 192 + $1.record.specification.source.bytes.count
             }
         case .renew(let jobs), .lost(let jobs), .giveBack(let jobs): 32 + 32 * jobs.count
-        case .sunk(let stamps), .unsunk(let stamps): 32 + 24 * stamps.count
+        case .delivered(let stamps), .undelivered(let stamps): 32 + 24 * stamps.count
         case .operate(let request):
             if case .jobs(let keys) = request.operation.selection { 512 + 16 * keys.count } else { 1_024 }
         case .operated(let answer): 256 + 16 * answer.found.count

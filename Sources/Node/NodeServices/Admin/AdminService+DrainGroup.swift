@@ -147,7 +147,7 @@ extension AdminService {
         }
         var obstacle = try await fleetState(asIdleCheck: false).obstacle
         let end = ContinuousClock.now + deadline(of: request)
-        while obstacle == .unsunk, !request.dryRun, !request.restart, ContinuousClock.now < end {
+        while obstacle == .undelivered, !request.dryRun, !request.restart, ContinuousClock.now < end {
             try await Task.sleep(for: Self.flushPause)
             obstacle = try await fleetState(asIdleCheck: false).obstacle
         }
@@ -188,7 +188,7 @@ extension AdminService {
         case .pendingJobs: "some jobs are unfinished"
         case .unverifiable: "some nodes run an older release that cannot say what is in a sink"
         case .noSink: "some results belong to a batch without a sink"
-        case .unsunk: "some results have not been written to their sink yet"
+        case .undelivered: "some results have not been written to their sink yet"
         }
     }
 

@@ -124,7 +124,7 @@ extension AdminService {
                 var copy: RecordCopy = try Self.validated { () throws(PacketError) in try BackupCodec.copy(job) }
                 copy = Self.moved(copy, to: batch.id, origin: origin)
                 let source: SourceReference = copy.record.specification.source
-                let held: [SunkJob] = try sink?.index.jobs(of: source) ?? []
+                let held: [SinkEntry] = try sink?.index.jobs(of: source) ?? []
                 if held.contains(where: { $0.supersedes(copy.record) || $0.kind == .unprinted }) {
                     superseded.insert(source)
                 }
@@ -134,7 +134,8 @@ extension AdminService {
                 entries.append(
                     Submission(
                         key: copy.record.key, specification: copy.record.specification,
-                        fileEpoch: hasEnded ? 0 : copy.record.epoch, sunk: hasEnded ? copy : nil, isRestored: true))
+                        fileEpoch: hasEnded ? 0 : copy.record.epoch, sinkEntry: hasEnded ? copy : nil, isRestored: true)
+                )
                 if hasEnded, wasRunning, batch.improves == nil, batch.profile.reader != nil {
                     unread += [Adoption.unread(copy, formats: .standard)].compactMap(\.self)
                 }
@@ -162,7 +163,7 @@ extension AdminService {
     }
 
     /// Whether the text of a done job is neither in the backup nor among the jobs that the sink has of its source.
-    private static func isLost(_ copy: RecordCopy, _ held: [SunkJob]) throws -> Bool {
+    private static func isLost(_ copy: RecordCopy, _ held: [SinkEntry]) throws -> Bool {
         guard let stored = copy.result, try !ResultCodec.decode(stored.body, withOutputs: false).isWhole else {
             return false
         }

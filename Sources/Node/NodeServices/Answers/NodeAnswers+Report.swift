@@ -19,10 +19,10 @@ extension NodeAnswers {
     /// `counts.running` and `owed` those of this node whatever their shard.
     func ownReport(_ shards: ShardSet) async throws -> Ocr_V1_ReportResponse {
         let reader = reader
-        let (held, unsunk, damaged) = try await reads.run {
+        let (held, undelivered, damaged) = try await reads.run {
             let held = try reader.accounts(shards: shards)
             // After them: what ends in between is pending there, or unsunk here, never neither.
-            return (held, try reader.unsunk(shards: shards), try reader.damaged(shards: shards))
+            return (held, try reader.undelivered(shards: shards), try reader.damaged(shards: shards))
         }
         let totals = held.totals
         // After them, too: it knows of every job that is done there.
@@ -34,7 +34,7 @@ extension NodeAnswers {
         let alive = snapshot.placement.alive
         let stuck = snapshot.outboxCount > 0 ? try await reads.run { try reader.owed(beside: alive) } : [:]
         var report = Ocr_V1_ReportResponse()
-        let unsunkCounts = Dictionary(unsunk.map { ($0.batch.id, $0.count) }, uniquingKeysWith: +)
+        let undeliveredCounts = Dictionary(undelivered.map { ($0.batch.id, $0.count) }, uniquingKeysWith: +)
         let troubles = sinks.troubles
         for entry in totals.batches where !entry.batch.isRemoved {
             var batch = Ocr_V1_ReportBatch()
@@ -48,7 +48,7 @@ extension NodeAnswers {
             batch.counts.total = UInt64(entry.counts.total)
             batch.counts.damaged = UInt64(damaged[entry.batch.id] ?? 0)
             batch.owed = UInt64(max(0, entry.owed - (stuck[entry.batch.id] ?? 0)))
-            batch.unsunk = UInt64(unsunkCounts[entry.batch.id] ?? 0)
+            batch.unsunk = UInt64(undeliveredCounts[entry.batch.id] ?? 0)
             batch.sinkTrouble = troubles[entry.batch.id] ?? ""
             if entry.batch.improves == nil { batch.counts.files = UInt64(held.files[entry.batch.id] ?? 0) }
             if let rated {

@@ -70,7 +70,7 @@ package final class IdleExit: Sendable {
         switch state.withLock({ $0.watch?.decide(fleet, at: end) }) {
         case .stay, nil: state.withLock { $0.reasons = [:] }
         case .drain(let nodes):
-            if fleet.obstacle == .unsunk { await recordStalls(service) }
+            if fleet.obstacle == .undelivered { await recordStalls(service) }
             await drain(Set(nodes), service, because: "is idle")
         case .shrink(let nodes):
             await recordStalls(service)

@@ -12,8 +12,8 @@ extension NodeAnswers {
     func holdings() async throws -> NodeHoldings {
         let (reader, all) = (reader, ShardSet.all(facts.layout))
         // In this order, a job that ends in between is counted twice and never missed.
-        let (totals, unsunk) = try await reads.run { (try reader.totals(), try reader.unsunk(shards: all)) }
-        var holdings = NodeHoldings(unsunkCount: UInt64(unsunk.reduce(0) { $0 + $1.count }))
+        let (totals, undelivered) = try await reads.run { (try reader.totals(), try reader.undelivered(shards: all)) }
+        var holdings = NodeHoldings(undeliveredCount: UInt64(undelivered.reduce(0) { $0 + $1.count }))
         for entry in totals.batches where !entry.batch.isRemoved {
             holdings.pendingCount += UInt64(entry.counts.pending)
             // The results of a second pass are kept in the batch that it improves.
@@ -26,17 +26,17 @@ extension NodeAnswers {
 
 extension NodeHoldings {
     init(_ message: Ocr_V1_DiskHoldings) {
-        self.init(pendingCount: message.pending, sinklessCount: message.sinkless, unsunkCount: message.unsunk)
+        self.init(pendingCount: message.pending, sinklessCount: message.sinkless, undeliveredCount: message.unsunk)
     }
 
     package var message: Ocr_V1_DiskHoldings {
         var message = Ocr_V1_DiskHoldings()
-        (message.pending, message.sinkless, message.unsunk) = (pendingCount, sinklessCount, unsunkCount)
+        (message.pending, message.sinkless, message.unsunk) = (pendingCount, sinklessCount, undeliveredCount)
         return message
     }
 
     /// For people.
     package var text: String {
-        "\(pendingCount) unfinished jobs and \(sinklessCount &+ unsunkCount) results that are in no sink"
+        "\(pendingCount) unfinished jobs and \(sinklessCount &+ undeliveredCount) results that are in no sink"
     }
 }

@@ -33,7 +33,7 @@ extension ClusterQuestions {
         header.header.createdSeconds = batch.createdSeconds
         header.header.outputs = batch.profile.outputs.map(\.rawValue)
         if let sink = batch.sink, !request.hasFile { header.header.sink = sink }
-        header.header.unsunk = UInt64(survey.unsunk[batch.id] ?? 0)
+        header.header.unsunk = UInt64(survey.undelivered[batch.id] ?? 0)
         if request.records {
             header.header.backup = BackupCodec.message(of: batch, watches: own.loop.snapshot?.watches ?? [])
         }

@@ -132,7 +132,7 @@ extension ClusterQuestions {
         if batch.improves == nil { status.quality = batch.profile.quality.rawValue }
         guard let sink = batch.sink else { return status }
         status.sink = sink
-        status.unsunk = UInt64(survey.unsunk[batch.id] ?? 0)
+        status.unsunk = UInt64(survey.undelivered[batch.id] ?? 0)
         status.sinkTrouble = survey.sinkTroubles[batch.id] ?? ""
         return status
     }
@@ -249,7 +249,7 @@ extension ClusterQuestions {
             progress.failed += status.failed
             progress.cancelled += status.cancelled
             progress.outbox += UInt64(survey.owed[id] ?? 0)
-            progress.unsunk += UInt64(survey.unsunk[id] ?? 0)
+            progress.unsunk += UInt64(survey.undelivered[id] ?? 0)
             if status.hasPoorPages { progress.poorPages += status.poorPages }
             if progress.sinkTrouble.isEmpty { progress.sinkTrouble = survey.sinkTroubles[id] ?? "" }
         }

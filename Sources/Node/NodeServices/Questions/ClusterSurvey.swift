@@ -29,7 +29,7 @@ package struct ClusterSurvey: Sendable {
     /// Records that any node still owes to another.
     var owed: [BatchID: Int] = [:]
     /// Jobs of the chosen shards that have ended and are not in the sinks of their batches.
-    var unsunk: [BatchID: Int] = [:]
+    var undelivered: [BatchID: Int] = [:]
     /// Of the done jobs of the chosen shards those of which a little is lost.
     package var damaged: [BatchID: Int] = [:]
     /// Poor pages of the chosen shards by batch; none of nodes that do not tell.
@@ -141,7 +141,7 @@ package struct ClusterSurvey: Sendable {
                 pages[id, default: ReportedSum()].add(report.counts.hasPages ? report.counts.pages : nil)
             }
             if report.counts.damaged > 0 { damaged[id, default: 0] += Int(clamping: report.counts.damaged) }
-            if report.unsunk > 0 { unsunk[id, default: 0] += Int(clamping: report.unsunk) }
+            if report.unsunk > 0 { undelivered[id, default: 0] += Int(clamping: report.unsunk) }
             if report.hasPoorPages { poorPages[id, default: 0] += Int(clamping: report.poorPages) }
             guard !countsOnly else { continue }
             running[id, default: 0] += Int(clamping: report.counts.running)

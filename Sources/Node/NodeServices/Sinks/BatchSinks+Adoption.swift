@@ -17,7 +17,7 @@ struct AdoptedChunk: Sendable {
     /// In the order of the chunk, each with the record that the sink has of it.
     var entries: [Submission]
     /// Those whose end the sink has, for the source as it is now.
-    var sunkCount = 0
+    var deliveredCount = 0
 }
 
 extension BatchSinks {
@@ -45,7 +45,7 @@ extension BatchSinks {
                 try await admitToReader(adoptions.flatMap(\.unread), of: batch)
             }
             chunk.entries += adoptions.map(\.first)
-            chunk.sunkCount += adoptions.count { $0.isAdopted }
+            chunk.deliveredCount += adoptions.count { $0.isAdopted }
         }
         return chunk
     }

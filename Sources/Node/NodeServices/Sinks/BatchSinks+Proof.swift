@@ -268,7 +268,7 @@ extension BatchSinks {
     func hasFinished(_ batch: Batch, _ survey: ClusterSurvey) async throws -> Bool {
         let ids = try await [batch.id] + own.secondPasses(of: [batch.id]).map(\.id)
         return survey.completeness(of: ids) == .complete && survey.choice.inherited.isEmpty
-            && ids.allSatisfy { survey.counts[$0]?.pending ?? 0 == 0 } && survey.unsunk[batch.id, default: 0] == 0
+            && ids.allSatisfy { survey.counts[$0]?.pending ?? 0 == 0 } && survey.undelivered[batch.id, default: 0] == 0
     }
 }
 

@@ -57,7 +57,8 @@ extension SinkWriter {
         var files: [SourceReference: [Int64]] = [:]
         var (after, count): (Int64, Int) = (0, 0)
         while count < Self.passCount {
-            let page = try reader.unsunk(batch.id, shards: shards, afterSequence: after, limit: Limits.segmentReadCount)
+            let page = try reader.undelivered(
+                batch.id, shards: shards, afterSequence: after, limit: Limits.segmentReadCount)
             guard let last = page.last else { break }
             after = last.sequence
             let now: Instant = loop.now

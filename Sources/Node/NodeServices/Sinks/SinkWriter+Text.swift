@@ -70,7 +70,7 @@ extension SinkWriter {
         var page: ArraySlice<(sequence: Int64, record: Record)> = []
         while writer.byteCount < Limits.segmentByteCount, !summary.isFull, !receipts.isFull {
             if page.isEmpty {
-                page = try reader.unsunk(
+                page = try reader.undelivered(
                     batch.id, shards: shards, afterSequence: segment.lastSequence ?? afterSequence,
                     limit: Limits.segmentReadCount)[...]
             }
@@ -99,7 +99,7 @@ extension SinkWriter {
             case .wait: break
             case .confirm:
                 try receipts.add(
-                    SunkJob(kind: .printed, record: record, remainder: entry.result.flatMap(ResultCodec.remainder)))
+                    SinkEntry(kind: .printed, record: record, stub: entry.result.flatMap(ResultCodec.stub)))
                 segment.delivered.append(stamp)
             case .write(let isOwed):
                 // A remainder says by itself that some sink has the whole: what it adds to that is written.
@@ -107,9 +107,9 @@ extension SinkWriter {
                 try writer.add(SegmentRecord(record, result, node: result.map { nodeName($0.node) }))
                 if writer.lineCount > lineCount {
                     try summary.add(
-                        SunkJob(
+                        SinkEntry(
                             kind: isOwed ? .unprinted : result?.isWhole ?? true ? .whole : .readings, record: record,
-                            remainder: isOwed ? entry.result : entry.result.flatMap(ResultCodec.remainder)))
+                            stub: isOwed ? entry.result : entry.result.flatMap(ResultCodec.stub)))
                 }
                 if isOwed { segment.owed.append(stamp) } else { segment.delivered.append(stamp) }
             }

@@ -83,10 +83,10 @@ package final class SinkWriter: Sendable {
                 let rest = max(Self.lookInterval, (.now - begin) * Self.restFactor)
                 do { try await Task.sleep(for: rest) } catch { return }
                 guard !hasSeenAny else { continue }
-                await loop.waiters.wait(atMost: Self.workerLife) { $0.unsunkCount > 0 }
-                guard loop.snapshot?.unsunkCount == 0 else { continue }
+                await loop.waiters.wait(atMost: Self.workerLife) { $0.undeliveredCount > 0 }
+                guard loop.snapshot?.undeliveredCount == 0 else { continue }
                 await queue.run { printer.workers.trim() }
-                await loop.waiters.wait { $0.unsunkCount > 0 }
+                await loop.waiters.wait { $0.undeliveredCount > 0 }
             }
         }
         state.withLock { $0.task = task }
@@ -134,9 +134,9 @@ package final class SinkWriter: Sendable {
 
     private func writeEverything() async {
         // Its reply comes after the commit of the results that the slots have delivered.
-        _ = try? await loop.ask { .sunk($0, []) }
+        _ = try? await loop.ask { .delivered($0, []) }
         let (reader, shards) = (reader, ShardSet.all(facts.layout))
-        guard let waiting = try? await queue.run({ try reader.unsunk(shards: shards) }) else { return }
+        guard let waiting = try? await queue.run({ try reader.undelivered(shards: shards) }) else { return }
         await withDiscardingTaskGroup { group in
             // One after the other at each sink: one that is away does not keep results from the others.
             for batches in Dictionary(grouping: waiting.map(\.batch), by: \.sink).values {
@@ -153,10 +153,10 @@ package final class SinkWriter: Sendable {
     /// Starts the orders that are due. Returns whether anything is unsunk.
     private func look(_ printer: SinkPrinter) async -> Bool {
         guard let snapshot = loop.snapshot else { return false }
-        var waiting: [UnsunkBatch] = []
-        if snapshot.unsunkCount > 0, loop.failing == nil {
+        var waiting: [UndeliveredBatch] = []
+        if snapshot.undeliveredCount > 0, loop.failing == nil {
             let (reader, shards) = (reader, ShardSet.all(facts.layout))
-            guard let found = try? await queue.run({ try reader.unsunk(shards: shards) }) else { return true }
+            guard let found = try? await queue.run({ try reader.undelivered(shards: shards) }) else { return true }
             waiting = found
         }
         let (isLeaving, now) = (departure.stage != .serving, loop.now)
@@ -166,7 +166,7 @@ package final class SinkWriter: Sendable {
                 state.running[order] = Task { [self] in await perform(order, printer) }
             }
         }
-        return snapshot.unsunkCount > 0
+        return snapshot.undeliveredCount > 0
     }
 
     private func perform(_ order: DeliveryPlanner.Order, _ printer: SinkPrinter) async {
@@ -214,7 +214,7 @@ package final class SinkWriter: Sendable {
             let chunk = Array(rest.prefix(Self.toldCount))
             rest = rest.dropFirst(Self.toldCount)
             do {
-                _ = try await loop.ask { .sunk($0, chunk) }
+                _ = try await loop.ask { .delivered($0, chunk) }
             } catch {
                 // A ledger that is closed or full must not keep the last results from the sink.
                 guard state.withLock({ $0.isStopped }) else { throw error }

@@ -130,7 +130,7 @@ package struct Admissions: ClusterUser {
         submissions = adopted.entries
         // A source that is gone now may have been recognised before.
         rejections = try await sinks.adopt(rejections, of: batch, isDryRun: header.dryRun).entries
-        progress.sunkCount = UInt64(adopted.sunkCount)
+        progress.sunkCount = UInt64(adopted.deliveredCount)
         var answer = SubmissionAnswer(told: progress, entryCount: entries.count, rejectedKeys: rejections.map(\.key))
         if !header.dryRun, batch.sink != nil, header.recipe.live {
             answer.afterCommit = { try await sinks.reopenSink(of: batch.id, waits: false) }
@@ -155,7 +155,7 @@ package struct Admissions: ClusterUser {
         var admission = Admission()
         for submission in submissions {
             let detail = found[submission.key]
-            guard detail != nil || submission.sunk != nil else {
+            guard detail != nil || submission.sinkEntry != nil else {
                 if missing.contains(facts.layout.shard(of: submission.key)) {
                     admission.unanswered += 1
                 } else {
@@ -163,7 +163,7 @@ package struct Admissions: ClusterUser {
                 }
                 continue
             }
-            let before = detail?.fingerprint ?? submission.sunk?.record.specification.fingerprint
+            let before = detail?.fingerprint ?? submission.sinkEntry?.record.specification.fingerprint
             let after = submission.specification.fingerprint
             if let before, let after, after.isOther(than: before) {
                 admission.changed += 1

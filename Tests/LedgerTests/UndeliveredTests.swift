@@ -9,7 +9,7 @@ import Testing
 @testable import Ledger
 
 @Suite("Unsunk records", .computes)
-struct UnsunkTests {
+struct UndeliveredTests {
     @Test("An equal result of a later epoch is stored whole again: of the older one only a remainder was left")
     func laterEpoch() throws {
         let directory = TemporaryDirectory()
@@ -29,12 +29,12 @@ struct UnsunkTests {
             try ledger.begin()
             _ = try ledger.merge(Workload.batch(batch))
             _ = try ledger.merge(record(epoch: 0), result: whole)
-            let remainder = StoredResult(digest: whole.digest, body: [])
-            #expect(try ledger.noteSunk(record(epoch: 0).key, remainder: remainder))
-            #expect(try ledger.result(record(epoch: 0).key) == remainder)
+            let stub = StoredResult(digest: whole.digest, body: [])
+            #expect(try ledger.markDelivered(record(epoch: 0).key, stub: stub))
+            #expect(try ledger.result(record(epoch: 0).key) == stub)
             // This replica never heard of the pending record between the two.
             _ = try ledger.merge(record(epoch: 1), result: whole)
-            #expect(try ledger.isUnsunk(record(epoch: 1).key))
+            #expect(try ledger.isUndelivered(record(epoch: 1).key))
             #expect(try ledger.result(record(epoch: 1).key) == whole)
             try ledger.commit()
         }

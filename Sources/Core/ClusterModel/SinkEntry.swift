@@ -1,7 +1,7 @@
 // The state of a job in a sink, and how several such states merge (docs/internals/completeness.md#the-journal-of-a-sink).
 
 /// An entry of a segment's summary, or of the journal.
-package struct SunkJob: Hashable, Sendable {
+package struct SinkEntry: Hashable, Sendable {
     /// What the sink holds of the job. Raw values are stored in sinks.
     package enum Kind: UInt8, Sendable {
         /// The job's whole line.
@@ -24,12 +24,12 @@ package struct SunkJob: Hashable, Sendable {
     package var kind: Kind
     package var record: Record
     /// Set exactly when the job is done. Where a PDF is or was owed it is the whole result, from which the PDF is made.
-    package var remainder: StoredResult?
+    package var stub: StoredResult?
 
-    package init(kind: Kind, record: Record, remainder: StoredResult?) {
+    package init(kind: Kind, record: Record, stub: StoredResult?) {
         self.kind = kind
         self.record = record
-        self.remainder = remainder
+        self.stub = stub
     }
 
     package var slot: Slot { kind == .readings ? .readings : kind == .printed ? .receipt : .state }
@@ -51,9 +51,9 @@ package struct SunkJob: Hashable, Sendable {
     /// The state of each job of a source.
     ///
     /// - Parameter winners: of each slot, in the order of pages and then of slots.
-    package static func states(of winners: [SunkJob]) -> [SunkJob] {
-        var states: [SunkJob] = []
-        var line: SunkJob?
+    package static func states(of winners: [SinkEntry]) -> [SinkEntry] {
+        var states: [SinkEntry] = []
+        var line: SinkEntry?
         for entry in winners {
             if entry.slot == .state {
                 line = entry
@@ -89,7 +89,7 @@ package struct SunkJob: Hashable, Sendable {
 }
 
 /// The jobs of a batch that have ended and are not in its sink, as one ledger has them.
-package struct UnsunkBatch: Hashable, Sendable {
+package struct UndeliveredBatch: Hashable, Sendable {
     /// Those of one shard.
     package struct Shard: Hashable, Sendable {
         package let index: ShardIndex
