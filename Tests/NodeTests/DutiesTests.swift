@@ -40,10 +40,10 @@ import Testing
         #expect(book.step(for: Self.stamp) == .write(isOwed: true))
         book.noteWritten([Self.stamp])
         #expect(book.step(for: Self.stamp) == .wait)
-        book.notePrinted(Self.stamp)
+        book.markPDFDelivered(Self.stamp)
         #expect(book.step(for: Self.stamp) == .confirm)
         book.forget([Self.stamp])
-        book.notePrinted(Self.stamp)
+        book.markPDFDelivered(Self.stamp)
         #expect(book.step(for: Self.stamp) == .write(isOwed: false))
     }
 

@@ -13,9 +13,9 @@ package struct SinkEntry: Hashable, Sendable {
         /// Nothing: this state is only in the journal, and is never done.
         case journalled = 3
         /// The whole line, but its PDF is owed.
-        case unprinted = 4
+        case pdfPending = 4
         /// A receipt in the journal: the PDF that a line of this state owed has been written.
-        case printed = 5
+        case pdfDelivered = 5
     }
 
     /// Entries compete only with those of the same job and slot.
@@ -32,7 +32,7 @@ package struct SinkEntry: Hashable, Sendable {
         self.stub = stub
     }
 
-    package var slot: Slot { kind == .readings ? .readings : kind == .printed ? .receipt : .state }
+    package var slot: Slot { kind == .readings ? .readings : kind == .pdfDelivered ? .receipt : .state }
 
     /// The greatest wins its slot: the order of `Record.merge`, and then the entry that has delivered most. A receipt has
     /// the rank of the line that it settles.
@@ -41,7 +41,7 @@ package struct SinkEntry: Hashable, Sendable {
             switch kind {
             case .journalled: 0
             case .unversioned: 1
-            case .unprinted, .printed: 2
+            case .pdfPending, .pdfDelivered: 2
             case .whole, .readings: 3
             }
         return withUnsafeBytes(of: record.epoch.bigEndian) { Array($0) } + [record.outcome.rawValue]
@@ -64,7 +64,7 @@ package struct SinkEntry: Hashable, Sendable {
                 line.record.epoch < entry.record.epoch
             {
                 states[states.count - 1] = entry
-            } else if entry.slot == .receipt, line.rank == entry.rank, states.last?.kind == .unprinted {
+            } else if entry.slot == .receipt, line.rank == entry.rank, states.last?.kind == .pdfPending {
                 states[states.count - 1].kind = .whole
             }
         }
@@ -80,7 +80,7 @@ package struct SinkEntry: Hashable, Sendable {
     /// Whether this delivers an ended job, or makes it obsolete. A job's epoch may rise without a new text.
     package func accountsFor(_ ended: Record) -> Bool {
         guard record.specification.pages == ended.specification.pages else { return false }
-        if kind == .journalled || kind == .unprinted { return record.epoch > ended.epoch }
+        if kind == .journalled || kind == .pdfPending { return record.epoch > ended.epoch }
         if ended.outcome == .done, record.resultDigest == ended.resultDigest, record.lacksPDF == ended.lacksPDF {
             return true
         }

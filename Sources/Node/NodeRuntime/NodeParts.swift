@@ -145,7 +145,7 @@ struct NodeParts: Sendable {
         let indexers = indexes.services(
             indexesResults: options.indexesResults,
             mayWork: { loop.failing == nil && !parts.ending.departure.isUnderWay }, logger)
-        let printer = SinkPrinter(
+        let pdfWriter = SinkPDFWriter(
             sinks: service.sinks, workers: options.workers, resolver: engine.sources.resolver, logger: logger)
         return indexers + [
             // After the workers, so that an open page shows how they end.
@@ -154,7 +154,7 @@ struct NodeParts: Sendable {
             ShutdownStep { await BlockingQueue("costs").run { parts.costs.keep(isLast: true, logger) } },
             load,
             // Flushes once more after the ledger is closed, for what other nodes have sent meanwhile.
-            ClosureService { await parts.sinks.run(printer) },
+            ClosureService { await parts.sinks.run(pdfWriter) },
             ShutdownStep { await parts.engine.stop(parts.ending.departure, logger) { await parts.sinks.flush() } },
             ShutdownStep { await BlockingQueue("stop-verify").run { parts.verifyWorkers.stop() } },
             ClosureService { await parts.service.sinks.keeper.run(parts.service.sinks, logger) },

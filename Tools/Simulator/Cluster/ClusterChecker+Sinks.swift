@@ -15,7 +15,9 @@ extension ClusterWorld {
     }
 
     private func checkPDF(of record: Record) {
-        guard settings.printsPDFs, let digest = record.resultDigest, !store.printed.contains(digest) else { return }
+        guard settings.deliversPDFs, let digest = record.resultDigest, !store.deliveredPDFs.contains(digest) else {
+            return
+        }
         if !record.lacksPDF || !store.lostOriginals.contains(record.key) {
             violate(.sink, "\(ClusterText.text(record)) counts as delivered without its PDF")
         }

@@ -183,7 +183,7 @@ package struct ClusterPlan: Sendable {
         settings.sabotage = sabotage
         settings.startsWatches = startsWatches
         settings.writesToSinks = writesToSinks || kinds?.contains(where: Fault.ofStores.contains) == true
-        settings.printsPDFs = settings.writesToSinks && seed % 3 != 0
+        settings.deliversPDFs = settings.writesToSinks && seed % 3 != 0
         (settings.hasPassingSickness, settings.deliversInCalls) = (
             hasPassingSickness, hasPassingSickness && seed % 2 == 0
         )

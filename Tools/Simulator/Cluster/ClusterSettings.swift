@@ -32,7 +32,7 @@ package struct ClusterSettings: Sendable {
     /// Results leave the cluster for a sink.
     package var writesToSinks = false
     /// Their PDFs too.
-    package var printsPDFs: Bool = false
+    package var deliversPDFs: Bool = false
     /// Clients order second passes too.
     package var ordersSecondPasses = false
     /// What runs when a node comes or goes may be run again. Whole nodes hardly ever do, so that a world without other

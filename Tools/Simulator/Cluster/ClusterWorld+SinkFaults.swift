@@ -13,7 +13,7 @@ extension ClusterWorld {
     /// What clients ask for: two of three worlds with sinks have PDFs.
     func draft(_ name: String, language: String, improves: BatchID? = nil) -> BatchDraft {
         var profile: Profile = .standard
-        if settings.printsPDFs { profile.outputs = [.text, .pdfLayer] }
+        if settings.deliversPDFs { profile.outputs = [.text, .pdfLayer] }
         return BatchDraft(
             name: name, profile: profile, language: language, createdSeconds: 0,
             sink: settings.writesToSinks && improves == nil ? "/sink" : nil, improves: improves)

@@ -80,10 +80,10 @@ extension ClusterWorld {
             switch node.planner[id].step(for: stamp, concernsPDF: Self.concernsPDF(entry, of: order.batch)) {
             case .wait: break
             case .confirm:
-                receipts.append(SinkEntry(kind: .printed, record: record, stub: stub))
+                receipts.append(SinkEntry(kind: .pdfDelivered, record: record, stub: stub))
                 delivered.append(stamp)
             case .write(isOwed: true):
-                lines.append(SinkEntry(kind: .unprinted, record: record, stub: entry.result))
+                lines.append(SinkEntry(kind: .pdfPending, record: record, stub: entry.result))
                 owed.append(stamp)
             case .write:
                 // A remainder says by itself that the sink has the whole.
@@ -119,14 +119,14 @@ extension ClusterWorld {
         }
         let lost: Set<JobKey> = store.lostOriginals
         request(by: node, isRefused: now < store.refusesPDFsUntil && !printable.isEmpty) { [self] in
-            store.printed.formUnion(
+            store.deliveredPDFs.formUnion(
                 printable.filter { !lost.contains($0.record.key) }.compactMap(\.record.resultDigest))
         } then: { [self] isWritten in
             guard node.life == life else { return }
             let local: Instant = node.member.local(now)
             for (_, record, result) in due where isWritten {
                 guard lost.contains(record.key), let result, printable.contains(where: { $0.record == record }) else {
-                    node.planner[id].notePrinted(record.stamp)
+                    node.planner[id].markPDFDelivered(record.stamp)
                     continue
                 }
                 guard node.planner[id].noteFailure(Failure(.sourceMissing, "gone"), of: record.stamp, at: local) else {

@@ -25,7 +25,7 @@ struct SimulatedStore {
     /// Every line that it has ever been given.
     private(set) var written: Set<SinkLine> = []
     /// The results of which a PDF was written.
-    var printed: Set<Bits128> = []
+    var deliveredPDFs: Set<Bits128> = []
     /// Changes whenever a sink loses something, as if its user submitted again.
     private(set) var opening: Int = 0
     private(set) var segmentCount: Int = 0

@@ -51,7 +51,7 @@ package struct Adoption: Sendable {
         let copy: RecordCopy
         let isJournalled: Bool
         /// Its text is in the sink, and its PDF is owed.
-        let isUnprinted: Bool
+        let isPDFPending: Bool
 
         var record: Record { copy.record }
     }
@@ -65,7 +65,7 @@ package struct Adoption: Sendable {
         let known = jobs.map {
             Known(
                 copy: Self.restored($0, for: submitted, createdSeconds, formats), isJournalled: $0.kind == .journalled,
-                isUnprinted: $0.kind == .unprinted)
+                isPDFPending: $0.kind == .pdfPending)
         }
         func isCurrent(_ job: Known) -> Bool {
             // A rejected input restarts when it is submitted in a form that can run.
@@ -89,7 +89,7 @@ package struct Adoption: Sendable {
             // Only a job that has begun anew looks for parts beyond the new end of its file.
             let isChanged = head != nil || !further.allSatisfy(isCurrent)
             let epoch = isChanged ? NextEpoch.changedFile(after: head?.record.epoch ?? 0) : 0
-            let line: Known? = head.flatMap { $0.isJournalled || $0.isUnprinted ? nil : $0 }
+            let line: Known? = head.flatMap { $0.isJournalled || $0.isPDFPending ? nil : $0 }
             first = submission(submitted, epoch: epoch, line, like: entry)
             acceptance = Record(
                 key: entry.key, specification: submitted, epoch: epoch,
@@ -125,7 +125,7 @@ package struct Adoption: Sendable {
     ) -> Submission {
         var (specification, epoch, sinkEntry, isRestored) = (specification, epoch, known?.copy, entry.isRestored)
         // Like a record of a backup, it has yet to be delivered.
-        if known?.isUnprinted == true { isRestored = true }
+        if known?.isPDFPending == true { isRestored = true }
         let rejection = specification.pages == .all ? entry.rejection : nil
         if let known, known.isJournalled {
             epoch = max(epoch, known.record.epoch)
@@ -173,7 +173,7 @@ package struct Adoption: Sendable {
         }
         return RecordCopy(
             sequence: 0, record: record,
-            result: job.kind == .unprinted ? job.stub : job.stub.map { formats.stub($0) ?? $0 })
+            result: job.kind == .pdfPending ? job.stub : job.stub.map { formats.stub($0) ?? $0 })
     }
 
     /// The version of a source that an earlier release recognised: the present one if that is older than the batch, else one

@@ -200,7 +200,7 @@ package struct DeliveryPlanner: Sendable {
         }
         if own.count > 0, entry.batch.profile.outputs.contains(.pdfLayer) {
             let order = Order(kind: .pdfs, batch: entry.batch, shards: own.shards)
-            wishes.append((order, own.count > book.printedCount ? .zero : Self.searchInterval))
+            wishes.append((order, own.count > book.deliveredPDFCount ? .zero : Self.searchInterval))
         }
         return wishes
     }

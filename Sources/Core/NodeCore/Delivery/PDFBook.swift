@@ -25,16 +25,16 @@ package struct PDFBook: Sendable {
     package static let originalPatience: Duration = .seconds(3_600)
 
     private var written: Set<RecordStamp> = []
-    private var printed: Set<RecordStamp> = []
+    private var deliveredPDFs: Set<RecordStamp> = []
     private var retries = Duties<RecordStamp>(.sink)
     private var attempts: [RecordStamp: Int] = [:]
 
     package init() {}
 
     package var writtenCount: Int { written.count }
-    package var printedCount: Int { printed.count }
+    package var deliveredPDFCount: Int { deliveredPDFs.count }
     /// Everything that the book has, for `forget`.
-    package var stamps: Set<RecordStamp> { written.union(printed).union(attempts.keys) }
+    package var stamps: Set<RecordStamp> { written.union(deliveredPDFs).union(attempts.keys) }
 
     /// Whether a record's end may change its file's PDF. Even a failure does, if the file's other parts are done.
     ///
@@ -73,7 +73,7 @@ package struct PDFBook: Sendable {
 
     /// - Parameter concernsPDF: true where the record's result has not been read yet.
     package func step(for stamp: RecordStamp, concernsPDF: Bool = true) -> Step {
-        let isOwed: Bool = concernsPDF && !printed.contains(stamp)
+        let isOwed: Bool = concernsPDF && !deliveredPDFs.contains(stamp)
         return !written.contains(stamp) ? .write(isOwed: isOwed) : isOwed ? .wait : .confirm
     }
 
@@ -87,21 +87,22 @@ package struct PDFBook: Sendable {
         for stamp in stamps {
             written.remove(stamp)
             settle(stamp)
-            printed.remove(stamp)
+            deliveredPDFs.remove(stamp)
         }
     }
 
     /// Whether the record's PDF is to be made now.
     package mutating func isDue(_ stamp: RecordStamp, at now: Instant) -> Bool {
-        guard !printed.contains(stamp), printed.count + attempts.count < Limits.owedPDFCount || written.contains(stamp)
+        guard !deliveredPDFs.contains(stamp),
+            deliveredPDFs.count + attempts.count < Limits.owedPDFCount || written.contains(stamp)
         else { return false }
         return attempts[stamp] == nil || retries.isTurn(stamp, at: now)
     }
 
     /// The sink has the PDF, or the record needs none.
-    package mutating func notePrinted(_ stamp: RecordStamp) {
+    package mutating func markPDFDelivered(_ stamp: RecordStamp) {
         settle(stamp)
-        printed.insert(stamp)
+        deliveredPDFs.insert(stamp)
     }
 
     /// Takes the failure of a PDF. Returns whether it is final, and must be recorded with an `amendment`.

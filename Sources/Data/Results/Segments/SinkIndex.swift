@@ -131,7 +131,7 @@ package final class SinkIndex: Sendable {
 
     /// Whether the newest state of a job is only in the journal, or owes a PDF for which there is no receipt.
     private static let isUndelivered: String = """
-        (kind = \(SinkEntry.Kind.journalled.rawValue) OR kind = \(SinkEntry.Kind.unprinted.rawValue) AND NOT EXISTS (
+        (kind = \(SinkEntry.Kind.journalled.rawValue) OR kind = \(SinkEntry.Kind.pdfPending.rawValue) AND NOT EXISTS (
           SELECT 1 FROM jobs r WHERE r.source = jobs.source AND r.first_page = jobs.first_page
             AND r.last_page = jobs.last_page AND r.slot = \(SinkEntry.Slot.receipt.rawValue) AND r.rank = jobs.rank))
         """

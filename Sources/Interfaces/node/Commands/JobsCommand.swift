@@ -65,10 +65,10 @@ package struct JobsCommand: AsyncParsableCommand {
                 if let below { request.belowConfidence = below }
                 request.form = json ? .json : .text
                 try await admin.jobs(request) { response in
-                    let printer = JobPrinter(json ? .json : .text)
+                    let formatter = JobFormatter(json ? .json : .text)
                     for try await line in response.messages {
                         var text = [UInt8](line.printed.text)
-                        if !line.hasPrinted { printer.print(line, to: &text) }
+                        if !line.hasPrinted { formatter.print(line, to: &text) }
                         Output.result(text)
                     }
                 }

@@ -112,8 +112,10 @@ package struct Uploads: Sendable {
     private func candidate(_ copy: SpooledCopy, where matches: (Outcome) -> Bool) throws -> SpoolCandidate? {
         guard let job = try job(copy.key), job.specification.fingerprint == copy.fingerprint else { return nil }
         let batch: Batch? = try reader.batches().first { $0.id == job.specification.batch }
-        let isPrinted: Bool = batch?.sink != nil && batch?.profile.outputs.contains(.pdfLayer) == true
-        guard try hasPart(of: job, where: { matches($0.outcome) || isPrinted && $0.isUndelivered }) else { return nil }
+        let deliversPDFs: Bool = batch?.sink != nil && batch?.profile.outputs.contains(.pdfLayer) == true
+        guard try hasPart(of: job, where: { matches($0.outcome) || deliversPDFs && $0.isUndelivered }) else {
+            return nil
+        }
         return SpoolCandidate(key: copy.key, specification: job.specification)
     }
 

@@ -125,7 +125,7 @@ extension AdminService {
                 copy = Self.moved(copy, to: batch.id, origin: origin)
                 let source: SourceReference = copy.record.specification.source
                 let held: [SinkEntry] = try sink?.index.jobs(of: source) ?? []
-                if held.contains(where: { $0.supersedes(copy.record) || $0.kind == .unprinted }) {
+                if held.contains(where: { $0.supersedes(copy.record) || $0.kind == .pdfPending }) {
                     superseded.insert(source)
                 }
                 let isLost: Bool = try batch.sink != nil && Self.isLost(copy, held)

@@ -26,7 +26,7 @@ extension NodeAnswers {
             request.hasBatch
             ? [try await batchID(request.batch, request.hasGeneration ? request.generation : nil)]
             : try await batches(named: nil).map(\.id)
-        if let form = JobPrinter.Form(request.form) {
+        if let form = JobFormatter.Form(request.form) {
             return try await printHere(wanted, outcome, shards, request, form, write)
         }
         let places = failingPlaces
@@ -85,11 +85,11 @@ extension NodeAnswers {
     /// Jobs as printed lines, many in a message.
     private func printHere(
         _ batches: [BatchID], _ outcome: Outcome?, _ shards: ShardSet, _ request: Ocr_V1_PeerListRequest,
-        _ form: JobPrinter.Form, _ write: @Sendable (Ocr_V1_JobLine) async throws -> Void
+        _ form: JobFormatter.Form, _ write: @Sendable (Ocr_V1_JobLine) async throws -> Void
     ) async throws {
         let keys = [UInt8](request.running)
         let running = stride(from: 0, to: keys.count, by: 16).compactMap { Bits128(bytes: keys[$0...].prefix(16)) }
-        let printer = JobPrinter(form, running: Set(running.map(JobKey.init)))
+        let formatter = JobFormatter(form, running: Set(running.map(JobKey.init)))
         let reader = reader
         @Sendable func page(
             of batch: BatchID, after sequence: Int64, _ count: Int
@@ -111,7 +111,7 @@ extension NodeAnswers {
                 let rest = left
                 async let next = page(of: batch, after: last, rest)
                 let records = current.map { places.explaining($0.record) }
-                for message in printer.messages(records) { try await write(message) }
+                for message in formatter.messages(records) { try await write(message) }
                 current = try await next
             }
         }
@@ -181,7 +181,7 @@ extension NodeAnswers {
     }
 }
 
-extension JobPrinter.Form {
+extension JobFormatter.Form {
     /// Nil where jobs are not to be printed, or in a form that is not known here.
     fileprivate init?(_ form: Ocr_V1_JobForm) {
         switch form {
@@ -192,7 +192,7 @@ extension JobPrinter.Form {
     }
 }
 
-extension JobPrinter {
+extension JobFormatter {
     /// Lines of jobs in messages of a bounded size.
     fileprivate func messages(_ records: [Record]) -> [Ocr_V1_JobLine] {
         var messages: [Ocr_V1_JobLine] = []

@@ -22,7 +22,7 @@ extension SinkWriter {
     private static let refusalLimit: Int = 8
 
     /// Writes the PDFs that are due in some shards. Returns why some are left, and whether the sink is to blame.
-    func writePDFs(_ batch: Batch, _ shards: ShardSet, _ printer: SinkPrinter) async -> (String?, backsOff: Bool) {
+    func writePDFs(_ batch: Batch, _ shards: ShardSet, _ pdfWriter: SinkPDFWriter) async -> (String?, backsOff: Bool) {
         guard let sink = batch.sink else { return (nil, false) }
         let place: any SinkStorage
         let files: [[Int64]]
@@ -41,9 +41,9 @@ extension SinkWriter {
                 if case .refused(let reason) = attempt { refusals.append(reason) }
             }
             for (number, sequences) in files.enumerated() {
-                if number >= printer.concurrency { note(await group.next()) }
+                if number >= pdfWriter.concurrency { note(await group.next()) }
                 guard refusals.count < Self.refusalLimit, !Task.isCancelled else { break }
-                group.addTask { [self] in await attempt(sequences, of: batch, place, printer) }
+                group.addTask { [self] in await attempt(sequences, of: batch, place, pdfWriter) }
             }
             while let attempt = await group.next() { note(attempt) }
         }
@@ -72,7 +72,8 @@ extension SinkWriter {
         return files.values.sorted { $0[0] < $1[0] }
     }
 
-    private func attempt(_ sequences: [Int64], of batch: Batch, _ place: any SinkStorage, _ printer: SinkPrinter) async
+    private func attempt(_ sequences: [Int64], of batch: Batch, _ place: any SinkStorage, _ pdfWriter: SinkPDFWriter)
+        async
         -> Attempt
     {
         do {
@@ -81,7 +82,7 @@ extension SinkWriter {
             }
             var settled: [ReadRecord] = parts
             do {
-                try await printer.write(parts, of: batch, to: place)
+                try await pdfWriter.write(parts, of: batch, to: place)
             } catch let failure as Failure where !Task.isCancelled {
                 let now: Instant = loop.now
                 let isFinal: Bool = withBook(of: batch) { book in
@@ -90,11 +91,11 @@ extension SinkWriter {
                 let name: String = parts.first?.record.specification.source.text ?? ""
                 guard isFinal else { return .postponed("the PDF of \(name) cannot be made yet: \(failure.text)") }
                 // The amended record takes its place. Its earlier state must never be written as delivered.
-                let amended: [ReadRecord] = try await printer.record(failure, of: parts)
+                let amended: [ReadRecord] = try await pdfWriter.record(failure, of: parts)
                 settled.removeAll { part in amended.contains { $0.sequence == part.sequence } }
                 withBook(of: batch) { $0.forget(amended.map(\.record.stamp)) }
             }
-            withBook(of: batch) { book in for part in settled { book.notePrinted(part.record.stamp) } }
+            withBook(of: batch) { book in for part in settled { book.markPDFDelivered(part.record.stamp) } }
             return .settled
         } catch {
             return .refused("\(error)")

@@ -99,7 +99,7 @@ extension SinkWriter {
             case .wait: break
             case .confirm:
                 try receipts.add(
-                    SinkEntry(kind: .printed, record: record, stub: entry.result.flatMap(ResultCodec.stub)))
+                    SinkEntry(kind: .pdfDelivered, record: record, stub: entry.result.flatMap(ResultCodec.stub)))
                 segment.delivered.append(stamp)
             case .write(let isOwed):
                 // A remainder says by itself that some sink has the whole: what it adds to that is written.
@@ -108,7 +108,7 @@ extension SinkWriter {
                 if writer.lineCount > lineCount {
                     try summary.add(
                         SinkEntry(
-                            kind: isOwed ? .unprinted : result?.isWhole ?? true ? .whole : .readings, record: record,
+                            kind: isOwed ? .pdfPending : result?.isWhole ?? true ? .whole : .readings, record: record,
                             stub: isOwed ? entry.result : entry.result.flatMap(ResultCodec.stub)))
                 }
                 if isOwed { segment.owed.append(stamp) } else { segment.delivered.append(stamp) }

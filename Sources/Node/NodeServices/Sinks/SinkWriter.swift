@@ -75,17 +75,17 @@ package final class SinkWriter: Sendable {
     }
 
     /// Writes until the group stops it, and then flushes.
-    package func run(_ printer: SinkPrinter) async {
+    package func run(_ pdfWriter: SinkPDFWriter) async {
         let task = Task { [self] in
             while !Task.isCancelled {
                 let begin = ContinuousClock.now
-                let hasSeenAny: Bool = await look(printer)
+                let hasSeenAny: Bool = await look(pdfWriter)
                 let rest = max(Self.lookInterval, (.now - begin) * Self.restFactor)
                 do { try await Task.sleep(for: rest) } catch { return }
                 guard !hasSeenAny else { continue }
                 await loop.waiters.wait(atMost: Self.workerLife) { $0.undeliveredCount > 0 }
                 guard loop.snapshot?.undeliveredCount == 0 else { continue }
-                await queue.run { printer.workers.trim() }
+                await queue.run { pdfWriter.workers.trim() }
                 await loop.waiters.wait { $0.undeliveredCount > 0 }
             }
         }
@@ -151,7 +151,7 @@ package final class SinkWriter: Sendable {
     package var troubles: [BatchID: String] { state.withLock { $0.planner.troubles } }
 
     /// Starts the orders that are due. Returns whether anything is unsunk.
-    private func look(_ printer: SinkPrinter) async -> Bool {
+    private func look(_ pdfWriter: SinkPDFWriter) async -> Bool {
         guard let snapshot = loop.snapshot else { return false }
         var waiting: [UndeliveredBatch] = []
         if snapshot.undeliveredCount > 0, loop.failing == nil {
@@ -163,17 +163,17 @@ package final class SinkWriter: Sendable {
         state.withLock { state in
             guard !state.isStopped else { return }
             for order in state.planner.plan(waiting, snapshot, isLeaving: isLeaving, at: now) {
-                state.running[order] = Task { [self] in await perform(order, printer) }
+                state.running[order] = Task { [self] in await perform(order, pdfWriter) }
             }
         }
         return snapshot.undeliveredCount > 0
     }
 
-    private func perform(_ order: DeliveryPlanner.Order, _ printer: SinkPrinter) async {
+    private func perform(_ order: DeliveryPlanner.Order, _ pdfWriter: SinkPDFWriter) async {
         let (trouble, backsOff): (String?, Bool) =
             switch order.kind {
             case .text: (await writeText(order.batch, order.shards), true)
-            case .pdfs: await writePDFs(order.batch, order.shards, printer)
+            case .pdfs: await writePDFs(order.batch, order.shards, pdfWriter)
             }
         let (id, now) = (order.batch.id, loop.now)
         let (before, after) = state.withLock { state in

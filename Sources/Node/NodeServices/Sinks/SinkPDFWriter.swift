@@ -16,7 +16,7 @@ import Wire
 import WorkerPool
 
 /// Makes them for one node.
-package struct SinkPrinter: Sendable {
+package struct SinkPDFWriter: Sendable {
     private typealias Layer = (pages: PageRange, result: JobResult)
 
     /// Times that a split file's PDF is written in a row because its parts changed meanwhile.
@@ -57,7 +57,7 @@ package struct SinkPrinter: Sendable {
             let name: String = Self.layerName(job, part.record.specification.pages)
             try await place.write(["layers", name].map { Array($0.utf8) }, from: file)
         }
-        var printed: [String]?
+        var pdfDigests: [String]?
         for _ in 0...Self.roundCount {
             let file: FileJobs? = try await sinks.questions.file(job.source, in: batch)
             switch PDFBook.turn(for: file?.result ?? FileResult()) {
@@ -65,12 +65,12 @@ package struct SinkPrinter: Sendable {
             case .laterPart: return
             case .retry: throw Failure(.sourceUnreachable, "some of its parts are not in the cluster")
             }
-            guard let file, file.jobs.map(\.resultDigest) != printed,
+            guard let file, file.jobs.map(\.resultDigest) != pdfDigests,
                 let layers = try await layers(of: file, own, in: place)
             else { return }
             try await write(layers, of: JobSpecification(file.jobs[0], batch: batch.id), to: place)
             // Another node may have written a newer PDF before this one arrived.
-            printed = file.jobs.map(\.resultDigest)
+            pdfDigests = file.jobs.map(\.resultDigest)
         }
         throw Failure(.sourceUnreachable, "its parts keep changing")
     }

@@ -6,7 +6,7 @@ import Results
 import Wire
 
 /// Prints jobs one after the other.
-package struct JobPrinter: Sendable {
+package struct JobFormatter: Sendable {
     package enum Form: Sendable { case text, json }
 
     private let form: Form
@@ -22,7 +22,7 @@ package struct JobPrinter: Sendable {
     package func print(_ record: Record, to output: inout [UInt8]) {
         let specification = record.specification
         let isRunning = record.outcome == .pending && !running.isEmpty && running.contains(record.key)
-        var job = PrintedJob(
+        var job = FormattedJob(
             key: record.key.bits, source: specification.source.text, batch: specification.batch.name,
             outcome: record.outcome.name, isRunning: isRunning, language: specification.language,
             priority: specification.priority, attempts: record.attempts, epoch: record.epoch)
@@ -34,7 +34,7 @@ package struct JobPrinter: Sendable {
 
     /// The same of what a node has sent that prints nothing itself.
     package func print(_ line: Ocr_V1_JobLine, to output: inout [UInt8]) {
-        var job = PrintedJob(
+        var job = FormattedJob(
             key: Bits128(hex: line.job) ?? Bits128(high: 0, low: 0), source: SourceText.text(line.source),
             batch: line.batch, outcome: line.outcome, isRunning: line.running, language: line.language,
             priority: Int(line.priority), attempts: line.attempts, epoch: line.epoch)
@@ -45,7 +45,7 @@ package struct JobPrinter: Sendable {
         print(job, to: &output)
     }
 
-    private func print(_ job: PrintedJob, to output: inout [UInt8]) {
+    private func print(_ job: FormattedJob, to output: inout [UInt8]) {
         switch form {
         case .text: job.appendText(to: &output)
         case .json: job.appendJSON(to: &output)
@@ -54,7 +54,7 @@ package struct JobPrinter: Sendable {
     }
 }
 
-private struct PrintedJob {
+private struct FormattedJob {
     let key: Bits128
     let source: String
     let batch: String

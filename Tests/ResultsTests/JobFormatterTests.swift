@@ -7,7 +7,7 @@ import TestHarness
 import Testing
 import Wire
 
-@Suite(.computes) struct JobPrinterTests {
+@Suite(.computes) struct JobFormatterTests {
     private static let key = JobKey(Bits128(high: 0x0123_4567_89AB_CDEF, low: 0xF))
 
     private func record(_ source: [UInt8], pages: PageRange = .all, _ outcome: Outcome = .pending) -> Record {
@@ -21,9 +21,9 @@ import Wire
                 ? AttemptFailure(attempt: 3, failure: Failure(.undecodable, "no \u{1B}[31mimage")) : nil)
     }
 
-    private func line(_ form: JobPrinter.Form, _ record: Record, running: Set<JobKey> = []) -> String {
+    private func line(_ form: JobFormatter.Form, _ record: Record, running: Set<JobKey> = []) -> String {
         var bytes: [UInt8] = []
-        JobPrinter(form, running: running).print(record, to: &bytes)
+        JobFormatter(form, running: running).print(record, to: &bytes)
         return String(decoding: bytes, as: UTF8.self)
     }
 
@@ -47,8 +47,8 @@ import Wire
         #expect(running.contains(#""page":null,"last_page":null,"outcome":"pending","running":true,"#))
     }
 
-    @Test(arguments: [JobPrinter.Form.text, .json])
-    func `what an older node sends is printed alike`(form: JobPrinter.Form) {
+    @Test(arguments: [JobFormatter.Form.text, .json])
+    func `what an older node sends is printed alike`(form: JobFormatter.Form) {
         var sent = Ocr_V1_JobLine()
         sent.job = Self.key.description
         sent.source = Data("/a b".utf8)
@@ -57,7 +57,7 @@ import Wire
         (sent.outcome, sent.language, sent.priority, sent.attempts, sent.epoch) = ("failed", "deu", -12, 3, 2)
         (sent.failure.code, sent.failure.detail) = ("undecodable", "no \u{1B}[31mimage")
         var bytes: [UInt8] = []
-        JobPrinter(form).print(sent, to: &bytes)
+        JobFormatter(form).print(sent, to: &bytes)
         let same = record(Array("/a b".utf8), pages: .pages(first: 5, last: 8), .failed)
         #expect(String(decoding: bytes, as: UTF8.self) == line(form, same))
     }
