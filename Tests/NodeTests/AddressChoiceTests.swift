@@ -15,8 +15,8 @@ import Transport
     private let other = host("192.168.9.3")
     private let loopback = host("127.0.0.1")
     private let peer = node("10.0.0.1")
-    private let reached = CallBackOutcome.reported(AddressTrouble())
-    private let refused = CallBackOutcome.reported(AddressTrouble(tcp: "no route"))
+    private let reached = CallBackOutcome.reported(ReachabilityProblem())
+    private let refused = CallBackOutcome.reported(ReachabilityProblem(tcp: "no route"))
 
     private func choice(_ first: Endpoint, among interfaces: [Endpoint], isConfigured: Bool = false) -> AddressChoice {
         AddressChoice(
@@ -88,7 +88,7 @@ import Transport
         let next = choice.finish(try #require(begun), outcomes: [[reached], [refused]], at: now)
         let last = choice.finish(try #require(next), outcomes: [[refused], [reached]], at: now)
         #expect(last == nil && choice.advertised == Self.node("192.168.9.3"))
-        #expect(choice.problem == .unreachable(AddressTrouble(tcp: "no route")))
+        #expect(choice.problem == .unreachable(ReachabilityProblem(tcp: "no route")))
         #expect(choice.nextRound == now + AddressChoice.roundPause)
     }
 

@@ -46,7 +46,7 @@ private struct ScriptedSeeds: SeedProbe {
         #expect(findings.map(\.verdict) == [.ok, .warn, .fail, .fail, .ok, .warn, .fail, .fail])
         #expect(findings[0].message == "a:1 (10.0.0.1:1) is reachable: TCP in 3 ms, UDP in 3 ms")
         #expect(findings[1].message == "a:2 (10.0.0.1:2): reachable over TCP but not UDP")
-        #expect(findings[1].cure == "allow UDP port 2 in the firewall or security group, in both directions")
+        #expect(findings[1].fix == "allow UDP port 2 in the firewall or security group, in both directions")
         #expect(findings[2].message == "a:3 (10.0.0.1:3): reachable over UDP but not TCP")
         #expect(findings[3].message == "a:4 (10.0.0.1:4): the key is another one")
         #expect(findings[6].message == "unknown: the name is not known")
@@ -64,7 +64,7 @@ private struct ScriptedSeeds: SeedProbe {
             #expect(check().verdict == .ok)
             configuration.cluster.seeds = ["10.0.0.1"]
             #expect(check().verdict == .fail)
-            #expect(check().cure.contains("node keygen \(directory)/cluster.key"))
+            #expect(check().fix.contains("node keygen \(directory)/cluster.key"))
             let path = directory + "/cluster.key"
             let key = ClusterKey.random()
             try (key.text + "\n").write(toFile: path, atomically: true, encoding: .utf8)
@@ -160,7 +160,7 @@ private struct ScriptedSeeds: SeedProbe {
         let findings = ClusterChecks.datagrams(status)
         #expect(findings.map(\.verdict) == [.warn, .warn])
         #expect(findings[0].message == "dropped since startup: 3 wrong-key, 1 replay")
-        #expect(findings[0].cure.contains("node keys list"))
+        #expect(findings[0].fix.contains("node keys list"))
         #expect(findings[1].message == "scan-2 (10.0.0.2:7400): reachable over TCP but not UDP")
     }
 }

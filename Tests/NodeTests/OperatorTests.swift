@@ -15,7 +15,7 @@ struct OperatorTests {
         node.status()["work"] as? [String: Any] ?? [:]
     }
 
-    private func troubles(_ node: RunningNode) -> String {
+    private func problems(_ node: RunningNode) -> String {
         let list = node.status()["troubles"] as? [[String: Any]] ?? []
         return list.compactMap { $0["text"] as? String }.joined(separator: "; ")
     }
@@ -135,7 +135,7 @@ struct OperatorTests {
         #expect(node.command("submit", Self.samples, "--batch", "local").exitCode == 0)
         #expect(node.command("wait", "--batch", "local", "--timeout", "300s").exitCode == 0)
         #expect(node.rows("silent").allSatisfy { $0["outcome"] as? String == "pending" })
-        try node.wait("the status names it") { troubles(node).contains("http://127.0.0.1:\(server.port)") }
+        try node.wait("the status names it") { problems(node).contains("http://127.0.0.1:\(server.port)") }
         #expect(node.command("cancel", "--batch", "silent").exitCode == 0)
         #expect(node.command("wait", "--batch", "silent", "--timeout", "300s").exitCode != 2)
         try node.wait("no worker has one") {
@@ -184,7 +184,7 @@ struct OperatorTests {
             }
         }
         #expect(a.command("resume", "--cluster").exitCode == 0)
-        try a.wait("the status says so") { troubles(a).contains("no node has the language fra") }
+        try a.wait("the status says so") { problems(a).contains("no node has the language fra") }
         try FileManager.default.moveItem(atPath: cluster.directory + "/fra", toPath: rich + "/fra.traineddata")
         #expect(b.command("wait", "--batch", "later", "--timeout", "300s").exitCode == 0)
         #expect(work(b)["failed"] as? Int == 0)
@@ -309,6 +309,6 @@ struct OperatorTests {
         #expect(doctor.output.contains("127.0.0.1:1"), "\(doctor.output)")
         // Others are told an address that leads nowhere.
         let lost = try cluster.add("lost", flags: ["--advertise", "127.0.0.1:1"])
-        try a.wait("the status names the address") { troubles(lost).contains("cannot reach this node at 127.0.0.1:1") }
+        try a.wait("the status names the address") { problems(lost).contains("cannot reach this node at 127.0.0.1:1") }
     }
 }

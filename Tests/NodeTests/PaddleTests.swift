@@ -54,7 +54,7 @@ struct PaddleTests {
         #expect(node.command("wait", "--batch", "letters", "--timeout", "600s").exitCode == 0, "\(node.log)")
         #expect(server.requests.count == answers.count)
         #expect(node.rows("letters").count { $0["reader_kept"] as? Bool == true } == 5)
-        let troubles = node.rows("letters.redo-chat").compactMap { $0["reader_trouble"] as? String }
-        #expect(troubles.compactMap { $0.split(separator: ":").first }.sorted() == ["cut", "refused", "rejected"])
+        let problems = node.rows("letters.redo-chat").compactMap { $0["reader_trouble"] as? String }
+        #expect(problems.compactMap { $0.split(separator: ":").first }.sorted() == ["cut", "refused", "rejected"])
     }
 }

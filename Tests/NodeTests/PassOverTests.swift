@@ -25,8 +25,8 @@ struct PassOverTests {
         let waited = asked.command("wait", "--batch", "after")
         #expect(waited.exitCode == 0 && waited.output.contains("12 done"), "\(waited.output)")
         #expect(waited.errors.contains("c gossips over UDP"), "\(waited.errors)")
-        let troubles = asked.status()["troubles"] as? [[String: Any]] ?? []
-        #expect(troubles.contains { $0["nodes"] as? [String] == ["c"] }, "\(troubles)")
+        let problems = asked.status()["troubles"] as? [[String: Any]] ?? []
+        #expect(problems.contains { $0["nodes"] as? [String] == ["c"] }, "\(problems)")
         #expect(sick.command("doctor").output.contains("it is passed over"))
         let overview = try await WebPageTests.json(port, "/api/overview")["overview"] as? [String: Any]
         #expect((overview?["troubles"] as? [[String: Any]])?.contains { $0["nodes"] as? [String] == ["c"] } == true)

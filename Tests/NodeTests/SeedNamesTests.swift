@@ -13,9 +13,9 @@ import Testing
     @Test func `a name without an address is a problem until it has one`() {
         let names = SeedNames(["seed:7400"], addresses: [])
         #expect(names.note([], isAlone: true).isEmpty)
-        #expect(names.trouble == "none of its seeds can be resolved: seed")
+        #expect(names.problem == "none of its seeds can be resolved: seed")
         #expect(names.note([own, second], isAlone: true) == [own, second])
-        #expect(names.trouble == nil)
+        #expect(names.problem == nil)
     }
 
     @Test func `a lookup replaces the addresses, unless it fails`() {
@@ -25,9 +25,9 @@ import Testing
     }
 
     @Test func `a node without seeds, or with company, has no trouble`() {
-        #expect(SeedNames([], addresses: []).trouble == nil)
+        #expect(SeedNames([], addresses: []).problem == nil)
         let names = SeedNames(["seed"], addresses: [])
         _ = names.note([], isAlone: false)
-        #expect(names.trouble == nil)
+        #expect(names.problem == nil)
     }
 }

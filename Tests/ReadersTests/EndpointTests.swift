@@ -125,7 +125,7 @@ import Testing
         let page = ReaderPage(path: place.page.path, language: "eng", dpi: 300, job: "1-1")
         let failure = await #expect(throws: ReaderFailure.self) { try await reader.read(page) }
         #expect(failure?.isOfReader == true && !reader.isWorking)
-        #expect(reader.figures.trouble?.contains("reader-7b is not a multimodal model") == true)
+        #expect(reader.figures.problem?.contains("reader-7b is not a multimodal model") == true)
         #expect(reader.figures.failedCount == 0)
         // Somebody has started the server with another model.
         hasChanged.withLock { $0 = true }
@@ -177,7 +177,7 @@ import Testing
         let reader = place.reader(at: server.endpoint)
         await #expect(throws: ReaderFailure.self) { try await reader.read(place.page) }
         #expect(!reader.isWorking)
-        #expect(try #require(reader.figures.trouble).contains("Quota used up"))
+        #expect(try #require(reader.figures.problem).contains("Quota used up"))
         #expect(server.requests.count == 1)
 
         let silent = try await FakeService { _ in FakeAnswer(manner: .closed) }

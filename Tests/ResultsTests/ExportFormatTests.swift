@@ -122,11 +122,11 @@ import Wire
             SecondReading(reader: "qwen", costMicros: 2_000, milliseconds: 3_100)
         ]
         record.result?.pages[1].notes.otherReadings = [
-            SecondReading(reader: "qwen", trouble: "refused: no", costMicros: 500)
+            SecondReading(reader: "qwen", problem: "refused: no", costMicros: 500)
         ]
-        func reading(_ name: String, _ kept: Bool, _ cost: String, _ time: Int, _ trouble: String = "null") -> String {
+        func reading(_ name: String, _ kept: Bool, _ cost: String, _ time: Int, _ problem: String = "null") -> String {
             #""reader":"\#(name)","reader_kept":\#(kept),"reader_cost":\#(cost),"reader_milliseconds":\#(time),"#
-                + #""reader_trouble":\#(trouble)"#
+                + #""reader_trouble":\#(problem)"#
         }
         let line = try scratch.text(export(.jsonl, "readers.jsonl", [record]))
         let first =

@@ -11,8 +11,8 @@ import Wire
         (fault.kind, fault.what, fault.reason) = ("jobs", "source-unreadable", "AccessDenied")
         var (sick, healthy) = (Ocr_V1_NodeStatus(), Ocr_V1_NodeStatus())
         (sick.name, sick.waits, healthy.name) = ("b", [fault], "a")
-        let troubles = StatusReport.failingMachines(on: [healthy, sick])
-        #expect(troubles.map(\.text) == ["b fails jobs that other nodes finish: source-unreadable: AccessDenied"])
-        #expect(troubles.first?.sentence.contains("permissions") == true)
+        let problems = StatusReport.failingMachines(on: [healthy, sick])
+        #expect(problems.map(\.text) == ["b fails jobs that other nodes finish: source-unreadable: AccessDenied"])
+        #expect(problems.first?.sentence.contains("permissions") == true)
     }
 }

@@ -58,13 +58,13 @@ import Wire
         records[4].result?.pages[0].isBlank = true
         records[4].result?.pages[0].wordCount = 0
         records[4].result?.pages[0].confidence = nil
-        records[2].result?.pages[1].notes.secondReading = SecondReading(reader: "qwen", trouble: "refused: I'm sorry")
+        records[2].result?.pages[1].notes.secondReading = SecondReading(reader: "qwen", problem: "refused: I'm sorry")
         for index in [2, 5] {
             records[index].result?.pages[0].notes.secondReading = SecondReading(
                 reader: "paddle", isKept: true, milliseconds: 900)
             records[index].result?.pages[0].notes.otherReadings = [
                 SecondReading(reader: "qwen", costMicros: 2_000, milliseconds: 3_100),
-                SecondReading(reader: "qwen", trouble: "refused: no", costMicros: 500),
+                SecondReading(reader: "qwen", problem: "refused: no", costMicros: 500),
             ]
         }
         for record in records {

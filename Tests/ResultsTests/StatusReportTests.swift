@@ -88,7 +88,7 @@ import Wire
         let report = try StatusReport(response).restricted(toBatch: "b")
         let work = report.response.work
         #expect(work.total == 5 && work.failed == 0 && !work.complete && work.completeness.missing == 2)
-        #expect(report.troubles.map(\.text) == ["batch b: 2 jobs are lost"])
+        #expect(report.problems.map(\.text) == ["batch b: 2 jobs are lost"])
         #expect(throws: (any Error).self) { try StatusReport(response).restricted(toBatch: "c") }
     }
 

@@ -10,7 +10,7 @@ import Wire
         reader: "qwen", otherText: "Dear Madam", costMicros: 2_000, milliseconds: 3_100)
     private static let paddle = SecondReading(
         reader: "paddle", isKept: true, otherText: "D€ar S1r", milliseconds: 900)
-    private static let refusal = SecondReading(reader: "qwen", trouble: "refused: no", costMicros: 500)
+    private static let refusal = SecondReading(reader: "qwen", problem: "refused: no", costMicros: 500)
 
     /// Of two pages, of which the first one has the readings.
     private static func stored(_ text: String = "D€ar S1r", _ readings: SecondReading?...) throws -> StoredResult {

@@ -87,17 +87,17 @@ import WorkerPool
     }
 
     @Test func `what is missing has the cure that fits`() {
-        func cure(_ landlockError: Int32, seccompError: Int32 = 0) -> String {
+        func fix(_ landlockError: Int32, seccompError: Int32 = 0) -> String {
             SandboxReport(
                 policy: .enforced, landlockABI: landlockError == 0 ? 1 : 0, seccomp: seccompError == 0,
                 noNewPrivileges: true, noCapabilities: true, landlockError: Int(landlockError),
                 seccompError: Int(seccompError)
-            ).cure
+            ).fix
         }
-        #expect(cure(0).isEmpty)
-        #expect(cure(EOPNOTSUPP).contains("lsm="))
-        #expect(cure(ENOSYS).contains("5.13"))
-        #expect(cure(EPERM).contains("the container forbids it") && cure(0, seccompError: EPERM) == cure(EPERM))
-        #expect(SandboxReport(policy: .off).cure.contains("sandbox = \"off\""))
+        #expect(fix(0).isEmpty)
+        #expect(fix(EOPNOTSUPP).contains("lsm="))
+        #expect(fix(ENOSYS).contains("5.13"))
+        #expect(fix(EPERM).contains("the container forbids it") && fix(0, seccompError: EPERM) == fix(EPERM))
+        #expect(SandboxReport(policy: .off).fix.contains("sandbox = \"off\""))
     }
 }

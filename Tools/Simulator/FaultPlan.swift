@@ -109,7 +109,7 @@ package struct FaultPlan: Sendable {
             excuse(node, world, for: duration)
             excuse(other, world, for: duration)
             world.cut(from: node, to: other)
-            world.after(duration) { $0.mendPaths() }
+            world.after(duration) { $0.restorePaths() }
         case .isolation:
             // It sends and hears nothing, or hears and sends nothing.
             let isDeaf = world.chance.happens(0.5)
@@ -117,13 +117,13 @@ package struct FaultPlan: Sendable {
                 excuse(peer, world, for: duration)
                 if peer !== node { isDeaf ? world.cut(from: peer, to: node) : world.cut(from: node, to: peer) }
             }
-            world.after(duration) { $0.mendPaths() }
+            world.after(duration) { $0.restorePaths() }
         case .datagrams:
             for peer in world.nodes where peer !== node {
                 world.cutDatagrams(from: peer, to: node)
                 world.cutDatagrams(from: node, to: peer)
             }
-            world.after(duration) { $0.mendPaths() }
+            world.after(duration) { $0.restorePaths() }
         case .leave: if running.count > 1 { world.leave(node) }
         case .leaveForRestart:
             // It runs until its word is out.
@@ -165,7 +165,7 @@ package struct FaultPlan: Sendable {
     }
 
     private func heal(_ world: World) {
-        world.mendPaths()
+        world.restorePaths()
         world.stall(nil)
         world.network = NetworkModel()
         for node in world.nodes {

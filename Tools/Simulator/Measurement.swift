@@ -193,7 +193,7 @@ package struct Measurement: Sendable {
         let world = cluster(count, seed: seed &+ seedOffset)
         world.partition { $0.index % 2 }
         world.run(for: duration)
-        world.mendPaths()
+        world.restorePaths()
         return world.run(within: .seconds(300)) { $0.agrees }?.inSeconds
     }
 

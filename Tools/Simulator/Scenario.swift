@@ -126,7 +126,7 @@ package struct Scenario {
             guard pair.count == 2 else { throw SyntaxError(line: command.line, what: "cut-udp a b") }
             world.cutDatagrams(from: pair[0], to: pair[1])
             world.cutDatagrams(from: pair[1], to: pair[0])
-        case "mend": world.mendPaths()
+        case "mend": world.restorePaths()
         case "clone":
             guard words.count == 3, words[1] == "as" else {
                 throw SyntaxError(line: command.line, what: "clone a as x via b")

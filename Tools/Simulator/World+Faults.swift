@@ -162,7 +162,7 @@ extension World {
     }
 
     /// All paths work again.
-    package func mendPaths() { cuts = Cuts() }
+    package func restorePaths() { cuts = Cuts() }
 
     // MARK: What is true of the world
 

@@ -65,19 +65,19 @@ package struct SecondReading: Hashable, Sendable {
     /// The text that was not kept: Tesseract's, or the reader's. Only the first of a page's readings has it.
     package var otherText: String
     /// Why it gave no text; nil where it gave one.
-    package var trouble: String?
+    package var problem: String?
     /// Millionths of a dollar.
     package var costMicros: Int
     package var milliseconds: Int
 
     package init(
-        reader: String, isKept: Bool = false, otherText: String = "", trouble: String? = nil, costMicros: Int = 0,
+        reader: String, isKept: Bool = false, otherText: String = "", problem: String? = nil, costMicros: Int = 0,
         milliseconds: Int = 0
     ) {
         self.reader = reader
         self.isKept = isKept
         self.otherText = otherText
-        self.trouble = trouble
+        self.problem = problem
         self.costMicros = costMicros
         self.milliseconds = milliseconds
     }

@@ -27,7 +27,7 @@ package struct PeerRoute: Hashable, Sendable {
 /// Why other nodes cannot use the address that a node advertises.
 package enum AddressProblem: Hashable, Sendable {
     /// Call-backs have failed.
-    case unreachable(AddressTrouble)
+    case unreachable(ReachabilityProblem)
     /// No interface has the address any more.
     case gone
     /// The node listens for IPv4 only, and the machine has only IPv6 addresses.
@@ -38,7 +38,7 @@ package enum AddressProblem: Hashable, Sendable {
     /// For people, about the address that is advertised.
     package func text(_ address: Endpoint) -> String {
         switch self {
-        case .unreachable(let trouble): trouble.text(address) ?? ""
+        case .unreachable(let problem): problem.text(address) ?? ""
         case .gone: "this node advertises \(address), but the machine no longer has that address"
         case .onlyIPv6:
             "this machine has only IPv6 addresses, but the node listens for IPv4: use --listen [::]:\(address.port)"
@@ -104,11 +104,11 @@ package struct AddressChoice: Sendable {
         if isAutomatic, listen.isIPv4, !interfaces.isEmpty, !interfaces.contains(where: \.isIPv4) { return .onlyIPv6 }
         if isGone { return .gone }
         if let refusedPeer { return .loopback(peer: refusedPeer) }
-        return evidence.trouble.map(AddressProblem.unreachable)
+        return evidence.problem.map(AddressProblem.unreachable)
     }
 
     /// Whether the call-backs so far have proven the address right or wrong, or never will.
-    package var isSettled: Bool { !evidence.isOpen || evidence.trouble != nil }
+    package var isSettled: Bool { !evidence.isOpen || evidence.problem != nil }
 
     // MARK: The machine's addresses
 
@@ -220,12 +220,12 @@ package struct AddressChoice: Sendable {
         if round.address == advertised {
             let worst = verdicts.max { $0.severity < $1.severity } ?? .unavailable
             evidence.note(worst)
-            if evidence.trouble != nil {
+            if evidence.problem != nil {
                 requestRound(at: now + Self.roundPause)
             } else if evidence.isOpen {
                 requestRound(at: now + (worst == .inconclusive ? Self.roundPause : Self.confirmationPause))
             }
-            guard case .reported(let trouble) = worst, trouble.tcp != nil else { return nil }
+            guard case .reported(let problem) = worst, problem.tcp != nil else { return nil }
         } else if verdicts.allSatisfy(\.isConnected) {
             move(to: round.address, at: now)
             return nil
@@ -267,7 +267,7 @@ package struct AddressChoice: Sendable {
 extension CallBackOutcome {
     /// Whether the member reached this node over TCP.
     fileprivate var isConnected: Bool {
-        if case .reported(let trouble) = self { trouble.tcp == nil } else { false }
+        if case .reported(let problem) = self { problem.tcp == nil } else { false }
     }
 
     /// How strongly it speaks against an address.
@@ -275,7 +275,7 @@ extension CallBackOutcome {
         switch self {
         case .unavailable: 0
         case .inconclusive: 2
-        case .reported(let trouble): trouble.tcp != nil ? 4 : trouble.udp != nil ? 3 : 1
+        case .reported(let problem): problem.tcp != nil ? 4 : problem.udp != nil ? 3 : 1
         }
     }
 }

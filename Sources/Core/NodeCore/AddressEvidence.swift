@@ -6,7 +6,7 @@
 package import ClusterModel
 
 /// Why a member did not reach a node; both are nil where it did.
-package struct AddressTrouble: Hashable, Sendable {
+package struct ReachabilityProblem: Hashable, Sendable {
     package var tcp: String?
     package var udp: String?
 
@@ -33,7 +33,7 @@ package struct AddressTrouble: Hashable, Sendable {
 
 /// The result of asking a member for a call-back.
 package enum CallBackOutcome: Hashable, Sendable {
-    case reported(AddressTrouble)
+    case reported(ReachabilityProblem)
     /// One of the two nodes was too slow for a timeout to mean anything.
     case inconclusive
     /// The member is gone, or too old to know call-backs.
@@ -48,7 +48,7 @@ package struct AddressEvidence: Sendable {
     package static let inconclusiveCount: Int = 10
 
     /// The problem that is proven; nil while there is none.
-    package private(set) var trouble: AddressTrouble?
+    package private(set) var problem: ReachabilityProblem?
     /// Whether another call-back is needed.
     package private(set) var isOpen: Bool = true
     private var timeouts: Int = 0
@@ -66,8 +66,8 @@ package struct AddressEvidence: Sendable {
         case .reported(let reported):
             inconclusive = 0
             timeouts = reported.isTimeout ? timeouts + 1 : 0
-            isOpen = reported != AddressTrouble()
-            if !reported.isTimeout || timeouts >= Self.timeoutCount { trouble = isOpen ? reported : nil }
+            isOpen = reported != ReachabilityProblem()
+            if !reported.isTimeout || timeouts >= Self.timeoutCount { problem = isOpen ? reported : nil }
         }
     }
 }

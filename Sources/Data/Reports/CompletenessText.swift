@@ -97,22 +97,22 @@ extension Ocr_V1_BatchesResponse {
 
 extension StatusReport {
     /// Batches that are short or have an interrupted submission, and batches that share a name.
-    var batchTroubles: [Trouble] {
-        let incomplete = response.batches.compactMap { batch -> Trouble? in
+    var batchProblems: [StatusProblem] {
+        let incomplete = response.batches.compactMap { batch -> StatusProblem? in
             guard batch.completeness.value?.isFinal == true, let problem = batch.completeness.problem else {
                 return nil
             }
-            return Trouble(
+            return StatusProblem(
                 text: "batch \(HumanText.printable(batch.label)): \(problem)",
-                cure: batch.completeness.remedy(batch: batch.label))
+                fix: batch.completeness.remedy(batch: batch.label))
         }
         let twins = Dictionary(grouping: response.batches.filter { !$0.selector.isEmpty }, by: \.name)
         return incomplete
             + twins.sorted { $0.key < $1.key }.map { name, batches in
                 let labels = batches.map { HumanText.printable($0.selector) }.joined(separator: " and ")
-                return Trouble(
+                return StatusProblem(
                     text: "\(batches.count) batches are named \(HumanText.printable(name)), since clusters have merged",
-                    cure: "name them as \(labels); `node batches --json` shows their options")
+                    fix: "name them as \(labels); `node batches --json` shows their options")
             }
     }
 }

@@ -4,7 +4,7 @@ import ClusterModel
 import Results
 import Wire
 
-extension Trouble {
+extension StatusProblem {
     /// The node, its symptom and what to check; nil for a healthy node.
     package init?(health node: Ocr_V1_NodeStatus) {
         guard node.hasHealth, node.state != "dead", node.state != "left" else { return nil }
@@ -32,7 +32,7 @@ extension Trouble {
         case nil where !health.passedOver && !peers.isEmpty:
             self.init(
                 text: "\(name) gets no response from \(listed) over TCP",
-                cure: "check the load and the disks of these nodes, and firewalls and the MTU between them",
+                fix: "check the load and the disks of these nodes, and firewalls and the MTU between them",
                 nodes: [name] + peers)
             return
         case .unknown, nil:
@@ -40,11 +40,11 @@ extension Trouble {
         }
         self.init(
             text: "\(name) \(symptom)" + (health.passedOver ? ": it is passed over, and other nodes do its work" : ""),
-            cure: check + (health.passedOver ? "; it returns automatically" : ""), nodes: [name])
+            fix: check + (health.passedOver ? "; it returns automatically" : ""), nodes: [name])
     }
 
     /// The problem and its fix as one sentence, for logs and progress messages.
-    package var sentence: String { "\(text) → \(cure)" }
+    package var sentence: String { "\(text) → \(fix)" }
 }
 
 extension Ocr_V1_NodeStatus {

@@ -111,12 +111,12 @@ package struct RunSummary: Sendable {
     package var problems: [String] {
         let groups = failures.sorted { ($1.value.count, $0.key) < ($0.value.count, $1.key) }
         let lines = groups.flatMap { name, group in
-            let cure =
+            let fix =
                 group.areRejected
                 ? "correct the input and rerun the command"
-                : Failure.Code(name: name)?.cure(for: group.sources.joined())
+                : Failure.Code(name: name)?.fix(for: group.sources.joined())
             let more = group.count - UInt64(group.sources.count)
-            return ["\(HumanText.count(group.count)) \(name)" + (cure.map { " → \($0)" } ?? "")]
+            return ["\(HumanText.count(group.count)) \(name)" + (fix.map { " → \($0)" } ?? "")]
                 + group.sources.map { "  \($0)" } + (more > 0 ? ["  … and \(HumanText.count(more)) more"] : [])
         }
         return lines + damage.notes + damage.unreadInkNotes(advice: PoorPages.nextOption(after: quality))

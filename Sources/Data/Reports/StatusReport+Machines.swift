@@ -17,41 +17,41 @@ extension Ocr_V1_WaitingStatus {
 
 extension StatusReport {
     /// One problem for each unusable model file of a node, and one for its workers that cannot start.
-    package static func machineTroubles(on nodes: [Ocr_V1_NodeStatus]) -> [Trouble] {
-        var troubles: [Trouble] = []
+    package static func machineProblems(on nodes: [Ocr_V1_NodeStatus]) -> [StatusProblem] {
+        var problems: [StatusProblem] = []
         for node in nodes.sorted(by: { $0.name < $1.name }) {
             let name = HumanText.printable(node.name)
             for fault in node.waits where fault.kind == "model" || fault.kind == "workers" {
                 let (what, reason) = (HumanText.printable(fault.what), HumanText.printable(fault.reason))
                 let isModel = fault.kind == "model"
-                troubles.append(
-                    Trouble(
+                problems.append(
+                    StatusProblem(
                         text: isModel
                             ? "\(name) cannot use the model \(what): \(reason)"
                             : "\(name) cannot start \(what) workers: \(reason)",
-                        cure: (isModel ? "replace the file, or run" : "run") + " `node doctor` there",
+                        fix: (isModel ? "replace the file, or run" : "run") + " `node doctor` there",
                         outlook: "jobs wait or go to other nodes until it works", nodes: [name]))
             }
         }
-        return troubles
+        return problems
     }
 
     /// One problem for each node that fails jobs which other nodes finish.
-    package static func failingMachines(on nodes: [Ocr_V1_NodeStatus]) -> [Trouble] {
+    package static func failingMachines(on nodes: [Ocr_V1_NodeStatus]) -> [StatusProblem] {
         nodes.sorted { $0.name < $1.name }.compactMap { node in
             guard let fault = node.waits.first(where: { $0.kind == "jobs" }) else { return nil }
             let name: String = HumanText.printable(node.name)
-            return Trouble(
+            return StatusProblem(
                 text: "\(name) fails jobs that other nodes finish: "
                     + HumanText.printable("\(fault.what): \(fault.reason)"),
-                cure: "check its limits, permissions and hardware, or drain it; its jobs go to other nodes",
+                fix: "check its limits, permissions and hardware, or drain it; its jobs go to other nodes",
                 nodes: [name])
         }
     }
 
     /// One problem for each name under which nodes have recognised pages with different model files. It names the nodes that
     /// differ from the most common file.
-    package static func mixedModels(on nodes: [Ocr_V1_NodeStatus]) -> [Trouble] {
+    package static func mixedModels(on nodes: [Ocr_V1_NodeStatus]) -> [StatusProblem] {
         Set(nodes.flatMap(\.modelDigests.keys)).sorted().compactMap { model in
             let users = nodes.filter { $0.modelDigests[model] != nil }
             let byDigest = Dictionary(grouping: users) { $0.modelDigests[model] ?? "" }
@@ -59,10 +59,10 @@ extension StatusReport {
                 let usual = byDigest.max(by: { ($0.value.count, $0.key) < ($1.value.count, $1.key) })
             else { return nil }
             let others = names(users.filter { $0.modelDigests[model] != usual.key })
-            return Trouble(
+            return StatusProblem(
                 text: "the model \(HumanText.printable(model)) on \(listed(others)) differs from that on "
                     + "\(listed(names(usual.value))), so results depend on the node",
-                cure: "install the same file on all nodes; `node verify` shows whether texts differ", nodes: others)
+                fix: "install the same file on all nodes; `node verify` shows whether texts differ", nodes: others)
         }
     }
 
@@ -72,9 +72,9 @@ extension StatusReport {
     }
 
     /// The fault that keeps jobs waiting which no other node can take; nil if there is none.
-    package static func machineObstacle(on nodes: [Ocr_V1_NodeStatus]) -> Trouble? {
+    package static func machineObstacle(on nodes: [Ocr_V1_NodeStatus]) -> StatusProblem? {
         let present = nodes.filter { $0.state != "dead" && $0.state != "left" }
-        guard let first = machineTroubles(on: present).first else { return nil }
+        guard let first = machineProblems(on: present).first else { return nil }
         guard present.flatMap(\.waits).contains(where: \.isForModel) else { return nil }
         let hasTaker = present.contains { node in
             let isFaulty = node.waits.contains { fault in

@@ -16,7 +16,7 @@ package struct StatusReport: Sendable {
         .object([
             ("cluster", cluster), ("work", work), ("batches", .array(response.batches.map(Self.json))),
             ("nodes", .array(response.nodes.map(json))), ("answered_by", .text(response.answeredBy)),
-            ("troubles", .array(troubles.map(\.json))),
+            ("troubles", .array(problems.map(\.json))),
         ])
     }
 

@@ -16,8 +16,8 @@ extension Ocr_V1_WaitProgress {
         }
         if outbox > 0 { parts.append("\(HumanText.count(outbox)) awaiting replication") }
         if unsunk > 0 {
-            let trouble = sinkTrouble.isEmpty ? "" : " (\(HumanText.printable(sinkTrouble)))"
-            parts.append("\(HumanText.count(unsunk)) not in their sink yet\(trouble)")
+            let sinkProblem = sinkTrouble.isEmpty ? "" : " (\(HumanText.printable(sinkTrouble)))"
+            parts.append("\(HumanText.count(unsunk)) not in their sink yet\(sinkProblem)")
         }
         if unknownShards > 0 {
             parts.append("\(HumanText.count(unknownShards)) shards are unavailable")

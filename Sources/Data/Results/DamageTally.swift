@@ -28,7 +28,7 @@ package struct DamageTally: Sendable {
     private var remarks = Group()
     private var extractedCount: Int = 0
     private var keptCount: Int = 0
-    private var cures: Set<String> = []
+    private var fixes: Set<String> = []
 
     package init() {}
 
@@ -46,7 +46,7 @@ package struct DamageTally: Sendable {
             guard let damage = page.notes.damage else { continue }
             if page.notes.isUnread {
                 unread.add("\(name): \(damage.trimmingPrefix(PageNotes.unreadMark))")
-                cures.formUnion(Failure.Code.ofUnreadPages(in: damage).map { $0.cure(for: damage) })
+                fixes.formUnion(Failure.Code.ofUnreadPages(in: damage).map { $0.fix(for: damage) })
             } else {
                 readInPart.add("\(name): \(damage)")
             }
@@ -55,8 +55,8 @@ package struct DamageTally: Sendable {
 
     /// Lines for a person, the worst first.
     package var notes: [String] {
-        let cure = cures.isEmpty ? "" : " → " + cures.sorted().joined(separator: "; ")
-        return unread.lines("not read\(cure)") + readInPart.lines("damaged: text may be missing")
+        let fix = fixes.isEmpty ? "" : " → " + fixes.sorted().joined(separator: "; ")
+        return unread.lines("not read\(fix)") + readInPart.lines("damaged: text may be missing")
             + remarks.lines("with a remark")
     }
 
@@ -121,15 +121,15 @@ extension Failure.Code {
         }
     }
 
-    /// `cure` for one reason. Some limits are constants, and their reasons name no key.
-    package func cure(for reason: String) -> String {
+    /// `fix` for one reason. Some limits are constants, and their reasons name no key.
+    package func fix(for reason: String) -> String {
         (self == .tooManyBytes || self == .tooManyPages) && !reason.contains("[limits]")
-            ? "split or unpack the file" : cure
+            ? "split or unpack the file" : fix
     }
 
     /// What helps, as docs/reference/failures.md#failure-codes has it, for somebody who has the file and repeats the
     /// command.
-    package var cure: String {
+    package var fix: String {
         switch self {
         case .undecodable: "scan or copy the file again"
         case .unsupportedFormat: "convert it to PNG, TIFF, JPEG or PDF"

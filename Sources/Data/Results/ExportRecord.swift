@@ -155,7 +155,7 @@ package struct ExportRecord: Hashable, Sendable {
         [
             ("reader", .text(reading.reader)), ("reader_kept", .bool(reading.isKept)),
             ("reader_cost", .double(Double(reading.costMicros) / 1e6)),
-            ("reader_milliseconds", JSONValue(reading.milliseconds)), ("reader_trouble", JSONValue(reading.trouble)),
+            ("reader_milliseconds", JSONValue(reading.milliseconds)), ("reader_trouble", JSONValue(reading.problem)),
         ]
     }
 

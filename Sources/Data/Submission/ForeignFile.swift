@@ -6,21 +6,21 @@ enum ForeignFile {
     /// What a file is, and how a list is made of it.
     struct Kind: Hashable {
         let name: String
-        let cure: String
+        let fix: String
     }
 
     /// What first bytes belong to; nil for what may be a list.
     static func kind(of bytes: [UInt8]) -> Kind? {
-        let workbookCure = "in the spreadsheet, save the sheet as CSV ('CSV UTF-8')"
+        let workbookFix = "in the spreadsheet, save the sheet as CSV ('CSV UTF-8')"
         let kinds: [(magic: [UInt8], kind: Kind)] = [
-            (Array("PK\u{3}\u{4}".utf8), Kind(name: "a workbook (.xlsx, .ods) or a ZIP archive", cure: workbookCure)),
-            ([0xD0, 0xCF, 0x11, 0xE0], Kind(name: "a workbook (.xls)", cure: workbookCure)),
-            ([0x1F, 0x8B], Kind(name: "compressed", cure: "unpack it first: gunzip")),
+            (Array("PK\u{3}\u{4}".utf8), Kind(name: "a workbook (.xlsx, .ods) or a ZIP archive", fix: workbookFix)),
+            ([0xD0, 0xCF, 0x11, 0xE0], Kind(name: "a workbook (.xls)", fix: workbookFix)),
+            ([0x1F, 0x8B], Kind(name: "compressed", fix: "unpack it first: gunzip")),
         ]
         if let found = kinds.first(where: { bytes.starts(with: $0.magic) }) { return found.kind }
         guard let format = bytes.withUnsafeBytes(ImageFormat.sniff) else { return nil }
         return Kind(
             name: format.isArchive ? "an archive" : "an image",
-            cure: "pass images and folders as SOURCE, without --manifest")
+            fix: "pass images and folders as SOURCE, without --manifest")
     }
 }

@@ -33,7 +33,7 @@ package struct Manifest {
     /// Chosen from the first bytes: a `{` begins JSON Lines.
     package static func format(firstBytes: [UInt8], name: String) throws(SubmissionError) -> Format {
         if let kind = ForeignFile.kind(of: firstBytes) {
-            throw SubmissionError("the manifest \(name) is \(kind.name), not a list", hint: kind.cure)
+            throw SubmissionError("the manifest \(name) is \(kind.name), not a list", hint: kind.fix)
         }
         let space: Set<UInt8> = [0x20, 0x09, 0x0A, 0x0D]
         guard let first = firstBytes.first(where: { !space.contains($0) }) else {

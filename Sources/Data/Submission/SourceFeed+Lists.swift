@@ -154,7 +154,7 @@ extension SourceFeed {
 
     private func requireNames(_ beginning: [UInt8]) throws(SubmissionError) {
         if let kind = ForeignFile.kind(of: beginning) {
-            throw SubmissionError("standard input is \(kind.name), not a list of names", hint: kind.cure)
+            throw SubmissionError("standard input is \(kind.name), not a list of names", hint: kind.fix)
         }
         let firstLine = beginning.prefix { $0 != 0x0A && $0 != 0x0D }
         if isTable(Array(firstLine)) {

@@ -14,7 +14,7 @@ extension Overview {
             cluster: status.cluster.name,
             answeredBy: status.nodes.first { $0.id == status.answeredBy }?.name ?? status.answeredBy,
             work: WorkRow(status.work),
-            troubles: StatusReport(status).troubles.map { TroubleRow(text: $0.text, cure: $0.cure, nodes: $0.nodes) }
+            troubles: StatusReport(status).problems.map { ProblemRow(text: $0.text, cure: $0.fix, nodes: $0.nodes) }
                 + Self.doubts(status),
             failures: failures, batches: status.batches.map { BatchRow($0) },
             nodes: status.nodes.filter { $0.state != "left" }.map { NodeRow($0) },
@@ -23,19 +23,19 @@ extension Overview {
     }
 
     /// What the screen of `node status` tells in its figures.
-    private static func doubts(_ status: Ocr_V1_StatusResponse) -> [TroubleRow] {
-        var doubts: [TroubleRow] = []
+    private static func doubts(_ status: Ocr_V1_StatusResponse) -> [ProblemRow] {
+        var doubts: [ProblemRow] = []
         let (shards, jobs) = (status.cluster.underReplicatedShards, status.work.divergent)
         if shards > 0 {
             doubts.append(
-                TroubleRow(
+                ProblemRow(
                     text:
                         "\(HumanText.count(shards)) of \(HumanText.count(status.cluster.shards)) shards under-replicated",
                     cure: "replication is in progress: do not remove any machine until it finishes", nodes: []))
         }
         if jobs > 0 {
             doubts.append(
-                TroubleRow(
+                ProblemRow(
                     text:
                         "two nodes produced different results for \(HumanText.count(jobs)) \(jobs == 1 ? "file" : "files")",
                     cure: "`node verify` shows which nodes disagree, and why", nodes: []))

@@ -90,11 +90,11 @@ extension StatusReport {
         }
         for reader in node.readers {
             let spent = reader.spent > 0 ? ", \(HumanText.amount(reader.spent)) dollars" : ""
-            let trouble = reader.trouble.isEmpty ? "" : "; unavailable: \(HumanText.printable(reader.trouble))"
+            let problem = reader.trouble.isEmpty ? "" : "; unavailable: \(HumanText.printable(reader.trouble))"
             facts.append(
                 (
                     "fallback engine \(HumanText.printable(reader.name))",
-                    "\(HumanText.count(reader.pages)) pages, \(HumanText.count(reader.running)) running\(spent)\(trouble)"
+                    "\(HumanText.count(reader.pages)) pages, \(HumanText.count(reader.running)) running\(spent)\(problem)"
                 ))
         }
         if node.hasDataDir { facts.append(("data directory", HumanText.printable(node.dataDir))) }

@@ -27,7 +27,7 @@ extension StatusReport {
     /// - Parameter spelled: writes the commands in a line as they have to be typed here.
     package func screen(_ size: ScreenSize, usesColor: Bool = false, spelled: (String) -> String = { $0 }) -> String {
         let edge = size.hasEdge ? size.width : Int.max
-        var lines = (heading + troubleLines + workLines(width: size.width)).flatMap {
+        var lines = (heading + problemLines + workLines(width: size.width)).flatMap {
             Self.wrapped(spelled($0), width: edge)
         }
         let batches = batchLines(height: size.height).map(spelled)

@@ -75,9 +75,9 @@ struct DoctorCommand: AsyncParsableCommand {
             func padded(_ text: String, _ width: Int) -> String {
                 String((text + String(repeating: " ", count: width)).prefix(width))
             }
-            let (message, cure) = (ProgramName.spelled(finding.message), ProgramName.spelled(finding.cure))
+            let (message, fix) = (ProgramName.spelled(finding.message), ProgramName.spelled(finding.fix))
             print("\(padded(finding.verdict.rawValue, 5)) \(padded(finding.check, 14)) \(message)")
-            if !cure.isEmpty { print("                     → \(cure)") }
+            if !fix.isEmpty { print("                     → \(fix)") }
         }
     }
 

@@ -278,7 +278,7 @@ package enum ResultCodec {
         message.reader = reading.reader
         message.kept = reading.isKept
         message.otherText = reading.otherText
-        message.trouble = reading.trouble ?? ""
+        message.trouble = reading.problem ?? ""
         message.cost = UInt64(clamping: reading.costMicros)
         message.milliseconds = UInt64(clamping: reading.milliseconds)
         return message
@@ -287,7 +287,7 @@ package enum ResultCodec {
     private static func decode(_ message: Ocr_V1_SecondReadingMessage) -> SecondReading {
         SecondReading(
             reader: message.reader, isKept: message.kept, otherText: message.otherText,
-            trouble: message.trouble.isEmpty ? nil : message.trouble, costMicros: Int(clamping: message.cost),
+            problem: message.trouble.isEmpty ? nil : message.trouble, costMicros: Int(clamping: message.cost),
             milliseconds: Int(clamping: message.milliseconds))
     }
 

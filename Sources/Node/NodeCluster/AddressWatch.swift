@@ -85,8 +85,8 @@ package final class AddressWatch: Sendable {
     package var problem: String? { state.withLock { $0.choice.problem?.text($0.choice.advertised) } }
 
     package var lacksOnlyDatagrams: Bool {
-        guard case .unreachable(let trouble)? = state.withLock({ $0.choice.problem }) else { return false }
-        return trouble.tcp == nil && trouble.udp != nil
+        guard case .unreachable(let problem)? = state.withLock({ $0.choice.problem }) else { return false }
+        return problem.tcp == nil && problem.udp != nil
     }
 
     package func start(_ parts: Parts) {
@@ -234,7 +234,7 @@ package final class AddressWatch: Sendable {
             var outcomes: [[CallBackOutcome]] = []
             for group in round.witnesses {
                 var reports: [CallBackOutcome] = []
-                for member in group where reports.last != .reported(AddressTrouble()) {
+                for member in group where reports.last != .reported(ReachabilityProblem()) {
                     reports.append(await parts.callBack(member, round.address))
                 }
                 outcomes.append(reports)

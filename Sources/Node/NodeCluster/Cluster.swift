@@ -266,9 +266,9 @@ package final class Cluster: Sendable {
     // MARK: Figures
 
     /// Why this node is alone although it was told to join others; nil when it is not.
-    package var joinTrouble: String? { joinState.trouble ?? search.trouble }
+    package var joinProblem: String? { joinState.problem ?? search.problem }
     /// Why the others do not reach it at the address that it tells them; nil when they do, or nobody has tried.
-    package var addressTrouble: String? { address.problem }
+    package var addressProblem: String? { address.problem }
 
     /// Whether that problem is only that datagrams are lost.
     package var lacksOnlyDatagrams: Bool { address.lacksOnlyDatagrams }

@@ -45,7 +45,7 @@ package struct InstalledLanguages: LanguageCatalogue {
             zip(missing, meant).contains { $0 != $1.first }
             ? meant.map { $0.joined(separator: " or ") }.filter { !$0.isEmpty }.joined(separator: ", ") : ""
         let absent: [String] = Set(meant.joined()).subtracting(installed).sorted()
-        let cures = [
+        let fixes = [
             question.isEmpty ? nil : "did you mean \(question)?",
             absent.isEmpty ? nil : models.installHint(for: absent, in: directory),
             absent.isEmpty || models == .best || ModelDirectory.isWritable(directory)
@@ -55,7 +55,7 @@ package struct InstalledLanguages: LanguageCatalogue {
         ]
         return (
             "the model for \(list) is not installed in \(directory)",
-            cures.compactMap(\.self).joined(separator: "; ")
+            fixes.compactMap(\.self).joined(separator: "; ")
         )
     }
 

@@ -20,7 +20,7 @@ package struct ReaderFigures: Hashable, Sendable {
     /// What it has cost on this machine since it was first used, in millionths of a dollar.
     package var spentMicros = 0
     /// Why no page is given to it now; nil while it works.
-    package var trouble: String?
+    package var problem: String?
 }
 
 package final class SecondReader: Sendable {
@@ -35,7 +35,7 @@ package final class SecondReader: Sendable {
         var figures = ReaderFigures()
         var restsUntil: ContinuousClock.Instant?
         /// Why it rests, or did last; nil since it has read a page.
-        var trouble: ReaderFailure?
+        var problem: ReaderFailure?
         /// Failures of the reader, not of a page, in a row.
         var failures = 0
         /// Pages at which it has failed, by the names of their answers.
@@ -113,7 +113,7 @@ package final class SecondReader: Sendable {
     package var figures: ReaderFigures {
         var figures = state.withLock { $0.figures }
         figures.spentMicros = spending.micros
-        figures.trouble = (refusal ?? state.withLock { $0.trouble })?.text
+        figures.problem = (refusal ?? state.withLock { $0.problem })?.text
         return figures
     }
 
@@ -126,7 +126,7 @@ package final class SecondReader: Sendable {
         if spending.isAtLimit { return Self.atLimit }
         return state.withLock { state in
             guard let end = state.restsUntil, end > now() else { return nil }
-            return state.trouble
+            return state.problem
         }
     }
 
@@ -232,7 +232,7 @@ package final class SecondReader: Sendable {
             state.figures.runningCount -= 1
             guard case .failure(let failure) = outcome else {
                 state.figures.pageCount += 1
-                (state.failures, state.restsUntil, state.trouble) = (0, nil, nil)
+                (state.failures, state.restsUntil, state.problem) = (0, nil, nil)
                 return
             }
             guard failure.kind != .cancelled else { return }
@@ -243,7 +243,7 @@ package final class SecondReader: Sendable {
             state.failures += 1
             let rest = min(Self.rest * (1 << min(state.failures - 1, 5)), Self.longestRest)
             state.restsUntil = now + max(rest, failure.wait ?? .zero)
-            state.trouble = failure
+            state.problem = failure
         }
     }
 }

@@ -65,7 +65,7 @@ package struct SandboxReport: Hashable, Sendable {
     }
 
     /// What helps where something is missing; empty where nothing is.
-    package var cure: String {
+    package var fix: String {
         if isComplete { return "" }
         if policy == .off { return "remove sandbox = \"off\" from the configuration" }
         switch (seccomp ? 0 : seccompError, landlockABI > 0 ? 0 : landlockError) {

@@ -105,7 +105,7 @@ extension ClusterWorld {
                 node.planner[id].forget(gone.union(delivered))
                 markDelivered(delivered, by: node)
             }
-            node.planner.end(order, trouble: isWritten ? nil : "refused", at: node.member.local(now))
+            node.planner.end(order, problem: isWritten ? nil : "refused", at: node.member.local(now))
         }
     }
 
@@ -136,7 +136,7 @@ extension ClusterWorld {
                 ask(node, .change) { .submit($0, [amended]) }
                 node.planner[id].forget([record.stamp])
             }
-            node.planner.end(order, trouble: isWritten ? nil : "refused", at: local)
+            node.planner.end(order, problem: isWritten ? nil : "refused", at: local)
         }
     }
 

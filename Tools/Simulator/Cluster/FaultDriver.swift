@@ -143,7 +143,7 @@ struct FaultDriver {
             guard let other = some(running), other !== node else { return nil }
             world.openWindow(for: duration)
             world.world.cut(from: node.member, to: other.member)
-            world.after(duration) { $0.world.mendPaths() }
+            world.after(duration) { $0.world.restorePaths() }
             return "\(node.name) to \(other.name) \(forTime)"
         case .isolation:
             world.openWindow(for: duration)
@@ -151,7 +151,7 @@ struct FaultDriver {
                 world.world.cut(from: node.member, to: other.member)
                 world.world.cut(from: other.member, to: node.member)
             }
-            world.after(duration) { $0.world.mendPaths() }
+            world.after(duration) { $0.world.restorePaths() }
             return "\(node.name) \(forTime)"
         case .loss:
             world.openWindow(for: duration)
@@ -368,7 +368,7 @@ struct FaultDriver {
         world.sickness.take()?.end(in: world)
         // What nobody can read would wait for ever: somebody installs it on one machine.
         world.nodes.first { !$0.isGone && $0.drain != .leave }?.lacked.removeAll()
-        world.world.mendPaths()
+        world.world.restorePaths()
         world.world.network = NetworkModel()
         world.messageLoss = 0
         world.messageDuplication = 0

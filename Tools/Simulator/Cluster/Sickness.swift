@@ -71,7 +71,7 @@ struct Sickness {
 
     /// Repairs the fault. A changed address stays.
     func end(in cluster: ClusterWorld) {
-        cluster.world.mendPaths()
+        cluster.world.restorePaths()
         cluster.world.stall(nil)
         for node in cluster.nodes {
             node.isSick = false

@@ -86,7 +86,7 @@ package struct DeliveryPlanner: Sendable {
     }
 
     /// What keeps results from their sinks now. A problem with the text comes first.
-    package var troubles: [BatchID: String] {
+    package var problemsByBatch: [BatchID: String] {
         problems.reduce(into: [:]) { found, entry in
             if entry.key.kind == .text || found[entry.key.batch] == nil { found[entry.key.batch] = entry.value }
         }
@@ -123,12 +123,12 @@ package struct DeliveryPlanner: Sendable {
     /// Takes the end of an order.
     ///
     /// - Parameters:
-    ///   - trouble: why something was left undelivered.
+    ///   - problem: why something was left undelivered.
     ///   - backsOff: false if the trouble is with single files, which back off by themselves.
-    package mutating func end(_ order: Order, trouble: String?, backsOff: Bool = true, at now: Instant) {
+    package mutating func end(_ order: Order, problem: String?, backsOff: Bool = true, at now: Instant) {
         let lane: Lane = Self.lane(of: order)
-        problems[lane] = trouble
-        if trouble != nil, backsOff { lanes.fail(lane, at: now) } else { lanes.succeed(lane) }
+        problems[lane] = problem
+        if problem != nil, backsOff { lanes.fail(lane, at: now) } else { lanes.succeed(lane) }
         if order.kind == .text { lastText[lane.batch] = now }
     }
 

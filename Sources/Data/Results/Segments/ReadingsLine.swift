@@ -10,7 +10,7 @@ struct ReadingFields: Decodable {
     let kept: Bool?
     let cost: Double?
     let milliseconds: Int?
-    let trouble: String?
+    let problem: String?
     let others: [ReadingFields]?
 
     enum CodingKeys: String, CodingKey {
@@ -18,7 +18,7 @@ struct ReadingFields: Decodable {
         case kept = "reader_kept"
         case cost = "reader_cost"
         case milliseconds = "reader_milliseconds"
-        case trouble = "reader_trouble"
+        case problem = "reader_trouble"
         case others = "other_readers"
     }
 
@@ -26,7 +26,7 @@ struct ReadingFields: Decodable {
     var readings: [SecondReading] {
         guard let reader else { return [] }
         let first = SecondReading(
-            reader: reader, isKept: kept ?? false, trouble: trouble,
+            reader: reader, isKept: kept ?? false, problem: problem,
             costMicros: Int((min(max(cost ?? 0, 0), 1e9) * 1e6).rounded()), milliseconds: milliseconds ?? 0)
         return [first] + (others ?? []).prefix(Limits.pageReadingCount).flatMap(\.readings)
     }

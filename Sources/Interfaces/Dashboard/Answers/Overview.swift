@@ -9,7 +9,7 @@ package struct Overview: Encodable, Hashable, Sendable {
     /// Name of the node that answers.
     package var answeredBy: String
     package var work: WorkRow
-    package var troubles: [TroubleRow]
+    package var troubles: [ProblemRow]
     package var failures: FailureSummary
     /// The first `batchLimit`, those with work left before the others.
     package var batches: [BatchRow]
@@ -21,7 +21,7 @@ package struct Overview: Encodable, Hashable, Sendable {
     package var readers: [ReaderRow]
 
     package init(
-        cluster: String, answeredBy: String, work: WorkRow, troubles: [TroubleRow], failures: FailureSummary,
+        cluster: String, answeredBy: String, work: WorkRow, troubles: [ProblemRow], failures: FailureSummary,
         batches: [BatchRow], nodes: [NodeRow], readers: [ReaderRow] = []
     ) {
         self.cluster = cluster
@@ -116,7 +116,7 @@ package struct WorkRow: Encodable, Hashable, Sendable {
 }
 
 /// What a person has to see to, and how.
-package struct TroubleRow: Encodable, Hashable, Sendable {
+package struct ProblemRow: Encodable, Hashable, Sendable {
     package var text: String
     package var cure: String
     package var nodes: [String]

@@ -63,7 +63,7 @@ struct API: Sendable {
     func readiness() async throws -> Response {
         try requireServing()
         guard service.loop.failing == nil else { throw Self.notReady("its ledger cannot be written") }
-        guard service.cluster.value?.joinTrouble == nil else { throw Self.notReady("it has not joined its cluster") }
+        guard service.cluster.value?.joinProblem == nil else { throw Self.notReady("it has not joined its cluster") }
         var options = CallOptions.defaults
         options.timeout = Self.readinessTimeout
         guard (try? await admin.ping(.init(), options: options)) != nil else { throw Self.notReady("it is starting") }

@@ -20,7 +20,7 @@ enum AcceleratorCheck {
             return finding(status: status, output: output, directory: accelerator.directory)
         } catch {
             let failure = OperationError(from: error)
-            return Finding(name, .warn, "not active: \(failure.message)", cure: failure.hint)
+            return Finding(name, .warn, "not active: \(failure.message)", fix: failure.hint)
         }
     }
 
@@ -39,7 +39,7 @@ enum AcceleratorCheck {
         }
         return Finding(
             name, .warn, "not active: \(details(of: "unmodified") ?? "tesseract does not load the preloaded library")",
-            cure: "tesseract still works, at its usual speed; see docs/guides/accelerate.md")
+            fix: "tesseract still works, at its usual speed; see docs/guides/accelerate.md")
     }
 
     /// With an empty input: the launcher decides, and runs its self-test, before it reads an image.

@@ -21,7 +21,7 @@ enum CloudCheck {
             }
             place = found
         } catch let failure as OperationError {
-            return Finding("cloud", .fail, failure.message, cure: failure.hint)
+            return Finding("cloud", .fail, failure.message, fix: failure.hint)
         } catch {
             return Finding("cloud", .fail, "\(error)")
         }
@@ -33,7 +33,7 @@ enum CloudCheck {
             case .unanswered(let why):
                 return Finding(
                     "cloud", .warn, "\(name): interruption notices would be missed: \(why)",
-                    cure: "enable the metadata service for this machine (EC2: HttpEndpoint enabled, hop limit 2 in "
+                    fix: "enable the metadata service for this machine (EC2: HttpEndpoint enabled, hop limit 2 in "
                         + "containers), or set [cloud] provider = \"none\"")
             case .ends(let notice): return Finding("cloud", .warn, "\(name): \(notice.reason)")
             case .caution(let text): return Finding("cloud", .warn, "\(name): \(text)")

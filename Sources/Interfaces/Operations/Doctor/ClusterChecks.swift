@@ -53,9 +53,9 @@ enum ClusterChecks {
         guard let status = FileStatus(path) else {
             guard errno == ENOENT || errno == ENOTDIR else {
                 return Finding(
-                    "key", .fail, "\(path): \(Errno.latest)", cure: "run as the node's user")
+                    "key", .fail, "\(path): \(Errno.latest)", fix: "run as the node's user")
             }
-            if !named.isEmpty { return Finding("key", .fail, "\(path) does not exist", cure: keygen) }
+            if !named.isEmpty { return Finding("key", .fail, "\(path) does not exist", fix: keygen) }
             if ClusterFiles.hasKeyring(directory: directory) {
                 return Finding("key", .ok, "the keyring of the data directory")
             }
@@ -63,11 +63,11 @@ enum ClusterChecks {
             let needsKey =
                 address.isEmpty ? !configuration.cluster.seeds.isEmpty : !AddressText.isLoopback(address)
             return needsKey
-                ? Finding("key", .fail, "\(path) does not exist, and is required to reach other nodes", cure: keygen)
+                ? Finding("key", .fail, "\(path) does not exist, and is required to reach other nodes", fix: keygen)
                 : Finding("key", .ok, "not required: the node listens on loopback only")
         }
         guard status.isFile else {
-            return Finding("key", .fail, "\(path) is not a file", cure: keygen)
+            return Finding("key", .fail, "\(path) is not a file", fix: keygen)
         }
         do {
             let key = try KeyFile.read(path)
@@ -75,14 +75,14 @@ enum ClusterChecks {
                 return Finding(
                     "key", .warn,
                     "\(path) has mode \(String(status.permissions, radix: 8)): other users can read or write it",
-                    cure:
+                    fix:
                         "chmod 600 \(path); if it may have leaked, rotate it with `node keys` (docs/operating/security.md)"
                 )
             }
             return Finding("key", .ok, "\(path), digest \(key.digest)")
         } catch {
             let failure = OperationError(from: error)
-            return Finding("key", .fail, failure.message, cure: failure.hint)
+            return Finding("key", .fail, failure.message, fix: failure.hint)
         }
     }
 
@@ -99,7 +99,7 @@ enum ClusterChecks {
                 return Finding(
                     "listen", running.addressLacksOnlyDatagrams ? .warn : .fail,
                     HumanText.printable(running.addressTrouble),
-                    cure: "compare [listen] address and advertise with `ip -brief address`, and check the firewall")
+                    fix: "compare [listen] address and advertise with `ip -brief address`, and check the firewall")
             }
             return Finding("listen", .ok, "held by the running node: \(HumanText.printable(running.address))")
         }
@@ -113,15 +113,15 @@ enum ClusterChecks {
         case .free where address.hasPrefix("0.0.0.0") && !everywhere.isIPv4:
             return Finding(
                 "listen", .warn, "\(address) is IPv4, but this machine has only IPv6 addresses",
-                cure: "set [listen] address or --listen to \(everywhere)")
+                fix: "set [listen] address or --listen to \(everywhere)")
         case .free: return Finding("listen", .ok, "\(address) is free, TCP and UDP")
         case .taken(let kind):
             return Finding(
                 "listen", .fail, "\(address): another program is using the \(kind) port",
-                cure: "stop it (`ss -lntup` shows it), or choose another port with [listen] address or --listen")
+                fix: "stop it (`ss -lntup` shows it), or choose another port with [listen] address or --listen")
         case .unusable(let why):
             return Finding(
-                "listen", .fail, "\(address): \(why)", cure: "use an address of this machine; see `ip -brief address`")
+                "listen", .fail, "\(address): \(why)", fix: "use an address of this machine; see `ip -brief address`")
         }
     }
 
@@ -176,7 +176,7 @@ enum ClusterChecks {
                 findings.append(
                     Finding(
                         "seed", .fail, "\(seed): \(OperationError(from: error).message)",
-                        cure: "check the host name and DNS, or use an IP address"))
+                        fix: "check the host name and DNS, or use an IP address"))
             }
         }
         return findings
@@ -194,19 +194,19 @@ enum ClusterChecks {
         case (.answered, .silent), (.answered, .refused):
             return Finding(
                 "seed", .warn, "\(shown): reachable over TCP but not UDP\(reason(datagram))",
-                cure: "allow UDP port \(address.port) in the firewall or security group, in both directions")
+                fix: "allow UDP port \(address.port) in the firewall or security group, in both directions")
         case (.silent, .answered), (.refused, .answered):
             return Finding(
                 "seed", bad, "\(shown): reachable over UDP but not TCP\(reason(stream))",
-                cure: "allow TCP port \(address.port) in the firewall or security group")
+                fix: "allow TCP port \(address.port) in the firewall or security group")
         case (.refused(let why), _):
             return Finding(
                 "seed", bad, "\(shown): \(why)",
-                cure: "check that a node is running there (`node status`) with the same key (`node keys list`)")
+                fix: "check that a node is running there (`node status`) with the same key (`node keys list`)")
         case (.silent, _):
             return Finding(
                 "seed", bad, "\(shown): unreachable over both TCP and UDP",
-                cure: "check that the machine and its node are running, then allow port \(address.port), TCP and UDP")
+                fix: "check that the machine and its node are running, then allow port \(address.port), TCP and UDP")
         }
     }
 
@@ -224,8 +224,8 @@ enum ClusterChecks {
     static func health(_ status: Ocr_V1_StatusResponse) -> [Finding] {
         status.nodes.flatMap { node -> [Finding] in
             let isOwn = node.id == status.answeredBy && node.health.passedOver
-            let troubles = [Trouble(health: node)].compactMap(\.self) + StatusReport.failingMachines(on: [node])
-            return troubles.map { Finding("health", isOwn ? .fail : .warn, $0.text, cure: $0.cure) }
+            let problems = [StatusProblem(health: node)].compactMap(\.self) + StatusReport.failingMachines(on: [node])
+            return problems.map { Finding("health", isOwn ? .fail : .warn, $0.text, fix: $0.fix) }
         }
     }
 
@@ -236,7 +236,7 @@ enum ClusterChecks {
         var findings: [Finding] = []
         if let own = status.nodes.first(where: { $0.id == status.answeredBy }) {
             if let dropped = StatusReport.droppedText(own) {
-                findings.append(Finding("datagrams", .warn, "dropped since startup: \(dropped)", cure: cure(own)))
+                findings.append(Finding("datagrams", .warn, "dropped since startup: \(dropped)", fix: fix(own)))
             } else {
                 findings.append(Finding("datagrams", .ok, "none dropped"))
             }
@@ -246,7 +246,7 @@ enum ClusterChecks {
                 findings.append(
                     Finding(
                         "connections", .warn, "refused or failed since startup: \(refused)",
-                        cure:
+                        fix:
                             "wrong key: compare `node keys list` on both sides; otherwise check what connects to this port"
                     ))
             }
@@ -255,7 +255,7 @@ enum ClusterChecks {
                     Finding(
                         "connections", .warn,
                         "\(own.malformedRequests) malformed requests from other nodes",
-                        cure: "compare the versions of all nodes: `node status`"))
+                        fix: "compare the versions of all nodes: `node status`"))
             }
         }
         for node in status.nodes where node.hasDatagramsBlocked && node.datagramsBlocked {
@@ -263,14 +263,14 @@ enum ClusterChecks {
                 Finding(
                     "datagrams", .warn,
                     "\(HumanText.printable(node.name)) (\(HumanText.printable(node.address))): reachable over TCP but not UDP",
-                    cure: "allow its UDP port in the firewall or security group, in both directions"))
+                    fix: "allow its UDP port in the firewall or security group, in both directions"))
         }
         return findings
     }
 
     /// What to do about the most frequent reason. The names of the reasons are those of
     /// docs/operating/troubleshooting.md#dropped-datagrams.
-    private static func cure(_ node: Ocr_V1_NodeStatus) -> String {
+    private static func fix(_ node: Ocr_V1_NodeStatus) -> String {
         let most = node.droppedDatagrams.max { ($0.value, $1.key) < ($1.value, $0.key) }?.key
         return switch most {
         case "wrong-key", "forged":

@@ -40,13 +40,18 @@ package struct Finding: Encodable, Sendable {
     package let verdict: Verdict
     package let message: String
     /// What to do; empty where nothing is to be done.
-    package let cure: String
+    package let fix: String
 
-    init(_ check: String, _ verdict: Verdict, _ message: String, cure: String = "") {
+    private enum CodingKeys: String, CodingKey {
+        case check, verdict, message
+        case fix = "cure"
+    }
+
+    init(_ check: String, _ verdict: Verdict, _ message: String, fix: String = "") {
         self.check = check
         self.verdict = verdict
         self.message = message
-        self.cure = cure
+        self.fix = fix
     }
 }
 
@@ -82,7 +87,7 @@ struct Doctor {
             configuration = try .load(path: path)
             findings.append(Finding("configuration", .ok, path ?? "no file; using the defaults"))
         } catch {
-            findings.append(Finding("configuration", .fail, error.message, cure: error.hint))
+            findings.append(Finding("configuration", .fail, error.message, fix: error.hint))
         }
         let directory = DataDirectories.locate(flag: request.dataDirectory, environment: environment, configuration)
         let running = await Self.status(directory)
@@ -130,7 +135,7 @@ struct Doctor {
             return Finding("web page", .ok, settings.address)
         } catch {
             let failure = OperationError(from: error)
-            return Finding("web page", .fail, failure.message, cure: failure.hint)
+            return Finding("web page", .fail, failure.message, fix: failure.hint)
         }
     }
 
@@ -143,17 +148,17 @@ struct Doctor {
         guard access(existing, W_OK) == 0 else {
             return Finding(
                 "disk", .fail, "\(existing) is not writable by this user",
-                cure: "chown it, or choose another --data-dir")
+                fix: "chown it, or choose another --data-dir")
         }
         if let warning = NetworkFileSystem.warning(about: existing) {
-            return Finding("disk", .warn, warning, cure: NetworkFileSystem.advice)
+            return Finding("disk", .warn, warning, fix: NetworkFileSystem.advice)
         }
         guard let space = DiskSpace(below: existing) else {
             return Finding("disk", .warn, "cannot determine the free space in \(existing)")
         }
         let text = "\(space.free >> 20) MiB free in \(existing)"
         return space.free < Self.lowDiskBytes
-            ? Finding("disk", .warn, text, cure: "free up disk space: each page needs 2 to 10 KiB")
+            ? Finding("disk", .warn, text, fix: "free up disk space: each page needs 2 to 10 KiB")
             : Finding("disk", .ok, text)
     }
 
@@ -166,7 +171,7 @@ struct Doctor {
 
     private func files(_ slots: Int) -> Finding {
         if let complaint = FileLimit.complaint(slots: slots) {
-            return Finding("files", .fail, complaint.message, cure: complaint.hint)
+            return Finding("files", .fail, complaint.message, fix: complaint.hint)
         }
         return Finding("files", .ok, "up to \(FileLimit.raise()) open files")
     }
@@ -216,7 +221,7 @@ struct Doctor {
         guard SystemService(directory: directory)?.isManaged == true else {
             return Finding("node", .ok, "no node is running at \(directory)")
         }
-        return Finding("node", .warn, "the service is not running", cure: "see `systemctl status ocr-node`")
+        return Finding("node", .warn, "the service is not running", fix: "see `systemctl status ocr-node`")
     }
 
     /// Certificates and reports need a clock that is not absurd; nothing else does.
@@ -224,7 +229,7 @@ struct Doctor {
         let year = Calendar(identifier: .gregorian).component(.year, from: Date())
         return year < 2025
             ? Finding(
-                "clock", .warn, "the system clock is set to the year \(year)", cure: "enable time synchronisation (NTP)"
+                "clock", .warn, "the system clock is set to the year \(year)", fix: "enable time synchronisation (NTP)"
             )
             : Finding("clock", .ok, "\(Date().formatted(.iso8601))")
     }
@@ -234,7 +239,7 @@ struct Doctor {
         func counted(_ count: Int, _ what: String) -> String { "\(count) \(what)\(count == 1 ? "" : "s")" }
         let text = "\(counted(slots, "worker")) on \(counted(share.coreCount, "core"))\(limits)"
         return slots > share.coreCount
-            ? Finding("cores", .warn, text, cure: "more workers than cores do not increase throughput: lower `workers`")
+            ? Finding("cores", .warn, text, fix: "more workers than cores do not increase throughput: lower `workers`")
             : Finding("cores", .ok, text)
     }
 
@@ -245,20 +250,20 @@ struct Doctor {
         let each = memory / slots
         let text = "\(each >> 20) MiB of memory for each of \(slots) workers"
         return each < MachineShare.workerByteCount
-            ? Finding("memory", .warn, text, cure: "start fewer workers (--workers)") : Finding("memory", .ok, text)
+            ? Finding("memory", .warn, text, fix: "start fewer workers (--workers)") : Finding("memory", .ok, text)
     }
 
     private func recognition(_ configuration: NodeConfiguration) async -> [Finding] {
         let tessdata: String
         do { tessdata = try NodeSettings.tessdata(configuration) } catch {
             let failure = OperationError(from: error)
-            return [Finding("languages", .fail, failure.message, cure: failure.hint)]
+            return [Finding("languages", .fail, failure.message, fix: failure.hint)]
         }
         var findings: [Finding] = []
         let workers = NodeSettings.workers(configuration, slotCount: 1, tessdata: tessdata)
         let languages = InstalledLanguages(workers)
         if let complaint = languages.complaint(about: configuration.ocr.language, models: .fast) {
-            findings.append(Finding("languages", .fail, complaint.message, cure: complaint.hint))
+            findings.append(Finding("languages", .fail, complaint.message, fix: complaint.hint))
         } else {
             findings.append(
                 Finding("languages", .ok, "\(languages.installed().joined(separator: " ")) in \(tessdata)"))
@@ -281,7 +286,7 @@ struct Doctor {
             return [
                 Finding(
                     "best models", .warn, "none found in \(configured)",
-                    cure: "run `node models install best LANGUAGE`, or remove [ocr] tessdata_best")
+                    fix: "run `node models install best LANGUAGE`, or remove [ocr] tessdata_best")
             ]
         }
         let names = ModelDirectory.installed(in: best).sorted().joined(separator: " ")
@@ -294,14 +299,14 @@ struct Doctor {
         // The line model has its own check.
         if wanted.needsLineModel { wanted.quality = .better }
         if let complaint = languages.complaint(about: wanted) {
-            return Finding("orientation", .fail, complaint.message, cure: complaint.hint)
+            return Finding("orientation", .fail, complaint.message, fix: complaint.hint)
         }
         wanted.rotatesPages = true
         guard let complaint = languages.complaint(about: wanted) else {
             return Finding("orientation", .ok, "the osd model is installed: --rotate-pages and --language auto work")
         }
         return Finding(
-            "orientation", .warn, complaint.message + " (nor does --language auto work)", cure: complaint.hint)
+            "orientation", .warn, complaint.message + " (nor does --language auto work)", fix: complaint.hint)
     }
 
     /// Starts one worker and lets it say what confines it, and whose functions recognise.
@@ -328,7 +333,7 @@ struct Doctor {
                         ? Finding("sandbox", .ok, report.text)
                         : Finding(
                             "sandbox", .warn, "workers are not fully confined: \(report.text)",
-                            cure: report.cure),
+                            fix: report.fix),
                 ]
             case .startFailed(_, let failure, _, _):
                 findings[1] = Finding("sandbox", .fail, "a worker cannot start: \(failure.detail)")

@@ -22,7 +22,7 @@ enum ModelChecks {
                 Finding(
                     "models", .fail,
                     "\(ModelDirectory.path(of: name, in: directory)) fails the test page: \(failure.detail)",
-                    cure: "replace the file: \(set.installHint(for: [name], in: directory, replacing: true))"))
+                    fix: "replace the file: \(set.installHint(for: [name], in: directory, replacing: true))"))
             return false
         }
         for set in Profile.ModelSet.allCases {
@@ -41,16 +41,16 @@ enum ModelChecks {
     ///
     /// - Parameter isRequired: the configuration makes it the default.
     static func lineModel(_ workers: WorkerPoolConfiguration, isRequired: Bool) -> Finding {
-        let cure: String = "run `node models install lines`"
+        let fix: String = "run `node models install lines`"
         guard let location = workers.lineModel() else {
             return isRequired
-                ? Finding("line model", .fail, "not installed, but [ocr] quality is best", cure: cure)
-                : Finding("line model", .ok, "not installed; for --quality best, \(cure)")
+                ? Finding("line model", .fail, "not installed, but [ocr] quality is best", fix: fix)
+                : Finding("line model", .ok, "not installed; for --quality best, \(fix)")
         }
         do throws(Failure) {
             return Finding("line model", .ok, "\(try testLineModel(workers)) in \(location.directory)")
         } catch {
-            return Finding("line model", .fail, "\(location.directory): \(error.detail)", cure: cure)
+            return Finding("line model", .fail, "\(location.directory): \(error.detail)", fix: fix)
         }
     }
 

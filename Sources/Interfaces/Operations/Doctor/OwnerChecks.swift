@@ -16,7 +16,7 @@ enum OwnerChecks {
             "node", hasSeeds ? .fail : .warn,
             (isReachable ? "the service is running in \(service.directory)" : "\(service.directory) is the service's")
                 + "; this user cannot check its disk, key, port and seeds",
-            cure: "run `sudo ocr-node doctor`"
+            fix: "run `sudo ocr-node doctor`"
                 + (isReachable ? "" : "; other commands need sudo or the group ocr (sudo adduser NAME ocr)"))
     }
 
@@ -35,7 +35,7 @@ enum OwnerChecks {
             Finding(
                 "owner", .fail,
                 "root owns \(foreign.prefix(namedCount).joined(separator: ", "))\(more) in \(directory)",
-                cure: "sudo chown -R --reference=\(directory) \(directory)")
+                fix: "sudo chown -R --reference=\(directory) \(directory)")
         ]
     }
 }

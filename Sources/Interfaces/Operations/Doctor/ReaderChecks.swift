@@ -16,7 +16,7 @@ enum ReaderChecks {
                 findings.append(
                     Finding(
                         check, .warn, "\(definition.place): \(error.message)",
-                        cure:
+                        fix:
                             "pages wait for it or go to other nodes; test it: node readers test \(definition.name) PAGE.png"
                     ))
             }
@@ -32,6 +32,6 @@ enum ReaderChecks {
         return Finding(
             "prompt \(definition.name)", .warn,
             "\(endpoint.model) does best with its publisher's prompt, which the preset does not include",
-            cure: "under [readers.\(definition.name)], set prompt = '''TEXT''', where TEXT is \(source)")
+            fix: "under [readers.\(definition.name)], set prompt = '''TEXT''', where TEXT is \(source)")
     }
 }

@@ -26,16 +26,16 @@ enum RegistryChecks {
                     findings.append(
                         Finding(
                             "seed", .warn, "\(seed): \(otherKeyCount) more registered with a different cluster key",
-                            cure: "copy their key file here if this node should join them"))
+                            fix: "copy their key file here if this node should join them"))
                 }
                 let probed = await ClusterChecks.seeds(endpoints.prefix(probedCount).map(\.description), probe: probe)
                 // An entry outlives a machine that was terminated, until another node deletes it.
-                findings += probed.map { $0.verdict == .fail ? Finding("seed", .warn, $0.message, cure: $0.cure) : $0 }
+                findings += probed.map { $0.verdict == .fail ? Finding("seed", .warn, $0.message, fix: $0.fix) : $0 }
             } catch {
                 findings.append(
                     Finding(
                         "seed", .fail, "\(seed): \(OperationError(from: error).message)",
-                        cure: "the location must exist, and every node must be able to list, write and delete there"))
+                        fix: "the location must exist, and every node must be able to list, write and delete there"))
             }
         }
         return findings

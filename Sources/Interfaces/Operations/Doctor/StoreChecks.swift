@@ -15,7 +15,7 @@ enum StoreChecks {
             stores = try StoreAccess.stores(configuration, environment: environment)
         } catch {
             let failure = OperationError(from: error)
-            return [Finding("s3", .fail, failure.message, cure: failure.hint)]
+            return [Finding("s3", .fail, failure.message, fix: failure.hint)]
         }
         var findings = proxies(stores.client.options.proxies)
         let asksS3 = sources.contains { SourceReference(path: $0).remoteScheme == .s3 }
@@ -33,7 +33,7 @@ enum StoreChecks {
             findings.append(
                 Finding(
                     "proxy", .warn, "\(name) is not a valid HTTP proxy and is ignored",
-                    cure: "expected http://[USER:PASSWORD@]HOST[:PORT]"))
+                    fix: "expected http://[USER:PASSWORD@]HOST[:PORT]"))
         }
         return findings
     }
@@ -45,7 +45,7 @@ enum StoreChecks {
             }
             return Finding("s3 credentials", .ok, "\(credentials), region \(await s3.firstRegion())")
         } catch {
-            return Finding("s3 credentials", .fail, error.text, cure: "docs/guides/s3.md lists the credential sources")
+            return Finding("s3 credentials", .fail, error.text, fix: "docs/guides/s3.md lists the credential sources")
         }
     }
 
@@ -56,12 +56,12 @@ enum StoreChecks {
                 return Finding(
                     "s3 endpoint", .warn,
                     "\(endpoint.origin) is reachable and rejects unsigned requests (status \(status))",
-                    cure: "test the credentials on your bucket: node doctor --source s3://BUCKET/PREFIX")
+                    fix: "test the credentials on your bucket: node doctor --source s3://BUCKET/PREFIX")
             }
             return Finding("s3 endpoint", .ok, "\(endpoint.origin) is reachable (status \(status))")
         } catch {
             return Finding(
-                "s3 endpoint", .fail, error.text, cure: "check [s3] endpoint or AWS_ENDPOINT_URL, and the network")
+                "s3 endpoint", .fail, error.text, fix: "check [s3] endpoint or AWS_ENDPOINT_URL, and the network")
         }
     }
 
@@ -89,7 +89,7 @@ enum StoreChecks {
             case nil: return Finding("source", .fail, "\(text) is not an s3://, gs://, http:// or https:// URL")
             }
         } catch {
-            return Finding("source", .fail, error.text, cure: "docs/guides/s3.md explains what each error means")
+            return Finding("source", .fail, error.text, fix: "docs/guides/s3.md explains what each error means")
         }
     }
 }

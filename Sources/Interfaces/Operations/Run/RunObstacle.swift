@@ -50,7 +50,7 @@ enum RunHindrance: Sendable {
     /// A source or a second reader.
     case unavailable(String)
     /// A model that is missing or damaged, workers that cannot start, or an option that no node knows.
-    case machine(Trouble)
+    case machine(StatusProblem)
 }
 
 /// Looks at a batch while it is waited for.
@@ -77,14 +77,14 @@ struct RunObstacles: Sendable {
                 let counts = status.batches.first(where: { $0.name == batch })
             else { continue }
             if counts.pending + counts.running == 0 {
-                let trouble = try? await readerTrouble(status, admin)
-                if let trouble, trouble.left == stalled?.left {
-                    if ContinuousClock.now - since >= patience { return .unavailable(trouble.text) }
+                let problem = try? await readerProblem(status, admin)
+                if let problem, problem.left == stalled?.left {
+                    if ContinuousClock.now - since >= patience { return .unavailable(problem.text) }
                 } else {
-                    if let trouble { report(.waiting(trouble.text)) }
+                    if let problem { report(.waiting(problem.text)) }
                     since = .now
                 }
-                stalled = trouble
+                stalled = problem
                 continue
             }
             let now = counts.done + counts.failed + counts.cancelled
@@ -119,22 +119,22 @@ struct RunObstacles: Sendable {
     }
 
     /// What jobs wait for that no node has. Nodes do not say of which batch they are, so it is nil while another has jobs left.
-    private func missingModel(_ status: Ocr_V1_StatusResponse) -> Trouble? {
+    private func missingModel(_ status: Ocr_V1_StatusResponse) -> StatusProblem? {
         guard status.batches.allSatisfy({ $0.name == batch || $0.pending == 0 }) else { return nil }
         return StatusReport(status).missingModels.first
     }
 
     /// Why the reader of a second pass does not read, and how many jobs are left to it; nil where none waits for such a one.
-    private func readerTrouble(
+    private func readerProblem(
         _ status: Ocr_V1_StatusResponse, _ admin: AdminClient
     ) async throws -> (text: String, left: UInt64)? {
         for pass in try await admin.batches(.init()).batches where pass.improves == batch && !pass.reader.isEmpty {
             // A job runs whenever the reader is tried again: that is no progress.
             let left = pass.counts.pending + pass.counts.running
-            guard left > 0, let trouble = StatusReport.trouble(ofReader: pass.reader, on: status.nodes) else {
+            guard left > 0, let problem = StatusReport.problem(ofReader: pass.reader, on: status.nodes) else {
                 continue
             }
-            return ("fallback engine \(HumanText.printable(pass.reader)): \(trouble)", left)
+            return ("fallback engine \(HumanText.printable(pass.reader)): \(problem)", left)
         }
         return nil
     }

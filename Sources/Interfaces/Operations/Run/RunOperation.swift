@@ -340,8 +340,8 @@ private final class RunOperation: Sendable {
     private func failure(_ hindrance: RunHindrance, pending: UInt64) -> OperationError {
         switch hindrance {
         case .unavailable(let cause): failure(cause, pending: pending)
-        case .machine(let trouble):
-            OperationError(trouble.text, hint: "\(trouble.action); then rerun the command", kind: .incomplete)
+        case .machine(let problem):
+            OperationError(problem.text, hint: "\(problem.action); then rerun the command", kind: .incomplete)
         }
     }
 

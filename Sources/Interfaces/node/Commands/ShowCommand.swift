@@ -197,12 +197,12 @@ package struct ShowCommand: AsyncParsableCommand {
     private static func readings(_ notes: PageNotes) -> [String] {
         var parts = notes.readings.map { reading in
             let cost = reading.costMicros > 0 ? " for \(Double(reading.costMicros) / 1e6) dollars" : ""
-            if let trouble = reading.trouble { return "not read by \(reading.reader)\(cost): \(trouble)" }
+            if let problem = reading.problem { return "not read by \(reading.reader)\(cost): \(problem)" }
             return "read by \(reading.reader)\(cost) in \(Double(reading.milliseconds / 100) / 10) s"
         }
         guard let first = notes.readings.first else { return [] }
         for index in parts.indices.dropFirst() { parts[index] = "also " + parts[index] }
-        if first.trouble == nil { parts.insert(first.isKept ? "its text is kept" : "Tesseract's text is kept", at: 1) }
+        if first.problem == nil { parts.insert(first.isKept ? "its text is kept" : "Tesseract's text is kept", at: 1) }
         return parts
     }
 

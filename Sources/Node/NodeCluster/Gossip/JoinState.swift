@@ -38,7 +38,7 @@ final class JoinState: Sendable {
     private let state = Mutex(State())
 
     /// Why the node has not found the cluster that it was told to join; nil when it has, or was told of none.
-    var trouble: String? {
+    var problem: String? {
         state.withLock { state in
             state.hasJoined || state.complaints.isEmpty ? nil : "no seed has accepted it: \(state.complaint)"
         }

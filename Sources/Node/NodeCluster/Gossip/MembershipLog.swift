@@ -73,11 +73,11 @@ enum MembershipLog {
         }
     }
 
-    private static func problem(of id: NodeID, _ names: MemberNames) -> Trouble? {
+    private static func problem(of id: NodeID, _ names: MemberNames) -> StatusProblem? {
         guard let member = names.core.view(of: id) else { return nil }
         var node = Ocr_V1_NodeStatus(member, at: member.since)
         node.noteHealth(of: member) { names.core.view(of: $0)?.facts.name ?? "\($0)" }
-        return Trouble(health: node)
+        return StatusProblem(health: node)
     }
 
     private static func seconds(_ duration: Duration) -> String {

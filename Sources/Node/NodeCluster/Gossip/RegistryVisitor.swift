@@ -53,7 +53,7 @@ final class RegistryVisitor: Sendable {
     }
 
     /// Why a node that is alone may have missed its cluster; nil when it has company or the registry works.
-    var trouble: String? {
+    var problem: String? {
         state.withLock { state in
             guard state.isAlone else { return nil }
             if let failure = state.failure { return "the seed \(seed) is unavailable: \(failure)" }

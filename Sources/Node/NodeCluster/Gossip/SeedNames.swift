@@ -27,7 +27,7 @@ final class SeedNames: Sendable {
     }
 
     /// Why a node that is alone has asked nobody; nil where it is not, or has.
-    var trouble: String? {
+    var problem: String? {
         guard !names.isEmpty, state.withLock({ $0.isAlone && $0.addresses.isEmpty }) else { return nil }
         return "none of its seeds can be resolved: \(names.map(\.host).joined(separator: ", "))"
     }

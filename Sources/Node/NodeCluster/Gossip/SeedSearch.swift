@@ -60,7 +60,7 @@ final class SeedSearch: Sendable {
     }
 
     /// Why a node that is alone has nobody to ask; nil otherwise.
-    var trouble: String? { names.trouble ?? visitors.compactMap(\.trouble).first }
+    var problem: String? { names.problem ?? visitors.compactMap(\.problem).first }
 
     /// Posts the seeds, and keeps them up to date until `stop`.
     func start(_ gossip: GossipLoop, keys: KeyringStore, joinState: JoinState) {

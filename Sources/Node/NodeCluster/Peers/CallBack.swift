@@ -8,8 +8,8 @@ import Wire
 
 extension CallBackOutcome {
     /// Judges a member's report by how long it took to arrive.
-    init(_ trouble: AddressTrouble, after duration: Duration) {
-        self = trouble.isTimeout && duration > CallBack.promptReport ? .inconclusive : .reported(trouble)
+    init(_ problem: ReachabilityProblem, after duration: Duration) {
+        self = problem.isTimeout && duration > CallBack.promptReport ? .inconclusive : .reported(problem)
     }
 }
 
@@ -32,10 +32,10 @@ package enum CallBack {
         guard let response = try? answer.get(), response.hasTcpTrouble, response.hasUdpTrouble else {
             return .unavailable
         }
-        let trouble = AddressTrouble(
+        let problem = ReachabilityProblem(
             tcp: response.tcpTrouble.isEmpty ? nil : response.tcpTrouble,
             udp: response.udpTrouble.isEmpty ? nil : response.udpTrouble)
-        return CallBackOutcome(trouble, after: ContinuousClock.now - start)
+        return CallBackOutcome(problem, after: ContinuousClock.now - start)
     }
 
     /// Calls a member that has asked for it. Another node that answers at its address does not count.
@@ -51,14 +51,14 @@ package enum CallBack {
         let probe = ClusterProbe(keyring: keyring, cluster: cluster)
         async let stream = probe.stream(to: endpoint, member: member)
         async let datagram = probe.datagram(to: endpoint)
-        response.tcpTrouble = trouble(await stream)
-        response.udpTrouble = trouble(await datagram)
+        response.tcpTrouble = problem(await stream)
+        response.udpTrouble = problem(await datagram)
     }
 
-    private static func trouble(_ outcome: ProbeOutcome) -> String {
+    private static func problem(_ outcome: ProbeOutcome) -> String {
         switch outcome {
         case .answered: ""
-        case .silent: AddressTrouble.timeoutText
+        case .silent: ReachabilityProblem.timeoutText
         case .refused(let why): why
         }
     }

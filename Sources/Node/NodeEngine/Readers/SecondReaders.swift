@@ -71,7 +71,7 @@ package final class SecondReaders: Sendable {
             status.failed = UInt64(figures.failedCount)
             status.running = UInt64(figures.runningCount)
             status.spent = Double(figures.spentMicros) / 1e6
-            status.trouble = figures.trouble ?? ""
+            status.trouble = figures.problem ?? ""
             status.languages = reader.definition.languages.sorted()
             return status
         }
@@ -128,7 +128,7 @@ package final class SecondReaders: Sendable {
                     return .failed(Failure(.languageUnavailable, "fallback engine \(name): \(error.text)"))
                 }
                 result.pages[index].notes.secondReading = SecondReading(
-                    reader: name, trouble: error.text, costMicros: error.costMicros,
+                    reader: name, problem: error.text, costMicros: error.costMicros,
                     milliseconds: error.milliseconds ?? 0)
             }
         }

@@ -35,7 +35,7 @@ extension NodeAnswers {
         let stuck = snapshot.outboxCount > 0 ? try await reads.run { try reader.owed(beside: alive) } : [:]
         var report = Ocr_V1_ReportResponse()
         let undeliveredCounts = Dictionary(undelivered.map { ($0.batch.id, $0.count) }, uniquingKeysWith: +)
-        let troubles = sinks.troubles
+        let problems = sinks.problems
         for entry in totals.batches where !entry.batch.isRemoved {
             var batch = Ocr_V1_ReportBatch()
             batch.name = entry.batch.id.name
@@ -49,7 +49,7 @@ extension NodeAnswers {
             batch.counts.damaged = UInt64(damaged[entry.batch.id] ?? 0)
             batch.owed = UInt64(max(0, entry.owed - (stuck[entry.batch.id] ?? 0)))
             batch.unsunk = UInt64(undeliveredCounts[entry.batch.id] ?? 0)
-            batch.sinkTrouble = troubles[entry.batch.id] ?? ""
+            batch.sinkTrouble = problems[entry.batch.id] ?? ""
             if entry.batch.improves == nil { batch.counts.files = UInt64(held.files[entry.batch.id] ?? 0) }
             if let rated {
                 let tally = rated.pages[entry.batch.id] ?? PageTally()
@@ -155,8 +155,8 @@ extension NodeAnswers {
         }
         node.ledger = loop.failing?.description ?? ""
         node.replicas = UInt64(facts.replicas)
-        node.joinTrouble = cluster.value?.joinTrouble ?? ""
-        node.addressTrouble = cluster.value?.addressTrouble ?? ""
+        node.joinTrouble = cluster.value?.joinProblem ?? ""
+        node.addressTrouble = cluster.value?.addressProblem ?? ""
         node.addressLacksOnlyDatagrams = cluster.value?.lacksOnlyDatagrams ?? false
         node.keylessMembers = cluster.value?.keylessMembers ?? []
         node.waits =

@@ -133,7 +133,7 @@ extension ClusterQuestions {
         guard let sink = batch.sink else { return status }
         status.sink = sink
         status.unsunk = UInt64(survey.undelivered[batch.id] ?? 0)
-        status.sinkTrouble = survey.sinkTroubles[batch.id] ?? ""
+        status.sinkTrouble = survey.sinkProblems[batch.id] ?? ""
         return status
     }
 
@@ -251,7 +251,7 @@ extension ClusterQuestions {
             progress.outbox += UInt64(survey.owed[id] ?? 0)
             progress.unsunk += UInt64(survey.undelivered[id] ?? 0)
             if status.hasPoorPages { progress.poorPages += status.poorPages }
-            if progress.sinkTrouble.isEmpty { progress.sinkTrouble = survey.sinkTroubles[id] ?? "" }
+            if progress.sinkTrouble.isEmpty { progress.sinkTrouble = survey.sinkProblems[id] ?? "" }
         }
         let watches = own.watchCounts
         progress.watches = UInt64(wanted.reduce(0) { $0 + (watches[$1] ?? 0) })
@@ -297,11 +297,11 @@ extension ClusterQuestions {
     /// Only nodes with a symptom: silence between two nodes either ends or becomes one within seconds.
     private static func nodeProblems(_ survey: ClusterSurvey) -> [String] {
         let unhealthy = survey.members.filter { $0.facts.isPassedOver || $0.facts.health.symptom != nil }
-        let troubles: [Trouble] =
-            unhealthy.compactMap { Trouble(health: survey.status(of: $0)) }
-            + StatusReport.machineTroubles(on: survey.nodes.values.map(\.node))
+        let problems: [StatusProblem] =
+            unhealthy.compactMap { StatusProblem(health: survey.status(of: $0)) }
+            + StatusReport.machineProblems(on: survey.nodes.values.map(\.node))
             + StatusReport.failingMachines(on: survey.nodes.values.map(\.node))
-        return troubles.prefix(nodeProblemLimit).map(\.sentence)
+        return problems.prefix(nodeProblemLimit).map(\.sentence)
     }
 
     /// The place that keeps most jobs waiting by bringing no files, and what it said; empty where none does.
@@ -315,9 +315,9 @@ extension ClusterQuestions {
     private static func readerObstacle(of batches: [Batch], _ survey: ClusterSurvey) -> String {
         for batch in batches where batch.improves != nil && (survey.counts[batch.id]?.pending ?? 0) > 0 {
             guard let reader = batch.profile.reader,
-                let trouble = StatusReport.trouble(ofReader: reader, on: survey.nodes.values.map(\.node))
+                let problem = StatusReport.problem(ofReader: reader, on: survey.nodes.values.map(\.node))
             else { continue }
-            return "fallback engine \(reader): \(trouble)"
+            return "fallback engine \(reader): \(problem)"
         }
         return ""
     }

@@ -38,7 +38,7 @@ package struct ClusterSurvey: Sendable {
     var files: [BatchID: ReportedSum] = [:]
     var pages: [BatchID: ReportedSum] = [:]
     /// What keeps a node from writing to the sink of a batch: "NAME: …", of the first by name.
-    var sinkTroubles: [BatchID: String] = [:]
+    var sinkProblems: [BatchID: String] = [:]
     package var now: Instant
     /// What decides the completeness of each batch that any node knows to be live (ClusterSurvey+Completeness).
     var evidence: [BatchID: Completeness.Evidence] = [:]
@@ -114,12 +114,12 @@ package struct ClusterSurvey: Sendable {
         members.first { $0.identity.id == id }?.facts.name ?? String(id.description.prefix(8))
     }
 
-    fileprivate mutating func noteSinkTroubles() {
+    fileprivate mutating func noteSinkProblems() {
         let reports = nodes.values.sorted { $0.node.name < $1.node.name }
         for report in reports {
             for batch in report.batchReports where !batch.sinkTrouble.isEmpty {
                 let id = BatchID(name: batch.name, generation: batch.generation)
-                if sinkTroubles[id] == nil { sinkTroubles[id] = "node \(report.node.name): \(batch.sinkTrouble)" }
+                if sinkProblems[id] == nil { sinkProblems[id] = "node \(report.node.name): \(batch.sinkTrouble)" }
             }
         }
     }
@@ -205,7 +205,7 @@ extension ClusterQuestions {
         let shardReports = asked.compactMapValues { ShardReport($0, layout: facts.layout) }
         // The newest placement: the questions took a while.
         survey.choice = ShardChoice(placement: loop.snapshot?.placement ?? placement, reports: shardReports)
-        survey.noteSinkTroubles()
+        survey.noteSinkProblems()
         let none = ShardSet(layout: facts.layout)
         let changed = survey.choice.byNode.filter { $0.value != guess.byNode[$0.key] }
         let again =

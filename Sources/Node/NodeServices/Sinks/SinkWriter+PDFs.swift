@@ -49,7 +49,7 @@ extension SinkWriter {
         }
         try? await Task.sleep(until: rested)
         if let refusal = refusals.first { return (refusal, true) }
-        return (postponed ?? (withBook(of: batch) { $0.hasRetries } ? troubles[batch.id] : nil), false)
+        return (postponed ?? (withBook(of: batch) { $0.hasRetries } ? problems[batch.id] : nil), false)
     }
 
     /// The sequence numbers of the records whose PDFs are due, by file. Blocks.

@@ -27,7 +27,7 @@ extension SinkWriter {
     /// Writes the unsunk records of some shards. Returns why some are left.
     func writeText(_ batch: Batch, _ shards: ShardSet) async -> String? {
         guard let sink = batch.sink else { return nil }
-        var trouble: String?
+        var problem: String?
         do {
             let place = try Sink.storage(sink, stores).child(batch.id.name)
             var gone: Set<RecordStamp> = withBook(of: batch) { $0.stamps }
@@ -53,12 +53,12 @@ extension SinkWriter {
                 }
                 try await tell(segment.delivered)
                 withBook(of: batch) { $0.forget(segment.delivered) }
-                trouble = segment.damage ?? trouble
+                problem = segment.damage ?? problem
             }
         } catch {
-            trouble = "\(error)"
+            problem = "\(error)"
         }
-        return trouble
+        return problem
     }
 
     /// Reads the next unsunk records, until there are enough for a segment. Blocks.

@@ -148,7 +148,7 @@ package final class SinkWriter: Sendable {
     }
 
     /// What keeps the results of batches from their sinks now.
-    package var troubles: [BatchID: String] { state.withLock { $0.planner.troubles } }
+    package var problems: [BatchID: String] { state.withLock { $0.planner.problemsByBatch } }
 
     /// Starts the orders that are due. Returns whether anything is unsunk.
     private func look(_ pdfWriter: SinkPDFWriter) async -> Bool {
@@ -170,17 +170,17 @@ package final class SinkWriter: Sendable {
     }
 
     private func perform(_ order: DeliveryPlanner.Order, _ pdfWriter: SinkPDFWriter) async {
-        let (trouble, backsOff): (String?, Bool) =
+        let (problem, backsOff): (String?, Bool) =
             switch order.kind {
             case .text: (await writeText(order.batch, order.shards), true)
             case .pdfs: await writePDFs(order.batch, order.shards, pdfWriter)
             }
         let (id, now) = (order.batch.id, loop.now)
         let (before, after) = state.withLock { state in
-            let before: String? = state.planner.troubles[id]
+            let before: String? = state.planner.problemsByBatch[id]
             state.running[order] = nil
-            state.planner.end(order, trouble: trouble, backsOff: backsOff, at: now)
-            return (before, state.planner.troubles[id])
+            state.planner.end(order, problem: problem, backsOff: backsOff, at: now)
+            return (before, state.planner.problemsByBatch[id])
         }
         guard before != after, !Task.isCancelled else { return }
         if let after {

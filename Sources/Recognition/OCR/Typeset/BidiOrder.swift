@@ -28,7 +28,7 @@ enum BidiOrder {
     }
 
     /// Some PDFs give a mirrored bracket the character of its shape, and others the one that was typed. Its place tells.
-    static func withBracketsMended(_ word: [Unicode.Scalar]) -> [Unicode.Scalar] {
+    static func withBracketsRepaired(_ word: [Unicode.Scalar]) -> [Unicode.Scalar] {
         guard let first = word.firstIndex(where: \.isAlphanumeric), let last = word.lastIndex(where: \.isAlphanumeric)
         else { return word }
         return word.enumerated().map { index, scalar in

@@ -90,7 +90,7 @@ extension PlacedLine {
         return order.map { index in
             var word: PlacedWord = words[index]
             guard word.isTypeset, let text = texts[index] else { return word }
-            word.text = String(String.UnicodeScalarView(BidiOrder.withBracketsMended(text)))
+            word.text = String(String.UnicodeScalarView(BidiOrder.withBracketsRepaired(text)))
             word.isRightToLeft = text.contains(where: BidiOrder.isRightToLeft)
             return word
         }

@@ -5,7 +5,7 @@ import TestHarness
 import Testing
 import Wire
 
-@Suite(.computes) struct StatusTroublesTests {
+@Suite(.computes) struct StatusProblemsTests {
     private func waiting(_ kind: String, _ what: String, _ jobs: UInt64, seconds: Double = 60) -> Ocr_V1_WaitingStatus {
         var waiting = Ocr_V1_WaitingStatus()
         (waiting.kind, waiting.what, waiting.jobs, waiting.seconds) = (kind, what, jobs, seconds)
@@ -16,7 +16,7 @@ import Wire
         var nodes = [StatusScreenTests.node(1), StatusScreenTests.node(2), StatusScreenTests.node(3)]
         for index in nodes.indices { nodes[index].languages = ["eng", "fra"] }
         edit(&nodes)
-        return StatusReport(StatusScreenTests.response(nodes)).troubles.map(\.text)
+        return StatusReport(StatusScreenTests.response(nodes)).problems.map(\.text)
     }
 
     @Test func `nothing is said of a cluster that is in order`() { #expect(texts { _ in }.isEmpty) }
@@ -34,7 +34,7 @@ import Wire
     }
 
     @Test func `a reader that reads somewhere is no trouble, one that rests or is nowhere is`() {
-        func texts(_ readers: [(name: String, trouble: String)]) -> [String] {
+        func texts(_ readers: [(name: String, problem: String)]) -> [String] {
             self.texts { nodes in
                 nodes[0].waits = [waiting("reader", "paddle", 5)]
                 for (index, reader) in readers.enumerated() {

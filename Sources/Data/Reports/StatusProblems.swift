@@ -5,7 +5,7 @@ import Results
 import Wire
 
 /// One thing that somebody should see to.
-package struct Trouble: Hashable, Sendable {
+package struct StatusProblem: Hashable, Sendable {
     /// What is so, with its cause.
     package var text: String
     /// What to do about it.
@@ -15,17 +15,17 @@ package struct Trouble: Hashable, Sendable {
     /// What happens to the jobs of a running cluster. It does not apply to a `run` that has ended.
     private var outlook: String?
 
-    package init(text: String, cure: String, outlook: String? = nil, nodes: [String] = []) {
-        (self.text, action, self.outlook, self.nodes) = (text, cure, outlook, nodes)
+    package init(text: String, fix: String, outlook: String? = nil, nodes: [String] = []) {
+        (self.text, action, self.outlook, self.nodes) = (text, fix, outlook, nodes)
     }
 
     /// The advice that `status` gives.
-    package var cure: String { outlook.map { "\(action): \($0)" } ?? action }
+    package var fix: String { outlook.map { "\(action): \($0)" } ?? action }
 
-    var line: String { "! \(text) → \(cure)" }
+    var line: String { "! \(text) → \(fix)" }
 
     var json: JSONValue {
-        .object([("text", .text(text)), ("cure", .text(cure)), ("nodes", .array(nodes.map { .text($0) }))])
+        .object([("text", .text(text)), ("cure", .text(fix)), ("nodes", .array(nodes.map { .text($0) }))])
     }
 }
 
@@ -39,9 +39,9 @@ extension StatusReport {
     private static let resuming: String = "the jobs resume automatically"
 
     /// The worst first.
-    package var troubles: [Trouble] {
-        let groups: [[Trouble]] = [
-            batchTroubles, pause, disks, healthTroubles, Self.machineTroubles(on: present),
+    package var problems: [StatusProblem] {
+        let groups: [[StatusProblem]] = [
+            batchProblems, pause, disks, healthProblems, Self.machineProblems(on: present),
             Self.failingMachines(on: present),
             Self.mixedModels(on: present),
             fillingDisks, absences, unanswered,
@@ -51,7 +51,7 @@ extension StatusReport {
     }
 
     /// Languages and options that jobs wait for and nodes lack.
-    package var missingModels: [Trouble] { languages + options }
+    package var missingModels: [StatusProblem] { languages + options }
 
     private var present: [Ocr_V1_NodeStatus] {
         response.nodes.filter { $0.state != "dead" && $0.state != "left" }
@@ -73,66 +73,66 @@ extension StatusReport {
 
     // MARK: Nodes
 
-    private var disks: [Trouble] {
+    private var disks: [StatusProblem] {
         present.filter { !$0.ledger.isEmpty }.map { node in
-            Trouble(
+            StatusProblem(
                 text: "\(HumanText.printable(node.name)) cannot write its ledger: \(HumanText.printable(node.ledger))",
-                cure: "free up disk space there: it resumes automatically, and other nodes do its work meanwhile",
+                fix: "free up disk space there: it resumes automatically, and other nodes do its work meanwhile",
                 nodes: Self.names([node]))
         }
     }
 
     /// Unhealthy nodes, those with a symptom first. A node that says why it cannot write is among `disks`.
-    package var healthTroubles: [Trouble] {
+    package var healthProblems: [StatusProblem] {
         let nodes = present.filter { $0.hasHealth && $0.ledger.isEmpty }.sorted { $0.name < $1.name }
         let sick = nodes.filter { $0.health.passedOver || !$0.health.symptom.isEmpty }
         // Silent peers explain nothing once the cause is known.
-        return (sick.isEmpty ? nodes : sick).compactMap { Trouble(health: $0) }
+        return (sick.isEmpty ? nodes : sick).compactMap { StatusProblem(health: $0) }
     }
 
     /// Those that are not full yet.
-    private var fillingDisks: [Trouble] {
+    private var fillingDisks: [StatusProblem] {
         present.filter { $0.ledger.isEmpty && $0.hasDiskFreeBytes && $0.diskFreeBytes < Self.lowDiskBytes }.map {
             node in
             let name = HumanText.printable(node.name)
-            return Trouble(
+            return StatusProblem(
                 text: "\(name) is low on disk space: \(HumanText.bytes(node.diskFreeBytes)) free",
-                cure: "free up disk space there, or run `node drain \(name)`", nodes: [name])
+                fix: "free up disk space there, or run `node drain \(name)`", nodes: [name])
         }
     }
 
-    private var absences: [Trouble] {
+    private var absences: [StatusProblem] {
         // A node that was stopped on purpose is a problem only while its data is needed.
         let dead = Self.names(response.nodes.filter { $0.state == "dead" && !($0.stopped && response.work.complete) })
         guard !dead.isEmpty else { return [] }
         let isSafe = response.work.complete
         return [
-            Trouble(
+            StatusProblem(
                 text: "\(Self.listed(dead)) \(dead.count == 1 ? "is" : "are") DEAD"
                     + (isSafe ? ": nothing is lost, other nodes have taken over" : ""),
-                cure: isSafe
+                fix: isSafe
                     ? "restart the node, or terminate the machine"
                     : "restart the node: it may hold the only replica of some data", nodes: dead)
         ]
     }
 
-    private var unanswered: [Trouble] {
+    private var unanswered: [StatusProblem] {
         let work = response.work
         guard !work.complete, work.unknownShards > 0, !response.nodes.contains(where: { $0.state == "dead" }) else {
             return []
         }
         return [
-            Trouble(
+            StatusProblem(
                 text: "\(HumanText.count(work.unknownShards)) shards did not respond: their jobs are not counted",
-                cure: "wait for replicas to synchronise; if this persists, run `node doctor` on the nodes with notes")
+                fix: "wait for replicas to synchronise; if this persists, run `node doctor` on the nodes with notes")
         ]
     }
 
     // MARK: What waits
 
-    private var pause: [Trouble] {
+    private var pause: [StatusProblem] {
         guard response.work.clusterPaused else { return [] }
-        return [Trouble(text: "the cluster is paused: no jobs start", cure: "run `node resume --cluster`")]
+        return [StatusProblem(text: "the cluster is paused: no jobs start", fix: "run `node resume --cluster`")]
     }
 
     private struct Wait: Hashable {
@@ -156,7 +156,7 @@ extension StatusReport {
     }
 
     /// Languages that no node has. One that some have is no trouble: their jobs go there.
-    private var languages: [Trouble] {
+    private var languages: [StatusProblem] {
         waits("language").compactMap { found in
             let names = found.wait.what.split(separator: "+").map(String.init).filter { $0 != "auto" }
             let hasReader = present.contains { node in
@@ -171,98 +171,98 @@ extension StatusReport {
             guard !hasReader, !isSupport || lackingCount == present.count, Self.machineObstacle(on: present) == nil
             else { return nil }
             let models = found.wait.isBest ? " (tessdata_best)" : ""
-            return Trouble(
+            return StatusProblem(
                 text: "\(Self.count(found.jobs, hasMore: found.hasMore)): no node has the language "
                     + "\(HumanText.printable(found.wait.what))\(models)",
-                cure: "install it on any node (`node doctor` shows the command)", outlook: Self.resuming)
+                fix: "install it on any node (`node doctor` shows the command)", outlook: Self.resuming)
         }
     }
 
     /// Why a reader reads on none of some nodes; nil where it works on one.
-    package static func trouble(ofReader name: String, on nodes: [Ocr_V1_NodeStatus]) -> String? {
-        let troubles = nodes.flatMap(\.readers).filter { $0.name == name }.map(\.trouble)
-        return troubles.contains("") ? nil : HumanText.printable(troubles.min() ?? "no node has it")
+    package static func problem(ofReader name: String, on nodes: [Ocr_V1_NodeStatus]) -> String? {
+        let problems = nodes.flatMap(\.readers).filter { $0.name == name }.map(\.trouble)
+        return problems.contains("") ? nil : HumanText.printable(problems.min() ?? "no node has it")
     }
 
     /// Options of a later release that nodes do not know, and the line model if no node has it.
-    private var options: [Trouble] {
+    private var options: [StatusProblem] {
         waits("option").compactMap { found in
             if found.wait.what == Ocr_V1_WaitingStatus.bestQuality {
                 guard !present.contains(where: \.hasLineModel) else { return nil }
-                return Trouble(
+                return StatusProblem(
                     text:
                         "\(Self.count(found.jobs, hasMore: found.hasMore)): no node has a working line model for --quality best",
-                    cure: "run `node models install lines` on any node", outlook: Self.resuming)
+                    fix: "run `node models install lines` on any node", outlook: Self.resuming)
             }
-            return Trouble(
+            return StatusProblem(
                 text: "\(Self.count(found.jobs, hasMore: found.hasMore)) for a node that knows the option "
                     + HumanText.printable(found.wait.what),
-                cure: "newer nodes take them; upgrade the others (docs/operating/upgrades.md)")
+                fix: "newer nodes take them; upgrade the others (docs/operating/upgrades.md)")
         }
     }
 
     /// Second readers that no node has, or that cannot read now.
-    private var readers: [Trouble] {
+    private var readers: [StatusProblem] {
         waits("reader").compactMap { found in
             let known = present.flatMap(\.readers).filter { $0.name == found.wait.what }
-            guard let trouble = Self.trouble(ofReader: found.wait.what, on: present) else { return nil }
+            guard let problem = Self.problem(ofReader: found.wait.what, on: present) else { return nil }
             let name = HumanText.printable(found.wait.what)
-            return Trouble(
-                text: "\(Self.count(found.jobs, hasMore: found.hasMore)) for the fallback engine \(name): \(trouble)",
-                cure: known.isEmpty
+            return StatusProblem(
+                text: "\(Self.count(found.jobs, hasMore: found.hasMore)) for the fallback engine \(name): \(problem)",
+                fix: known.isEmpty
                     ? "run `node readers install` or configure [readers.\(name)] on any node; Tesseract's text is available meanwhile"
                     : "they resume when the engine recovers; `node cancel --batch NAME` cancels them")
         }
     }
 
-    private var places: [Trouble] {
+    private var places: [StatusProblem] {
         waits("place").compactMap { found in
             guard found.longest.seconds >= Self.shortWait else { return nil }
             let reason =
                 found.longest.reason.isEmpty ? "it is not responding" : HumanText.printable(found.longest.reason)
-            return Trouble(
+            return StatusProblem(
                 text: "\(Self.count(found.jobs, hasMore: found.hasMore)) for files from "
                     + "\(HumanText.printable(found.wait.what)): \(reason)",
-                cure: (found.wait.what.hasPrefix("/") ? "mount or restore the folder" : "they resume when it responds")
+                fix: (found.wait.what.hasPrefix("/") ? "mount or restore the folder" : "they resume when it responds")
                     + "; `node cancel --batch NAME` cancels them")
         }
     }
 
     // MARK: Between nodes
 
-    private var network: [Trouble] {
-        present.flatMap { node -> [Trouble] in
+    private var network: [StatusProblem] {
+        present.flatMap { node -> [StatusProblem] in
             let name = HumanText.printable(node.name)
-            var troubles: [Trouble] = []
+            var problems: [StatusProblem] = []
             if !node.joinTrouble.isEmpty {
-                troubles.append(
-                    Trouble(
+                problems.append(
+                    StatusProblem(
                         text: "\(name) has not joined its cluster: "
                             + HumanText.printable(node.joinTrouble),
-                        cure: "run `node doctor` there; until it joins, that node processes its submissions alone",
+                        fix: "run `node doctor` there; until it joins, that node processes its submissions alone",
                         nodes: [name]))
             }
             if !node.addressTrouble.isEmpty {
-                troubles.append(
-                    Trouble(
+                problems.append(
+                    StatusProblem(
                         text: "\(name): \(HumanText.printable(node.addressTrouble))",
-                        cure: "start it with --advertise HOST:PORT, an address that other nodes can reach",
+                        fix: "start it with --advertise HOST:PORT, an address that other nodes can reach",
                         nodes: [name]))
             }
             if !node.keylessMembers.isEmpty {
                 let others = node.keylessMembers.map { HumanText.printable($0) }
-                troubles.append(
-                    Trouble(
+                problems.append(
+                    StatusProblem(
                         text: "\(name) and \(Self.listed(others)) have no key in common",
-                        cure: "copy the other nodes' key file to that node and restart it",
+                        fix: "copy the other nodes' key file to that node and restart it",
                         nodes: [name] + others))
             }
-            return troubles
+            return problems
         }
     }
 
     /// Nodes that would keep another number of copies than most.
-    private var settings: [Trouble] {
+    private var settings: [StatusProblem] {
         let known = present.filter(\.hasReplicas)
         var counts: [UInt64: Int] = [:]
         for node in known { counts[node.replicas, default: 0] += 1 }
@@ -271,22 +271,22 @@ extension StatusReport {
         }
         let others = known.filter { $0.replicas != usual }
         return [
-            Trouble(
+            StatusProblem(
                 text:
                     "\(Self.listed(Self.names(others))) \(others.count == 1 ? "keeps" : "keep") a different number of replicas "
                     + "than the other nodes (\(usual))",
-                cure: "set [cluster] replicas to the same value on all nodes, and restart these",
+                fix: "set [cluster] replicas to the same value on all nodes, and restart these",
                 nodes: Self.names(others))
         ]
     }
 
-    private var failures: [Trouble] {
+    private var failures: [StatusProblem] {
         guard response.work.hasFailed, response.work.failed > 0 else { return [] }
         let count = response.work.failed
         return [
-            Trouble(
+            StatusProblem(
                 text: "\(HumanText.count(count)) \(count == 1 ? "job has" : "jobs have") failed permanently",
-                cure: "`node jobs --outcome failed` shows why; `node retry --failed` requeues them")
+                fix: "`node jobs --outcome failed` shows why; `node retry --failed` requeues them")
         ]
     }
 
@@ -295,8 +295,8 @@ extension StatusReport {
     /// Lines of a screen that troubles may take.
     private static let lineCount = 5
 
-    package var troubleLines: [String] {
-        let all = troubles
+    package var problemLines: [String] {
+        let all = problems
         let more =
             all.count > Self.lineCount ? ["! and \(all.count - Self.lineCount + 1) more: node status --json"] : []
         return all.prefix(more.isEmpty ? Self.lineCount : Self.lineCount - 1).map(\.line) + more

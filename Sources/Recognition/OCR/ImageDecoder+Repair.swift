@@ -107,17 +107,17 @@ extension ImageDecoder {
         var remark: String?
         if attempt.image == nil {
             try Self.reserve(2 * header.neededByteCount)
-            if let mended = mend(source, header, &damage) {
+            if let repaired = repair(source, header, &damage) {
                 if format == .png, !attempt.complaint.isEmpty { damage.words = attempt.complaint }
                 do throws(Failure) {
                     remark = try damage.remark(format)
                 } catch {
-                    ocr_image_free(mended)
+                    ocr_image_free(repaired)
                     throw error
                 }
                 // White has another place in the pixels of these.
-                if format == .jpeg || format == .webp { damage.examine { ocr_image_whiten(mended, $0) } }
-                attempt.image = mended
+                if format == .jpeg || format == .webp { damage.examine { ocr_image_whiten(repaired, $0) } }
+                attempt.image = repaired
             }
         }
         if let transparent, let image = attempt.image { ocr_image_whiten_colour(image, transparent) }
@@ -127,7 +127,7 @@ extension ImageDecoder {
     }
 
     /// What there is of an image that leptonica gave up; nil where that is nothing.
-    private func mend(
+    private func repair(
         _ source: UnsafeRawBufferPointer, _ header: ImageHeader, _ damage: inout PageDamage
     ) -> OpaquePointer? {
         switch format {
@@ -140,9 +140,10 @@ extension ImageDecoder {
         case .png:
             var count = 0
             let start = source.baseAddress?.assumingMemoryBound(to: UInt8.self)
-            guard let mended = damage.examine({ ocr_png_mended(start, source.count, &count, $0) }) else { return nil }
-            defer { ocr_png_free(mended) }
-            return Self.attempt(UnsafeRawBufferPointer(start: mended, count: count)) { ocr_image_decode($0, $1) }.image
+            guard let repaired = damage.examine({ ocr_png_mended(start, source.count, &count, $0) }) else { return nil }
+            defer { ocr_png_free(repaired) }
+            return Self.attempt(UnsafeRawBufferPointer(start: repaired, count: count)) { ocr_image_decode($0, $1) }
+                .image
         case .webp:
             return Self.attempt(source) { start, count in
                 damage.examine { ocr_image_decode_damaged_webp(start, count, $0) }
@@ -211,7 +212,7 @@ extension ImageDecoder {
         let zeros = file.zeroTail
         guard zeros > 2 * slack else { return bytes }
         var damage = PageDamage(height: header.height)
-        guard let image = mend(file.part(0, file.count - slack).bytes, header, &damage) else { return bytes }
+        guard let image = repair(file.part(0, file.count - slack).bytes, header, &damage) else { return bytes }
         ocr_image_free(image)
         return damage.isEmpty ? file.part(0, file.count - zeros).bytes : bytes
     }
