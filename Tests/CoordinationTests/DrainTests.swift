@@ -65,7 +65,7 @@ struct DrainTests {
     }
 
     @Test("Two nodes that take each other for nodes that go fall silent")
-    func mutualDoubt() throws {
+    func mutualDeparture() throws {
         let cluster = try filled(2, replicas: 2)
         let (first, second) = (cluster.members[0], cluster.members[1])
         try cluster.finishAll()

@@ -87,7 +87,7 @@ import Testing
                 == .redo(job: "ab", Change.Reading(language: "deu")))
         #expect(
             try change(#"{"kind":"redo","below":40,"batch":"b","rotates_pages":true,"quality":"better"}"#)
-                == .redoPoor(
+                == .redoLowConfidence(
                     batch: "b", below: 40, Change.Reading(options: ["quality": "better", "rotate_pages": "true"])))
         #expect(try change(#"{"kind":"cancel","batch":"b"}"#) == .cancel(batch: "b"))
         #expect(try change(#"{"kind":"cancel","file":"ab"}"#) == .cancelFile(job: "ab"))

@@ -33,13 +33,14 @@ import Testing
         try ConfidenceIndex(
             reader: LedgerReader(directory: directory.path), node: ledger.nodeID, layout: ledger.layout
         ) { body in
-            PageRating(pageCount: body.count, poorCount: body.count { $0 < 60 }, lowest: body.min().map { Float($0) })
+            PageRating(
+                pageCount: body.count, lowConfidenceCount: body.count { $0 < 60 }, lowest: body.min().map { Float($0) })
         }
     }
 
     private func pages(_ index: ConfidenceIndex) throws -> [BatchID: Int] {
         #expect(try index.catchUp(within: .seconds(60)))
-        return try index.poorPages(shards: .all(.standard))
+        return try index.lowConfidencePages(shards: .all(.standard))
     }
 
     private func records(_ index: ConfidenceIndex, below limit: Float, batch: BatchID? = nil) throws -> [Int64] {
@@ -53,10 +54,10 @@ import Testing
         try store(ledger, 3, [])
         try store(ledger, 4, [30], batch: 1)
         let index = try open(ledger)
-        #expect(try index.poorPages(shards: .all(.standard)) == [:])
+        #expect(try index.lowConfidencePages(shards: .all(.standard)) == [:])
         let (first, second) = (Workload.batchIDs[0], Workload.batchIDs[1])
         #expect(try pages(index) == [first: 2, second: 1])
-        #expect(try index.poorPages(shards: ShardSet(layout: .standard)) == [:])
+        #expect(try index.lowConfidencePages(shards: ShardSet(layout: .standard)) == [:])
         #expect(try records(index, below: 60) == [1, 4])
         #expect(try records(index, below: 9) == [])
         #expect(try records(index, below: 100, batch: first) == [1, 2])
@@ -117,7 +118,7 @@ import Testing
         try store(ledger, 1, [20])
         let batch = Workload.batchIDs[0]
         #expect(try pages(try open(ledger)) == [batch: 1])
-        #expect(try open(ledger).poorPages(shards: .all(.standard)) == [batch: 1])
+        #expect(try open(ledger).lowConfidencePages(shards: .all(.standard)) == [batch: 1])
         for change in [
             "UPDATE source SET last_result = 99", "UPDATE source SET node = zeroblob(16)", "PRAGMA user_version = 9",
             "UPDATE rated SET shard = -7, batch = 1 << 40",
@@ -137,7 +138,7 @@ import Testing
 }
 
 extension ConfidenceIndex {
-    fileprivate func poorPages(shards: ShardSet) throws -> [BatchID: Int] {
-        try pages(shards: shards).mapValues(\.poorCount).filter { $0.value > 0 }
+    fileprivate func lowConfidencePages(shards: ShardSet) throws -> [BatchID: Int] {
+        try pages(shards: shards).mapValues(\.lowConfidenceCount).filter { $0.value > 0 }
     }
 }

@@ -121,7 +121,7 @@ import Testing
     @Test func `the older of two refuses nothing when the newer is already gone`() {
         var driver = Driver(among: 3)
         driver.hear(Make.update(1, .alive, boot: 1, session: 999))
-        #expect(driver.events == [.identityDoubted(Make.endpoint(1))])
+        #expect(driver.events == [.identityChallenged(Make.endpoint(1))])
         driver.run(for: .seconds(3))
         #expect(driver.sent.count { if case .claim = $0.packet.kind { true } else { false } } == 3)
         #expect(driver.core.identity.boot == Boot(2), "nobody answered: a boot above what is remembered")

@@ -159,11 +159,11 @@ struct OperatorTests {
     @Test(.systemTier)
     func `a node without a language leaves its pages to those that have it`() throws {
         let cluster = try RunningCluster()
-        let (poor, rich) = (
+        let (unequipped, equipped) = (
             try models(["eng"], in: cluster.directory), try models(["eng", "fra"], in: cluster.directory)
         )
-        let a = try cluster.add("a", configuration: "[ocr]\ntessdata = \"\(poor)\"\n")
-        let b = try cluster.add("b", configuration: "[ocr]\ntessdata = \"\(rich)\"\n")
+        let a = try cluster.add("a", configuration: "[ocr]\ntessdata = \"\(unequipped)\"\n")
+        let b = try cluster.add("b", configuration: "[ocr]\ntessdata = \"\(equipped)\"\n")
         try a.wait("both are there") { RunningCluster.states(a) == ["a": "alive", "b": "alive"] }
         // Through the one that cannot read it.
         let submitted = a.command("submit", Self.samples, "--batch", "french", "--language", "fra")
@@ -177,7 +177,7 @@ struct OperatorTests {
         // In another mode, so that the results of the first batch are not theirs.
         let later = a.command("submit", Self.samples, "--batch", "later", "--language", "fra", "--psm", "6")
         #expect(later.exitCode == 0, "\(later.errors)")
-        try FileManager.default.moveItem(atPath: rich + "/fra.traineddata", toPath: cluster.directory + "/fra")
+        try FileManager.default.moveItem(atPath: equipped + "/fra.traineddata", toPath: cluster.directory + "/fra")
         try a.wait("both have seen it") {
             RunningCluster.members(a).allSatisfy {
                 ($0["languages"] as? [String]) == ["eng"]
@@ -185,7 +185,7 @@ struct OperatorTests {
         }
         #expect(a.command("resume", "--cluster").exitCode == 0)
         try a.wait("the status says so") { problems(a).contains("no node has the language fra") }
-        try FileManager.default.moveItem(atPath: cluster.directory + "/fra", toPath: rich + "/fra.traineddata")
+        try FileManager.default.moveItem(atPath: cluster.directory + "/fra", toPath: equipped + "/fra.traineddata")
         #expect(b.command("wait", "--batch", "later", "--timeout", "300s").exitCode == 0)
         #expect(work(b)["failed"] as? Int == 0)
     }

@@ -47,7 +47,7 @@ struct RedoTests {
         let blank = Self.samples + "/zxx_blank.tif"
         #expect(node.command("submit", Self.image, blank, "--batch", "letters", "--language", "eng").exitCode == 0)
         #expect(node.command("wait", "--batch", "letters").exitCode == 0)
-        let poor = text(node)
+        let lowConfidence = text(node)
         let preview = node.command("redo", "--batch", "letters", "--below-confidence", "99", "--dry-run", "--json")
         #expect(preview.json["redone"] as? Int == 1, "\(preview.output) \(preview.errors)")
         #expect(node.command("batches", "--json").output.contains("letters.redo") == false, "nothing was changed")
@@ -57,7 +57,7 @@ struct RedoTests {
         #expect(redo.exitCode == 0 && redo.output.contains("1 to recognise again"), "\(redo.output) \(redo.errors)")
         #expect(redo.errors.contains("node wait --batch letters"))
         #expect(node.command("wait", "--batch", "letters").exitCode == 0)
-        #expect(try confidence(node) > before && text(node) != poor)
+        #expect(try confidence(node) > before && text(node) != lowConfidence)
         #expect(node.rows("letters").count == 2, "a batch has its own jobs, and not those of the second pass")
         let shown = node.command("show", Self.image, "--batch", "letters", "--json").json
         #expect(shown["second_batch"] as? String == "letters.redo-best" && shown["outcome"] as? String == "done")

@@ -15,7 +15,7 @@ import Testing
             text: first, confidence: confidence, wordCount: 9, width: 9, height: 9, dpi: 70, rotationDegrees: 0,
             isBlank: false)
         SecondReaders.choose(
-            PageReading(text: answer, confidence: score), of: "m", for: &page, PageDoubt(certainWords: []))
+            PageReading(text: answer, confidence: score), of: "m", for: &page, FallbackRequest(certainWords: []))
         return page
     }
 

@@ -87,19 +87,19 @@ struct LyingPageTests {
         defer { try? FileManager.default.removeItem(at: directory) }
         try FileManager.default.createSymbolicLink(
             atPath: directory.path + "/eng.traineddata", withDestinationPath: recogniser.tessdata + "/eng.traineddata")
-        let poor = Recogniser(tessdata: directory.path)
+        let unequipped = Recogniser(tessdata: directory.path)
         let image = try Samples.fixture("eng_simple.gif")
         for (language, profile) in [
             ("auto", Profile.standard), ("eng", Profile(rotatesPages: true)), ("eng", Profile(quality: .better)),
         ] {
-            guard case .failure(let failure) = recognise(poor, image, language: language, profile: profile) else {
+            guard case .failure(let failure) = recognise(unequipped, image, language: language, profile: profile) else {
                 Issue.record("recognised without a detector")
                 continue
             }
             #expect(failure.code == .languageUnavailable)
             #expect(failure.detail.contains("models install fast osd"))
         }
-        #expect(try recognise(poor, image, profile: Profile(deskews: true)).get().pages.first?.wordCount == 1)
+        #expect(try recognise(unequipped, image, profile: Profile(deskews: true)).get().pages.first?.wordCount == 1)
     }
 
     @Test("is in one of the languages that were named, else of those that are installed")

@@ -11,10 +11,10 @@ import Testing
 
     @Test func `a page is doubtful by the confidence of its letters, not of its words`() {
         let sure = Self.words("Gartenwirthschaft beschäftigung", 95)
-        #expect(!TextChoice.isDoubtful(sure))
-        #expect(!TextChoice.isDoubtful(sure + Self.words("— | .", 20)))
-        #expect(TextChoice.isDoubtful(sure + Self.words("hochbedeutsame", 40)))
-        #expect(TextChoice.isDoubtful([]))
+        #expect(!TextChoice.isLowConfidence(sure))
+        #expect(!TextChoice.isLowConfidence(sure + Self.words("— | .", 20)))
+        #expect(TextChoice.isLowConfidence(sure + Self.words("hochbedeutsame", 40)))
+        #expect(TextChoice.isLowConfidence([]))
     }
 
     @Test func `long words of which the first reading was certain must be in the second text`() {

@@ -199,10 +199,10 @@ import Testing
             failed.failure = Failure(text: "empty-file: no bytes")
             summary.add(failed)
         }
-        var poor = record("/scans/poor.png", "x")
-        poor.result?.pages[0].confidence = 12
-        summary.add(poor)
-        #expect(summary.counts == "1 done, 5 failed" && summary.poorPages == 1)
+        var lowConfidence = record("/scans/poor.png", "x")
+        lowConfidence.result?.pages[0].confidence = 12
+        summary.add(lowConfidence)
+        #expect(summary.counts == "1 done, 5 failed" && summary.lowConfidencePages == 1)
         #expect(summary.notes.first == "5 empty-file → copy it again: the file is empty")
         #expect(summary.notes.contains("  … and 2 more") && summary.notes.last == "  /scans/poor.png page 1: 12")
     }

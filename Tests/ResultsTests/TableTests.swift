@@ -60,7 +60,7 @@ import Testing
         summary.quality = level
         summary.add(try Self.result(confidence: 95, words: 3, hasUnreadInk: true))
         summary.add(try Self.result(confidence: 40, words: 90, hasUnreadInk: false))
-        #expect(summary.poorPages == 2 && summary.notes.count == 4, "\(summary.notes)")
+        #expect(summary.lowConfidencePages == 2 && summary.notes.count == 4, "\(summary.notes)")
         #expect(summary.notes[0] == "to review: 1 page with large unrecognised areas → try \(option)")
         #expect(summary.notes[2].hasPrefix("to review: 1 page below confidence 60 (try \(option)"))
     }

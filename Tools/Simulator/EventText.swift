@@ -38,7 +38,7 @@ extension World {
         case .joinRefused(let endpoint, let refusal, let wait):
             "is refused by the seed \(name(at: endpoint)): \(refusal); tries again in \(wait.inSeconds.text(1)) s"
         case .rejected(let id, _, let mismatch): "rejects \(name(of: id)): \(mismatch)"
-        case .identityDoubted(let endpoint): "asks \(name(at: endpoint)), which has its id, who it is"
+        case .identityChallenged(let endpoint): "asks \(name(at: endpoint)), which has its id, who it is"
         case .tableFull(let id): "has no room for \(name(of: id))"
         }
     }

@@ -162,7 +162,7 @@ package struct TraceHash: Hashable, Sendable {
             case .joinFailed: (34, nil)
             case .joinRefused: (35, nil)
             case .rejected(let id, _, _): (36, id)
-            case .identityDoubted: (37, nil)
+            case .identityChallenged: (37, nil)
             case .tableFull(let id): (38, id)
             case .moved(let id, _): (41, id)
             case .healthChanged(let id): (43, id)

@@ -182,7 +182,7 @@ package struct JobResult: Hashable, Sendable {
     }
 
     /// The pages to review, by their places in `pages`: those whose `reviewConfidence` is lower.
-    package func poorPages(below limit: Float) -> [(index: Int, confidence: Float)] {
+    package func lowConfidencePages(below limit: Float) -> [(index: Int, confidence: Float)] {
         pages.enumerated().compactMap { index, page in
             page.reviewConfidence.flatMap { $0 < limit ? (index: index, confidence: $0) : nil }
         }

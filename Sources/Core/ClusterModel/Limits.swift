@@ -17,7 +17,7 @@ package enum Limits {
     /// Largest encoded result of one job.
     package static let resultByteCount = 16 << 20
     /// Pages with a lower mean confidence (0...100) are told as poor.
-    package static let poorConfidence: Float = 60
+    package static let lowConfidenceThreshold: Float = 60
     /// Picture of a page that a second reader gets, as PNG or JPEG; a larger one is made smaller.
     package static let pagePictureByteCount = 64 << 20
     /// Second readers' readings of a page that a result tells of; older ones are forgotten.

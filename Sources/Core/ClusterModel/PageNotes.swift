@@ -22,7 +22,7 @@ package struct PageNotes: Hashable, Sendable {
     /// What second readers made of it in other passes over the job, the latest first: their texts are not the page's.
     package var otherReadings: [SecondReading]
     /// Set by a worker where the page is to be read again, and gone when that was done.
-    package var doubt: PageDoubt?
+    package var fallbackRequest: FallbackRequest?
     /// Where its text comes from; nil where all of it was recognised.
     package var textOrigin: TextOrigin?
     /// Of a page in an archive, the name of its member.
@@ -42,7 +42,8 @@ package struct PageNotes: Hashable, Sendable {
 
     package init(
         damage: String? = nil, isUnread: Bool = false, hasUnreadInk: Bool = false, care: PageCare? = nil,
-        secondReading: SecondReading? = nil, otherReadings: [SecondReading] = [], doubt: PageDoubt? = nil
+        secondReading: SecondReading? = nil, otherReadings: [SecondReading] = [],
+        fallbackRequest: FallbackRequest? = nil
     ) {
         self.damage = damage
         self.isUnread = isUnread
@@ -50,7 +51,7 @@ package struct PageNotes: Hashable, Sendable {
         self.care = care
         self.secondReading = secondReading
         self.otherReadings = otherReadings
-        self.doubt = doubt
+        self.fallbackRequest = fallbackRequest
     }
 
     /// All that second readers made of the page. One whose text is kept is the first.
@@ -89,7 +90,7 @@ extension Sequence<SecondReading> {
 }
 
 /// Why a page is to be read again, and what a second text has to agree with.
-package struct PageDoubt: Hashable, Sendable {
+package struct FallbackRequest: Hashable, Sendable {
     /// Long words of which Tesseract was certain, in small letters alone.
     package var certainWords: [String]
 

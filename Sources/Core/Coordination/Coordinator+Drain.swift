@@ -121,7 +121,7 @@ extension Coordinator {
         guard step.now >= drain.deadline - reserve else { return }
         try giveBackSplits(in: &step)
         try giveBackImprovements(in: &step)
-        try giveBackDoubtfulEnds(in: &step)
+        try giveBackPendingFallbacks(in: &step)
         step.effects += slots.interruptAll().map { .interrupt($0) }
     }
 

@@ -35,7 +35,7 @@ extension Coordinator {
         for peer in links.runRound(among: members.alivePeers.filter(isWatched), at: step.now, using: &generator) {
             send(.linkProbe(.request), to: peer, in: &step)
         }
-        submissions.extendDeadlines(by: Self.passOverPatience) { [links] in links.isInDoubt($0) }
+        submissions.extendDeadlines(by: Self.passOverPatience) { [links] in links.isUnresponsive($0) }
     }
 
     // MARK: Nodes that are passed over
@@ -47,7 +47,7 @@ extension Coordinator {
     func mayHoldJobs(_ id: NodeID) -> Bool { members.isAlive(id) && !isPassedOver(id) }
 
     /// Whether a request for work to a peer is likely to be answered.
-    func isWorthAsking(_ peer: NodeID) -> Bool { peer != node && mayHoldJobs(peer) && !links.isInDoubt(peer) }
+    func isWorthAsking(_ peer: NodeID) -> Bool { peer != node && mayHoldJobs(peer) && !links.isUnresponsive(peer) }
 
     /// Called with every list of members, after the placement has followed it.
     mutating func noteHealth(of list: [ClusterMember], in step: inout Step<some Ledger>) {
@@ -70,16 +70,16 @@ extension Coordinator {
     /// The node that admits a job: its primary. A node that is passed over may not reach that one, and asks a replica.
     func admitter(of key: JobKey) -> NodeID? {
         guard let primary = placement.primary(of: key) else { return nil }
-        guard passedOverMembers.contains(node), links.isInDoubt(primary) else { return primary }
+        guard passedOverMembers.contains(node), links.isUnresponsive(primary) else { return primary }
         return placement.replicas(of: key).first(where: isWorthAsking) ?? primary
     }
 }
 
 extension Submissions {
     /// Gives more time, once, to each submission that waits for a primary that is in doubt.
-    fileprivate mutating func extendDeadlines(by time: Duration, where isInDoubt: (NodeID) -> Bool) {
+    fileprivate mutating func extendDeadlines(by time: Duration, where isUnresponsive: (NodeID) -> Bool) {
         for (request, pending) in byRequest where !pending.isExtended {
-            guard pending.parts.values.contains(where: { isInDoubt($0.primary) }) else { continue }
+            guard pending.parts.values.contains(where: { isUnresponsive($0.primary) }) else { continue }
             byRequest[request]?.deadline = pending.deadline + time
             byRequest[request]?.isExtended = true
         }

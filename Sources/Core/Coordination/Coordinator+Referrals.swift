@@ -91,7 +91,7 @@ extension Coordinator {
 
     /// Begins and ends the rests of a machine that fails jobs which others finish.
     mutating func restIfFaulty(in step: inout Step<some Ledger>) {
-        if let end = machineDoubt.beginRest(at: step.now), let failure = machineDoubt.fault(at: step.now) {
+        if let end = circuitBreaker.beginRest(at: step.now), let failure = circuitBreaker.fault(at: step.now) {
             timers[.rest] = end
             giveBackHeld(in: &step)
             step.report(.resting(end - step.now, failure))

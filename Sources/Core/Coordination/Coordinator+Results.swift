@@ -43,7 +43,7 @@ extension Coordinator {
         switch outcome {
         case .recognised(let result), .recognisedInPart(let result, _):
             if current.outcome == .done { counters.duplicates += 1 }
-            machineDoubt.noteSuccess()
+            circuitBreaker.noteSuccess()
             let before = current
             current.end(with: result, damage: configuration.damage(result, current.specification.pages))
             if Record.diverges(before, current) {
@@ -119,7 +119,7 @@ extension Coordinator {
             unusedMarks[record.key] = nil
         }
         let mayHelp = failure.code.isTransient || failure.code.maySucceedElsewhere
-        if failure.code.mayBeOfMachine { machineDoubt.noteFailure(record.key, failure) }
+        if failure.code.mayBeOfMachine { circuitBreaker.noteFailure(record.key, failure) }
         let needsSecondNode = failure.code.mayBeOfMachine && record.failures <= 1 && hasOtherRunner
         guard needsSecondNode || mayHelp && record.failures < configuration.maximumFailures else {
             try giveUp(record, attempted, in: &step)
@@ -190,7 +190,7 @@ extension Coordinator {
     ) throws(LedgerError) -> MergeEffect {
         let effect = try ledger.merge(record, result: result)
         if effect.new.outcome != .pending { unsuited.forgetTried(record.key) }
-        if effect.new.outcome == .done { machineDoubt.noteDone(record.key, at: latest) }
+        if effect.new.outcome == .done { circuitBreaker.noteDone(record.key, at: latest) }
         if let pendingCount, ownShards.isPrimary(of: record.key) {
             let before = effect.old?.outcome == .pending ? 1 : 0
             let after = effect.new.outcome == .pending ? 1 : 0

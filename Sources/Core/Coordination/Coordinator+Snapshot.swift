@@ -39,7 +39,7 @@ extension Coordinator {
         return CoordinatorSnapshot(
             running: running, busySlots: busySlots, slotCount: slots.count,
             waiting: queue.count, deferred: deferred.count, unreachable: unreachableCount, waits: waits,
-            machineFault: machineDoubt.fault(at: latest), isPaused: isPaused,
+            machineFault: circuitBreaker.fault(at: latest), isPaused: isPaused,
             isClusterPaused: catalogue.isPaused, isStealing: isStealing, isStopping: isStopping, counters: counters,
             backlog: unstarted,
             secondsToDrain: secondsToDrain, leased: leased, held: held.count, placement: placement,

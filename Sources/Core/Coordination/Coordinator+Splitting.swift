@@ -65,7 +65,7 @@ extension Coordinator {
             return step.reply(.submitted(admission), to: request)
         }
         splits.note(admission, for: request)
-        doubtfulEnds.note(admission, for: request)
+        pendingFallbacks.note(admission, for: request)
     }
 
     /// Whether the end of an assignment can be taken now. One that has to wait is kept.

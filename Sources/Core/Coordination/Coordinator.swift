@@ -59,7 +59,7 @@ package struct Coordinator: Sendable {
     var fetches: Fetches
     /// Jobs that could not be done at one node, and are left to the others.
     var unsuited = UnsuitedJobs()
-    var machineDoubt = MachineDoubt()
+    var circuitBreaker = MachineCircuitBreaker()
     var slots: Slots
     var claims: [JobKey: Claim] = [:]
     /// Attempts that were marked but never begun; the next claim of the job uses the mark instead of a new one.
@@ -87,7 +87,7 @@ package struct Coordinator: Sendable {
     var operations = Operations()
     var nextNumber: UInt64 = 1
     var splits = Splits()
-    var doubtfulEnds = DoubtfulEnds()
+    var pendingFallbacks = PendingFallbacks()
     var improvements = Improvements()
     /// Whether records of a removed batch are still to be dropped.
     var isDroppingRemoved = true
@@ -312,7 +312,7 @@ package struct Coordinator: Sendable {
         // The other nodes may have left meanwhile: what they have not answered for is admitted here, and begun.
         try resendSubmissions(in: &step)
         try continueSplits(in: &step)
-        try continueDoubtfulEnds(in: &step)
+        try advancePendingFallbacks(in: &step)
         try continueImprovements(in: &step)
         try tendLanes(in: &step)
         restIfFaulty(in: &step)
@@ -373,7 +373,7 @@ package struct Coordinator: Sendable {
         if takesWork, queue.isCut || setAside.hasSpentReader || !setAside.isEmpty && timers[.languages] == nil {
             return .origin
         }
-        if !configuration.isReadOnly, splits.hasReady || doubtfulEnds.hasReady || improvements.hasDecided {
+        if !configuration.isReadOnly, splits.hasReady || pendingFallbacks.hasReady || improvements.hasDecided {
             return .origin
         }
         var deadlines: [Instant?] = [

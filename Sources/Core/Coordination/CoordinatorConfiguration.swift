@@ -34,7 +34,7 @@ package struct CoordinatorConfiguration: Sendable {
     /// The path of the folder that a failure to read this source blames; nil if it blames none.
     package var unavailableFolder: @Sendable (Failure, SourceReference) -> String? = { _, _ in nil }
     /// Whether a first result in that language has pages that the named reader is to read again.
-    package var isDoubtful: @Sendable (StoredResult, String, String) -> Bool = { _, _, _ in false }
+    package var needsFallback: @Sendable (StoredResult, String, String) -> Bool = { _, _, _ in false }
     /// How long a job waits whose source nobody can read now.
     package var unreachableWait = Duration.seconds(15)
     /// How long a place may bring nothing before the jobs are failed whose files are there; nil: they wait for ever.

@@ -77,7 +77,7 @@ struct LinkWatch: Sendable {
     private var isOnTrial: Bool { isPassedOver || !accusers.isEmpty }
 
     /// Whether a probe to this peer is still unanswered after a whole round.
-    func isInDoubt(_ peer: NodeID) -> Bool { links[peer]?.missedRounds ?? 0 > 0 }
+    func isUnresponsive(_ peer: NodeID) -> Bool { links[peer]?.missedRounds ?? 0 > 0 }
 
     /// While this node is overloaded, the peers whose answers are overdue; otherwise 0.
     var congestion: Int { isOverloaded ? links.values.count { $0.missedRounds != nil } : 0 }
@@ -134,13 +134,13 @@ struct LinkWatch: Sendable {
             let isOverdue = link.requests.first.map { now - $0.sentAt >= Self.patience } ?? false
             links[peer]?.missedRounds = link.missedRounds.map { $0 + 1 } ?? (isOverdue ? 0 : nil)
         }
-        let doubted = links.keys.filter(isInDoubt).sorted()
-        roundsUnanswered = doubted.isEmpty ? 0 : roundsUnanswered + 1
-        roundsUnheard = doubted.isEmpty ? 0 : roundsUnheard + 1
+        let unresponsive = links.keys.filter(isUnresponsive).sorted()
+        roundsUnanswered = unresponsive.isEmpty ? 0 : roundsUnanswered + 1
+        roundsUnheard = unresponsive.isEmpty ? 0 : roundsUnheard + 1
         // Witnesses need new connections, which would add to the overload.
-        if isOnTrial || (!doubted.isEmpty && !isOverloaded) {
+        if isOnTrial || (!unresponsive.isEmpty && !isOverloaded) {
             examined.formIntersection(eligible)
-            examine(accusers.filter(eligible.contains) + doubted, among: peers, using: &generator)
+            examine(accusers.filter(eligible.contains) + unresponsive, among: peers, using: &generator)
         } else {
             examined = []
             roundsUntilExamination = 0
@@ -158,11 +158,11 @@ struct LinkWatch: Sendable {
         roundsUntilExamination -= 1
         guard roundsUntilExamination <= 0 else { return }
         roundsUntilExamination = Self.examinationRounds
-        let witnesses = examined.count { !isInDoubt($0) && !accusers.contains($0) }
+        let witnesses = examined.count { !isUnresponsive($0) && !accusers.contains($0) }
         let needed: Int = peers.count <= Self.fewPeers ? peers.count : Self.witnessCount
         let wanted = min(needed - witnesses, Self.examinedLimit - examined.count)
         if wanted > 0 {
-            let others = peers.filter { !examined.contains($0) && !isInDoubt($0) }
+            let others = peers.filter { !examined.contains($0) && !isUnresponsive($0) }
             examined.formUnion(others.shuffled(using: &generator).prefix(wanted))
         }
         for peer in examined where links[peer]?.missedRounds == nil { links[peer, default: Link()].missedRounds = 0 }

@@ -20,7 +20,7 @@ enum Timer: Int, CaseIterable, Hashable, Sendable {
     case stealing
     /// Jobs that failed on one node are referred to others; not set without such jobs.
     case referrals
-    /// The node takes jobs again (`MachineDoubt`); set only while it rests.
+    /// The node takes jobs again (`MachineCircuitBreaker`); set only while it rests.
     case rest
     /// Batched records are sent, and batched receipts committed; not set while there are none.
     case batching

@@ -9,7 +9,7 @@
 internal import ClusterModel
 
 /// An address at which another process may have this node's id.
-struct IdentityDoubt: Hashable, Sendable {
+struct IdentityChallenge: Hashable, Sendable {
     let endpoint: Endpoint
     /// The process that is asked.
     let session: UInt64
@@ -20,48 +20,49 @@ struct IdentityDoubt: Hashable, Sendable {
 
 extension Membership {
     private static let claimTries = 3
-    private static let doubtCount = 8
+    private static let challengeCount = 8
     private static let claimsUntilTieBreak = 20
     /// Processes whose times of running differ by less are told apart by their session number.
     private static let uptimeTolerance = Duration.milliseconds(100)
 
     func uptime(at now: Instant) -> Duration { now - startedAt }
 
-    mutating func doubtIdentity(
+    mutating func challengeIdentity(
         _ update: MemberUpdate, at now: Instant, into effects: inout [MembershipEffect]
     ) {
         guard update.status.isPresent else {
             return raiseBoot(above: update.identity.boot, at: now, into: &effects)
         }
         guard let endpoint = update.facts?.endpoint else { return }
-        doubtIdentity(of: update.identity, at: endpoint, at: now, into: &effects)
+        challengeIdentity(of: update.identity, at: endpoint, at: now, into: &effects)
     }
 
-    private mutating func doubtIdentity(
+    private mutating func challengeIdentity(
         of other: MemberIdentity, at endpoint: Endpoint, at now: Instant, into effects: inout [MembershipEffect]
     ) {
-        if let position = doubts.firstIndex(where: { $0.endpoint == endpoint && $0.session == other.session }) {
-            doubts[position].boot = max(doubts[position].boot, other.boot)
+        if let position = challenges.firstIndex(where: { $0.endpoint == endpoint && $0.session == other.session }) {
+            challenges[position].boot = max(challenges[position].boot, other.boot)
             return
         }
-        guard doubts.count < Self.doubtCount else { return }
-        doubts.append(
-            IdentityDoubt(
+        guard challenges.count < Self.challengeCount else { return }
+        challenges.append(
+            IdentityChallenge(
                 endpoint: endpoint, session: other.session, boot: other.boot, triesLeft: Self.claimTries, nextTry: now))
-        effects.append(.event(.identityDoubted(endpoint)))
-        advanceDoubts(at: now, into: &effects)
+        effects.append(.event(.identityChallenged(endpoint)))
+        advanceChallenges(at: now, into: &effects)
     }
 
-    mutating func advanceDoubts(at now: Instant, into effects: inout [MembershipEffect]) {
-        for position in doubts.indices where now >= doubts[position].nextTry && doubts[position].triesLeft > 0 {
-            doubts[position].triesLeft -= 1
-            doubts[position].nextTry = now + configuration.probeTimeout
-            effects.append(.send(claim(to: doubts[position].session, at: now), to: doubts[position].endpoint))
+    mutating func advanceChallenges(at now: Instant, into effects: inout [MembershipEffect]) {
+        for position in challenges.indices
+        where now >= challenges[position].nextTry && challenges[position].triesLeft > 0 {
+            challenges[position].triesLeft -= 1
+            challenges[position].nextTry = now + configuration.probeTimeout
+            effects.append(.send(claim(to: challenges[position].session, at: now), to: challenges[position].endpoint))
         }
         // The last claim had its time too.
-        for doubt in doubts where doubt.triesLeft == 0 && now >= doubt.nextTry {
-            doubts.removeAll { $0 == doubt }
-            raiseBoot(above: doubt.boot, at: now, into: &effects)
+        for challenge in challenges where challenge.triesLeft == 0 && now >= challenge.nextTry {
+            challenges.removeAll { $0 == challenge }
+            raiseBoot(above: challenge.boot, at: now, into: &effects)
         }
     }
 
@@ -90,7 +91,7 @@ extension Membership {
         guard packet.sender.session != identity.session, let source else { return }
         guard case .claim(let milliseconds, let session) = packet.kind else {
             if packet.sender.boot >= identity.boot {
-                doubtIdentity(of: packet.sender, at: source, at: now, into: &effects)
+                challengeIdentity(of: packet.sender, at: source, at: now, into: &effects)
             }
             return
         }
@@ -113,7 +114,7 @@ extension Membership {
             hasEnded = true
             return
         }
-        doubts.removeAll { $0.session == packet.sender.session }
+        challenges.removeAll { $0.session == packet.sender.session }
         effects.append(.send(claim(to: packet.sender.session, at: now), to: source))
         raiseBoot(above: packet.sender.boot, at: now, into: &effects)
     }

@@ -176,7 +176,7 @@ extension Membership {
     ) {
         guard update.identity.boot >= identity.boot else { return }
         if update.identity.session != identity.session || update.identity.boot > identity.boot {
-            return doubtIdentity(update, at: now, into: &effects)
+            return challengeIdentity(update, at: now, into: &effects)
         }
         guard !isLeaving else { return }
         let own = own

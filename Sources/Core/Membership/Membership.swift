@@ -57,7 +57,7 @@ package struct Membership: Sendable {
     var nextStream: UInt64 = 1
     var exchanges: [StreamID: Exchange] = [:]
     var seeds = SeedList()
-    var doubts: [IdentityDoubt] = []
+    var challenges: [IdentityChallenge] = []
     /// Claims of this node's id that were addressed to it.
     var claimsHeard = 0
     /// Nil while this node stays.
@@ -153,7 +153,7 @@ package struct Membership: Sendable {
         for case let deadline? in others { earliest = min(earliest, deadline) }
         for probe in probes { earliest = min(earliest, probe.nextStep) }
         for relay in relays { earliest = min(earliest, relay.nextStep) }
-        for doubt in doubts { earliest = min(earliest, doubt.nextTry) }
+        for challenge in challenges { earliest = min(earliest, challenge.nextTry) }
         for id in table.suspects {
             if let time = convictionTime(of: id) { earliest = min(earliest, time) }
         }
@@ -173,7 +173,7 @@ package struct Membership: Sendable {
             checkSeeds(at: now, into: &effects)
         }
         if let due = seeds.nextTry, now >= due { trySeeds(at: now, into: &effects) }
-        advanceDoubts(at: now, into: &effects)
+        advanceChallenges(at: now, into: &effects)
         lookForCluster(at: now)
         remember(at: now, into: &effects)
         if now >= nextForgetting { forget(at: now, into: &effects) }

@@ -151,7 +151,7 @@ package enum MembershipEvent: Hashable, Sendable {
     /// A node of another cluster or version asked to join here.
     case rejected(NodeID, Endpoint, ClusterMismatch)
     /// Somebody with this node's id is at that address; it is asked who it is.
-    case identityDoubted(Endpoint)
+    case identityChallenged(Endpoint)
     /// `Limits.memberCount` members are known: this one is not taken in.
     case tableFull(NodeID)
 }

@@ -26,7 +26,7 @@ package struct RunSummary: Sendable {
     /// Jobs that have not ended.
     package private(set) var pending: UInt64 = 0
     /// The pages to review, those with unread ink included.
-    package private(set) var poorPages: UInt64 = 0
+    package private(set) var lowConfidencePages: UInt64 = 0
     /// The quality level of the run, on which the advice for those pages depends.
     package var quality: String?
     package private(set) var damage = DamageTally()
@@ -76,8 +76,8 @@ package struct RunSummary: Sendable {
         case .pending: pending += 1
         }
         damage.add(record)
-        for page in record.result?.poorPages(below: Limits.poorConfidence) ?? [] {
-            poorPages += 1
+        for page in record.result?.lowConfidencePages(below: Limits.lowConfidenceThreshold) ?? [] {
+            lowConfidencePages += 1
             // `damage` names it.
             if record.result?.pages[page.index].notes.hasUnreadInk == true { continue }
             if worst.count == Self.namedPageCount, let last = worst.last, last.confidence <= page.confidence {
@@ -119,14 +119,14 @@ package struct RunSummary: Sendable {
             return ["\(HumanText.count(group.count)) \(name)" + (fix.map { " → \($0)" } ?? "")]
                 + group.sources.map { "  \($0)" } + (more > 0 ? ["  … and \(HumanText.count(more)) more"] : [])
         }
-        return lines + damage.notes + damage.unreadInkNotes(advice: PoorPages.nextOption(after: quality))
+        return lines + damage.notes + damage.unreadInkNotes(advice: LowConfidencePages.nextOption(after: quality))
     }
 
     /// `problems`, then the pages with the lowest confidence.
     package var notes: [String] {
         var lines: [String] = problems + [damage.existingTextNote].compactMap(\.self)
-        let count: UInt64 = poorPages - UInt64(damage.unreadInkCount)
-        if let note = PoorPages.note(count, quality: quality, isListed: false) {
+        let count: UInt64 = lowConfidencePages - UInt64(damage.unreadInkCount)
+        if let note = LowConfidencePages.note(count, quality: quality, isListed: false) {
             lines.append("to review: \(note)")
             lines += worst.map { "  \(HumanText.printable($0.source)) page \($0.page): \(Int($0.confidence))" }
             let more = count - UInt64(worst.count)
@@ -148,7 +148,7 @@ package struct RunSummary: Sendable {
                         .object([("reason", .text($0.key)), ("jobs", .unsigned($0.value.count))])
                     })
             ),
-            ("poor_pages", .unsigned(poorPages)),
+            ("poor_pages", .unsigned(lowConfidencePages)),
         ] + damage.members
     }
 }

@@ -25,7 +25,7 @@ package struct ExportTally: Codable, Hashable, Sendable {
     /// Done jobs whose PDF the sink lacks.
     private var unprinted: Int?
     private var worst: FileVerdict? = .whole
-    /// Pages below `Limits.poorConfidence`.
+    /// Pages below `Limits.lowConfidenceThreshold`.
     private var poor: Int? = 0
     /// Counted only by an export of tables.
     private var tables: Int?
@@ -41,7 +41,7 @@ package struct ExportTally: Codable, Hashable, Sendable {
 
     package init() {}
 
-    package var poorPageCount: Int { poor ?? 0 }
+    package var lowConfidencePageCount: Int { poor ?? 0 }
     /// Pages with a remark, such as that something in their file was not read.
     package var remarkPageCount: Int { remarked ?? 0 }
     package var tableCount: Int { tables ?? 0 }
@@ -85,7 +85,7 @@ package struct ExportTally: Codable, Hashable, Sendable {
         if case let count = result.pages.count(where: { $0.notes.remark != nil }), count > 0 {
             remarked = remarkPageCount + count
         }
-        poor = (poor ?? 0) + result.poorPages(below: Limits.poorConfidence).count
+        poor = (poor ?? 0) + result.lowConfidencePages(below: Limits.lowConfidenceThreshold).count
         let readings = result.pages.flatMap(\.notes.readings)
         if !readings.isEmpty {
             var counts = readers ?? [:]

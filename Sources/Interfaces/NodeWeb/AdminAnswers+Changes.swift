@@ -15,7 +15,7 @@ extension AdminAnswers {
             switch change {
             case .retry(let job): try await retry(JobSelection(ids: [job]))
             case .redo(let job, let reading): try await redo(reading) { $0.jobs = [job] }
-            case .redoPoor(let batch, let below, let reading):
+            case .redoLowConfidence(let batch, let below, let reading):
                 try await redo(reading) {
                     if let batch { $0.batch = batch }
                     $0.belowConfidence = below

@@ -15,7 +15,7 @@ extension Overview {
             answeredBy: status.nodes.first { $0.id == status.answeredBy }?.name ?? status.answeredBy,
             work: WorkRow(status.work),
             troubles: StatusReport(status).problems.map { ProblemRow(text: $0.text, cure: $0.fix, nodes: $0.nodes) }
-                + Self.doubts(status),
+                + Self.warnings(status),
             failures: failures, batches: status.batches.map { BatchRow($0) },
             nodes: status.nodes.filter { $0.state != "left" }.map { NodeRow($0) },
             readers: ReaderRow.sums(of: readers))
@@ -23,24 +23,24 @@ extension Overview {
     }
 
     /// What the screen of `node status` tells in its figures.
-    private static func doubts(_ status: Ocr_V1_StatusResponse) -> [ProblemRow] {
-        var doubts: [ProblemRow] = []
+    private static func warnings(_ status: Ocr_V1_StatusResponse) -> [ProblemRow] {
+        var warnings: [ProblemRow] = []
         let (shards, jobs) = (status.cluster.underReplicatedShards, status.work.divergent)
         if shards > 0 {
-            doubts.append(
+            warnings.append(
                 ProblemRow(
                     text:
                         "\(HumanText.count(shards)) of \(HumanText.count(status.cluster.shards)) shards under-replicated",
                     cure: "replication is in progress: do not remove any machine until it finishes", nodes: []))
         }
         if jobs > 0 {
-            doubts.append(
+            warnings.append(
                 ProblemRow(
                     text:
                         "two nodes produced different results for \(HumanText.count(jobs)) \(jobs == 1 ? "file" : "files")",
                     cure: "`node verify` shows which nodes disagree, and why", nodes: []))
         }
-        return doubts
+        return warnings
     }
 }
 
@@ -168,7 +168,7 @@ extension JobRow {
             detail: line.hasFailure ? line.failure.detail : nil, confidence: line.hasConfidence ? line.confidence : nil,
             poorPages: line.poorPages.map { Int($0) })
         unreadInkPages = line.unreadInkPages.map { Int($0) }
-        if line.hasQuality { advice = PoorPages.nextOption(after: line.quality) }
+        if line.hasQuality { advice = LowConfidencePages.nextOption(after: line.quality) }
     }
 }
 

@@ -111,13 +111,13 @@ package struct MemberTable {
     private static func style(_ node: Ocr_V1_NodeStatus) -> StyledLine.Style {
         switch node.shownState {
         case "dead": .bad
-        case "suspect", "draining": .doubtful
+        case "suspect", "draining": .warning
         case "left", "stopped": .gone
         default:
             if !node.ledger.isEmpty || node.health.passedOver {
                 .bad
             } else {
-                node.hasDatagramsBlocked && node.datagramsBlocked ? .doubtful : .plain
+                node.hasDatagramsBlocked && node.datagramsBlocked ? .warning : .plain
             }
         }
     }

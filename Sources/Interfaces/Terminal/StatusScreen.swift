@@ -33,7 +33,7 @@ extension StatusReport {
         let batches = batchLines(height: size.height).map(spelled)
         if !batches.isEmpty { lines += [""] + batches }
         let drops = droppedLines + webLines + versionLines
-        let last = poorLines.flatMap { Self.wrapped(spelled($0), width: edge) }.prefix(size.height ?? .max)
+        let last = lowConfidenceLines.flatMap { Self.wrapped(spelled($0), width: edge) }.prefix(size.height ?? .max)
         let room = size.height.map { max(0, $0 - lines.count - drops.count - last.count - 1) }
         lines += [""] + MemberTable(response).lines(width: size.width, room: room, usesColor: usesColor)
         lines += drops
@@ -212,10 +212,11 @@ extension StatusReport {
     }
 
     /// Behind an empty line, what is to be looked at although it is done.
-    private var poorLines: [String] {
+    private var lowConfidenceLines: [String] {
         let work = response.work
-        return PoorPages.note(
-            work.poorPages, quality: PoorPages.quality(of: response.batches), isComplete: work.poorPagesComplete
+        return LowConfidencePages.note(
+            work.poorPages, quality: LowConfidencePages.quality(of: response.batches),
+            isComplete: work.poorPagesComplete
         ).map { ["", $0] } ?? []
     }
 
@@ -247,7 +248,7 @@ enum StyledLine {
     enum Style: String {
         case plain = ""
         case bad = "\u{1B}[31m"
-        case doubtful = "\u{1B}[33m"
+        case warning = "\u{1B}[33m"
         case gone = "\u{1B}[2m"
     }
 
@@ -259,7 +260,7 @@ enum StyledLine {
 
     /// The first `width` columns, marked by "…" where something is missing.
     static func cut(_ line: String, width: Int) -> String {
-        guard let style = [Style.bad, .doubtful, .gone].first(where: { line.hasPrefix($0.rawValue) }) else {
+        guard let style = [Style.bad, .warning, .gone].first(where: { line.hasPrefix($0.rawValue) }) else {
             return line.count <= width ? line : String(line.prefix(max(0, width - 1))) + "…"
         }
         return styled(cut(String(line.dropFirst(style.rawValue.count).dropLast(reset.count)), width: width), style)

@@ -246,7 +246,9 @@ package enum ResultCodec {
             }
             if let reading = page.notes.secondReading { message.notes.secondReading = encode(reading) }
             message.notes.otherReadings = page.notes.otherReadings.prefix(Limits.pageReadingCount).map(encode)
-            if let doubt = page.notes.doubt { message.notes.doubt.certainWords = doubt.certainWords }
+            if let fallbackRequest = page.notes.fallbackRequest {
+                message.notes.doubt.certainWords = fallbackRequest.certainWords
+            }
         }
         return message
     }
@@ -266,7 +268,8 @@ package enum ResultCodec {
                 care: message.notes.hasCare ? decode(message.notes.care) : nil,
                 secondReading: message.notes.hasSecondReading ? decode(message.notes.secondReading) : nil,
                 otherReadings: message.notes.otherReadings.prefix(Limits.pageReadingCount).map(decode),
-                doubt: message.notes.hasDoubt ? PageDoubt(certainWords: message.notes.doubt.certainWords) : nil))
+                fallbackRequest: message.notes.hasDoubt
+                    ? FallbackRequest(certainWords: message.notes.doubt.certainWords) : nil))
         page.notes.textOrigin = PageNotes.TextOrigin(rawValue: message.notes.textOrigin)
         page.notes.member = message.notes.member.isEmpty ? nil : message.notes.member
         page.notes.remark = message.notes.remark.isEmpty ? nil : message.notes.remark

@@ -18,8 +18,8 @@ package enum DirectoryCheck {
         let before = try ClusterFiles.machine(directory: directory)
         let double = try ClusterFiles.double(directory: directory)
         guard let id = try ClusterFiles.identity(directory: directory),
-            let doubt = double.map({ "another process with its identity ran at \($0)" })
-                ?? before.flatMap({ MachineFacts.current(directory: directory).doubt(since: $0) }),
+            let copyEvidence = double.map({ "another process with its identity ran at \($0)" })
+                ?? before.flatMap({ MachineFacts.current(directory: directory).copyEvidence(since: $0) }),
             let keyring = try ClusterFiles.storedKeyring(directory: directory, file: options.keyFile)
         else { return }
         // A file that somebody has damaged is no reason not to start.
@@ -30,7 +30,7 @@ package enum DirectoryCheck {
             try await Cluster.resolve(remembered + options.seeds, logger)
             + ClusterFiles.members(directory: directory).map(\.endpoint)
         guard !endpoints.isEmpty else { return }
-        logger.info("\(doubt): checking whether node \(id) is running elsewhere")
+        logger.info("\(copyEvidence): checking whether node \(id) is running elsewhere")
         let cluster = ClusterIdentity(
             name: options.clusterName, shardCount: options.layout.count, protocolVersions: Cluster.protocolVersions)
         let former: FormerSelf

@@ -48,7 +48,7 @@ extension ConfidenceIndex {
             guard let result = try? ResultCodec.decode(body, withOutputs: false) else { return nil }
             return PageRating(
                 pageCount: result.pages.count - result.unreadPageCount,
-                poorCount: result.poorPages(below: Limits.poorConfidence).count,
+                lowConfidenceCount: result.lowConfidencePages(below: Limits.lowConfidenceThreshold).count,
                 lowest: result.pages.compactMap(\.reviewConfidence).min())
         }
     }

@@ -181,9 +181,9 @@ package struct NodeEngine: Sendable {
         if parts.makeExecutor == nil {
             configuration.fetchCount = PrefetchingExecutor.fetchCount(slots: options.workers.slots)
             configuration.unavailableFolder = { VanishedFolders.folder(blamedBy: $0, above: $1) }
-            configuration.isDoubtful = { result, language, reader in
+            configuration.needsFallback = { result, language, reader in
                 secondReaders.mayRead(language, by: reader)
-                    && (try? ResultCodec.decode(result.body, withOutputs: false))?.isDoubtful ?? false
+                    && (try? ResultCodec.decode(result.body, withOutputs: false))?.needsFallback ?? false
             }
         }
         configuration.makeKey = JobKeys.key

@@ -72,13 +72,13 @@ extension PDFDocument {
         }
         for index in 0..<min(Int(look.image_count), Self.examinedImageCount) {
             var share = 0.0
-            var isDoubtful = false
+            var isSuspect = false
             var isJPEG = false
             // Most complaints are about fonts and the like; drawing a damaged image brings one, too, or none.
-            guard pdf_contents_image(contents, Int32(number - 1), Int32(index), &share, &isDoubtful, &isJPEG),
-                complaint != nil || isDoubtful || isJPEG, let picture = picture(index, ofPage: number, limits),
+            guard pdf_contents_image(contents, Int32(number - 1), Int32(index), &share, &isSuspect, &isJPEG),
+                complaint != nil || isSuspect || isJPEG, let picture = picture(index, ofPage: number, limits),
                 // poppler does not pass on libjpeg's warnings.
-                complaint != nil || isDoubtful || ImageDecoder.isDamaged(jpeg: picture.bytes, limits: limits)
+                complaint != nil || isSuspect || ImageDecoder.isDamaged(jpeg: picture.bytes, limits: limits)
             else { continue }
             do throws(Failure) {
                 if let damage = try decode(picture, limits: limits).damage {

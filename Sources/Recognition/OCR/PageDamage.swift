@@ -11,7 +11,7 @@ struct PageDamage {
 
     private(set) var lostRows: [UInt8]
     var words = ""
-    private var doubt = OCR_DOUBT_NONE
+    private var suspicion = OCR_DOUBT_NONE
 
     /// - Parameter height: rows of the page as it is stored; checked against the limits.
     init(height: Int) { lostRows = [UInt8](repeating: 0, count: height) }
@@ -19,12 +19,12 @@ struct PageDamage {
     var lostCount: Int { lostRows.count { $0 != 0 } }
 
     /// Whether nothing is lost or in doubt.
-    var isEmpty: Bool { lostCount == 0 && doubt == OCR_DOUBT_NONE }
+    var isEmpty: Bool { lostCount == 0 && suspicion == OCR_DOUBT_NONE }
 
     /// Lets a decoder note what it cannot read, or whiten it.
     mutating func examine<Answer>(_ body: (UnsafeMutablePointer<ocr_damage>) -> Answer) -> Answer {
         let count = Int32(lostRows.count)
-        let (answer, doubted, said) = lostRows.withUnsafeMutableBufferPointer { rows in
+        let (answer, suspected, said) = lostRows.withUnsafeMutableBufferPointer { rows in
             var damage = ocr_damage()
             damage.lost_rows = rows.baseAddress
             damage.row_count = count
@@ -35,7 +35,7 @@ struct PageDamage {
             )
         }
         if !said.isEmpty { words = said }
-        if doubted != OCR_DOUBT_NONE { doubt = doubted }
+        if suspected != OCR_DOUBT_NONE { suspicion = suspected }
         return answer
     }
 
@@ -55,7 +55,7 @@ struct PageDamage {
                 .undecodable, "\(format.rawValue): \(said); \(count) of the \(lostRows.count) rows of pixels are lost")
         }
         let loss =
-            if doubt == OCR_DOUBT_PLACE {
+            if suspicion == OCR_DOUBT_PLACE {
                 "damaged at an unknown place, so text may be missing"
             } else if count == 0 {
                 "fine detail or colour is missing"

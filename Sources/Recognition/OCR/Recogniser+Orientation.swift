@@ -63,7 +63,7 @@ extension Recogniser {
         let sample = PageSample(body: try PageBody(page), reader: reader, directory: directory, deadline: deadline)
         let turns: Int =
             if let legible = try legibleRotation(of: page, sample) { legible.quarterTurns } else {
-                try doubtfulRotation(of: page, sample, try detect(in: page.image))
+                try fallbackRotation(of: page, sample, try detect(in: page.image))
             }
         try page.turn(quarterTurns: turns)
         return turns
@@ -83,7 +83,7 @@ extension Recogniser {
         }
         var look = try detect(in: page.image)
         let reader = candidates.isEmpty ? sample.reader : Self.choices(candidates, look)[0][0]
-        let turns = try doubtfulRotation(
+        let turns = try fallbackRotation(
             of: page,
             PageSample(body: sample.body, reader: reader, directory: sample.directory, deadline: sample.deadline), look)
         try page.turn(quarterTurns: turns)
@@ -162,7 +162,7 @@ extension Recogniser {
     }
 
     /// The detector's answer if it is certain and agrees with the body's axis; else the rotation that reads best, if any does.
-    private func doubtfulRotation(
+    private func fallbackRotation(
         of page: borrowing DecodedPage, _ sample: PageSample, _ look: OrientationDetector.Look?
     ) throws(Failure) -> Int {
         let mayHaveColumns: Bool =

@@ -104,8 +104,8 @@ extension Recogniser {
         }
         var choices = [written(in: script)]
         // Where the detector errs, it takes Latin for something else.
-        let isSure = (look?.scriptConfidence ?? 0) >= Bounds.certainScript
-        if script != "Latin", !isSure || choices[0].isEmpty { choices.append(written(in: "Latin")) }
+        let isCertain = (look?.scriptConfidence ?? 0) >= Bounds.certainScript
+        if script != "Latin", !isCertain || choices[0].isEmpty { choices.append(written(in: "Latin")) }
         choices.removeAll(where: \.isEmpty)
         return choices.isEmpty ? [candidates] : choices
     }

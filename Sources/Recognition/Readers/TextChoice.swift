@@ -17,7 +17,7 @@ package struct FirstWord: Hashable, Sendable {
 
 package enum TextChoice {
     /// Mean confidence of a page's characters below which a second reading pays. Chosen on 106 public pages.
-    package static let doubtfulConfidence: Float = 88
+    package static let lowConfidenceThreshold: Float = 88
     /// Below this a first text may have nothing in common with the right one: handwriting, a turned page.
     package static let legibleConfidence: Float = 50
     /// Words of that confidence and length are certain.
@@ -30,14 +30,14 @@ package enum TextChoice {
     private static let leastTripleCount = 12
 
     /// Whether a page is to be read again. One on which no word was found is, too.
-    package static func isDoubtful(_ words: [FirstWord]) -> Bool {
+    package static func isLowConfidence(_ words: [FirstWord]) -> Bool {
         var (sum, count) = (0.0, 0)
         for word in words {
             let length = word.text.unicodeScalars.count
             sum += Double(word.confidence) * Double(length)
             count += length
         }
-        return sum < Double(doubtfulConfidence) * Double(max(count, 1))
+        return sum < Double(lowConfidenceThreshold) * Double(max(count, 1))
     }
 
     /// The words that a second text must have: small letters alone, as often as they are on the page.

@@ -86,10 +86,10 @@ package struct RecognitionWorker: WorkerRecogniser {
         let started = ContinuousClock.now
         var limits = RecognitionLimits(request.limits)
         limits.pageDeadline = pageDeadline
-        let doubts = request.profile.reader == nil ? nil : DoubtfulPages(request.profile)
+        let fallbackSelector = request.profile.reader == nil ? nil : FallbackPageSelector(request.profile)
         var recognition = try recogniser.recognise(
             image: image, version: request.fileVersion, language: request.language,
-            profile: doubts?.profile ?? request.profile,
+            profile: fallbackSelector?.profile ?? request.profile,
             pages: request.pages, limits: limits,
             tolerance: PageTolerance(
                 isRepeated: request.isRepeated,
@@ -100,8 +100,8 @@ package struct RecognitionWorker: WorkerRecogniser {
                 return PageSplit.firstPart(pageCount: pageCount)
             }, pageBegins: { request.progress.pageStarted($0 + (isSecond ? request.limits.pages : 0)) },
             pictureSidePixels: request.pictureSidePixels,
-            picture: doubts == nil || isSecond ? nil : { request.progress.picture(of: $0, $1) })
-        doubts?.mark(&recognition)
+            picture: fallbackSelector == nil || isSecond ? nil : { request.progress.picture(of: $0, $1) })
+        fallbackSelector?.mark(&recognition)
         let result = JobResult(
             pages: recognition.pages, sourceSHA256: recognition.sourceSHA256, engine: recognition.engine,
             models: recognition.models,

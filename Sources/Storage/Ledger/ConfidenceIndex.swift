@@ -15,14 +15,14 @@ import Synchronization
 package struct PageRating: Hashable, Sendable {
     /// Pages that were read, blank ones included.
     package let pageCount: Int
-    /// Pages whose confidence is below `Limits.poorConfidence`.
-    package let poorCount: Int
+    /// Pages whose confidence is below `Limits.lowConfidenceThreshold`.
+    package let lowConfidenceCount: Int
     /// The confidence of the worst page, 0...100; nil where no page has words.
     package let lowest: Float?
 
-    package init(pageCount: Int, poorCount: Int, lowest: Float?) {
+    package init(pageCount: Int, lowConfidenceCount: Int, lowest: Float?) {
         self.pageCount = pageCount
-        self.poorCount = poorCount
+        self.lowConfidenceCount = lowConfidenceCount
         self.lowest = lowest
     }
 }
@@ -31,24 +31,24 @@ package struct PageRating: Hashable, Sendable {
 package struct PageTally: Hashable, Sendable {
     package var resultCount = 0
     package var pageCount = 0
-    package var poorCount = 0
+    package var lowConfidenceCount = 0
 
     package init() {}
 
     /// From three columns, which may be damaged: any number may stand there.
     fileprivate init(_ row: SQLStatement, from column: Int32) {
         func count(_ offset: Int32) -> Int { Int(min(max(row.integer(column + offset), 0), 1 << 40)) }
-        (resultCount, pageCount, poorCount) = (count(0), count(1), count(2))
+        (resultCount, pageCount, lowConfidenceCount) = (count(0), count(1), count(2))
     }
 
     fileprivate init(_ rating: PageRating?) {
-        (resultCount, pageCount, poorCount) = (1, rating?.pageCount ?? 0, rating?.poorCount ?? 0)
+        (resultCount, pageCount, lowConfidenceCount) = (1, rating?.pageCount ?? 0, rating?.lowConfidenceCount ?? 0)
     }
 
     fileprivate mutating func add(_ other: PageTally, times sign: Int = 1) {
         resultCount = max(0, resultCount + sign * other.resultCount)
         pageCount = max(0, pageCount + sign * other.pageCount)
-        poorCount = max(0, poorCount + sign * other.poorCount)
+        lowConfidenceCount = max(0, lowConfidenceCount + sign * other.lowConfidenceCount)
     }
 }
 
@@ -196,7 +196,7 @@ package final class ConfidenceIndex: Sendable {
                 insert.bind(3, cell.batch)
                 insert.bind(4, cell.shard)
                 insert.bind(5, tally.pageCount)
-                insert.bind(6, tally.poorCount)
+                insert.bind(6, tally.lowConfidenceCount)
                 insert.bind(7, rating?.lowest.map { Int64(Self.thousandths($0)) })
                 try insert.run()
                 counts.add(tally, batch: cell.batch, shard: cell.shard)

@@ -15,19 +15,19 @@ package struct SinkFormats: Sendable {
     let key: @Sendable (BatchID, SourceReference, PageRange) -> JobKey
     let figures: @Sendable (StoredResult) -> JobResult?
     let stub: @Sendable (StoredResult) -> StoredResult?
-    let isDoubtful: @Sendable (JobResult) -> Bool
+    let needsFallback: @Sendable (JobResult) -> Bool
 
     /// - Parameters:
     ///   - figures: decodes a result; its outputs are not needed.
     ///   - stub: as `CoordinatorConfiguration.makeStub`.
-    ///   - isDoubtful: whether a fallback engine should see some of its pages.
+    ///   - needsFallback: whether a fallback engine should see some of its pages.
     package init(
         key: @escaping @Sendable (BatchID, SourceReference, PageRange) -> JobKey,
         figures: @escaping @Sendable (StoredResult) -> JobResult?,
         stub: @escaping @Sendable (StoredResult) -> StoredResult?,
-        isDoubtful: @escaping @Sendable (JobResult) -> Bool
+        needsFallback: @escaping @Sendable (JobResult) -> Bool
     ) {
-        (self.key, self.figures, self.stub, self.isDoubtful) = (key, figures, stub, isDoubtful)
+        (self.key, self.figures, self.stub, self.needsFallback) = (key, figures, stub, needsFallback)
     }
 }
 
@@ -185,7 +185,7 @@ package struct Adoption: Sendable {
 
     /// The job of a second pass for a result with low-confidence pages that no fallback engine has read.
     package static func unread(_ copy: RecordCopy, formats: SinkFormats) -> JobSpecification? {
-        guard let result = copy.result.flatMap(formats.figures), formats.isDoubtful(result),
+        guard let result = copy.result.flatMap(formats.figures), formats.needsFallback(result),
             result.pages.allSatisfy({ $0.notes.readings.isEmpty })
         else { return nil }
         var specification = copy.record.specification

@@ -16,7 +16,7 @@ package enum Change: Hashable, Sendable {
     case redo(job: String, Reading)
     /// The same of all jobs that were read with less confidence.
     /// - Parameter batch: all when nil.
-    case redoPoor(batch: String?, below: Float, Reading)
+    case redoLowConfidence(batch: String?, below: Float, Reading)
     /// Cancels the unfinished jobs of a batch.
     case cancel(batch: String)
     /// Cancels the unfinished jobs of the file that a job belongs to.
@@ -101,7 +101,7 @@ package enum Change: Hashable, Sendable {
             if let job = form.job {
                 self = .redo(job: job, form.reading)
             } else if let below = form.below, below > 0, below <= 100 {
-                self = .redoPoor(batch: form.batch, below: below, form.reading)
+                self = .redoLowConfidence(batch: form.batch, below: below, form.reading)
             } else {
                 throw OperationError(
                     "the change 'redo' is missing `job`, or `below` with a confidence", kind: .badUsage)

@@ -249,7 +249,9 @@ private final class RunOperation: Sendable {
             }
             let obstacle = try await follow(tally.batch, writer, admin)
             var summary = try await writer.pass(admin, batch: tally.batch, isLast: obstacle == nil)
-            if summary.poorPages > 0 { summary.quality = await admin.qualityOfPoorPages(in: tally.batch) }
+            if summary.lowConfidencePages > 0 {
+                summary.quality = await admin.qualityOfLowConfidencePages(in: tally.batch)
+            }
             if obstacle == nil { try writer.findStale(prunes: request.prunes, prefixes: input.prefixes) }
             return RunResult(
                 submission: tally, summary: summary, node: worker.node, written: writer.written, folder: writer.report,

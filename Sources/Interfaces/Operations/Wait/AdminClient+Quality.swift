@@ -7,9 +7,9 @@ import Wire
 extension AdminClient {
     /// The level of a batch; without a name, the lowest of those that have pages to review. Nil if the node does not tell:
     /// advice is no reason to fail a command whose work is done.
-    package func qualityOfPoorPages(in batch: String?) async -> String? {
+    package func qualityOfLowConfidencePages(in batch: String?) async -> String? {
         guard let all = try? await batches(Ocr_V1_BatchesRequest()) else { return nil }
-        guard let batch else { return PoorPages.quality(of: all.batches.map(\.counts)) }
+        guard let batch else { return LowConfidencePages.quality(of: all.batches.map(\.counts)) }
         return all.batch(named: batch)?.quality
     }
 }

@@ -179,11 +179,11 @@ package struct ExportCommand: AsyncParsableCommand {
             let count: String = HumanText.count(UInt64(tally.missingPDFCount))
             Output.message("the sink has no PDF for \(count) of the jobs; the export lists them among its failures")
         }
-        if tally.poorPageCount > 0 {
+        if tally.lowConfidencePageCount > 0 {
             let quality: String? =
-                batch == nil ? nil : try? await client.withNode { await $0.qualityOfPoorPages(in: batch) }
-            let note = PoorPages.note(
-                UInt64(tally.poorPageCount), quality: quality, batch: batch, isListed: batch != nil)
+                batch == nil ? nil : try? await client.withNode { await $0.qualityOfLowConfidencePages(in: batch) }
+            let note = LowConfidencePages.note(
+                UInt64(tally.lowConfidencePageCount), quality: quality, batch: batch, isListed: batch != nil)
             if let note { Output.message(note) }
         }
         if format == ExportFormat.tables.rawValue, tally.tableCount == 0 { Output.message(NoTables.text) }

@@ -65,10 +65,11 @@ package struct WaitCommand: AsyncParsableCommand {
             Output.resultLine(json ? JSONValue.object(Self.members(last, result.damaged)).line : last.summary)
             let quality: String? =
                 json || last.poorPages == 0
-                ? nil : try? await client.withNode { await $0.qualityOfPoorPages(in: batch) }
+                ? nil : try? await client.withNode { await $0.qualityOfLowConfidencePages(in: batch) }
             let notes = [
                 result.damaged.note(batch: batch),
-                PoorPages.note(last.poorPages, quality: quality, isComplete: last.poorPagesComplete, batch: batch),
+                LowConfidencePages.note(
+                    last.poorPages, quality: quality, isComplete: last.poorPagesComplete, batch: batch),
             ]
             for case let note? in notes where !json { Output.message(note) }
             return allowFailed ? 0 : result.verdict.shortfall?.exitStatus ?? 0

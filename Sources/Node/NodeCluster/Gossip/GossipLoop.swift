@@ -320,7 +320,7 @@ extension MembershipEvent {
         case .appeared, .restarted, .died, .departed, .forgotten, .standingChanged, .healthChanged, .moved, .joined:
             true
         case .suspected, .cleared, .refuted, .paused, .refreshed, .datagramsBlocked, .datagramsFlow, .joinFailed,
-            .joinRefused, .rejected, .identityDoubted, .tableFull:
+            .joinRefused, .rejected, .identityChallenged, .tableFull:
             false
         }
     }

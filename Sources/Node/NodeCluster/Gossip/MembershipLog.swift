@@ -65,7 +65,7 @@ enum MembershipLog {
             logger.error("\(endpoint) refused this node: \(refusal); retrying in \(Self.seconds(wait)) s")
         case .rejected(let id, let endpoint, let mismatch):
             logger.warning("node \(id) at \(endpoint) belongs to another cluster: \(mismatch)")
-        case .identityDoubted(let endpoint):
+        case .identityChallenged(let endpoint):
             logger.warning(
                 "a node at \(endpoint) has this node's ID, possibly from a copied data directory; comparing uptimes")
         case .tableFull(let id):

@@ -112,8 +112,8 @@ package final class SecondReaders: Sendable {
         guard begin(assignment, cancellation) else { return .returned }
         defer { state.withLock { $0.running[JobAttempt(assignment)] = nil } }
         for index in result.pages.indices {
-            guard let doubt = result.pages[index].notes.doubt else { continue }
-            result.pages[index].notes.doubt = nil
+            guard let fallbackRequest = result.pages[index].notes.fallbackRequest else { continue }
+            result.pages[index].notes.fallbackRequest = nil
             let number = assignment.specification.pages.firstPage + index
             let page = ReaderPage(
                 path: picture(of: number, assignment).path, language: assignment.specification.language,
@@ -121,7 +121,7 @@ package final class SecondReaders: Sendable {
                 owner: "\(assignment.key)-\(number)")
             do throws(ReaderFailure) {
                 guard let reading = try read(page, by: name, cancellation) else { continue }
-                Self.choose(reading, of: name, for: &result.pages[index], doubt)
+                Self.choose(reading, of: name, for: &result.pages[index], fallbackRequest)
             } catch {
                 if cancellation.isCancelled || error.kind == .cancelled { return .returned }
                 if error.isOfReader {
@@ -165,10 +165,10 @@ package final class SecondReaders: Sendable {
 
     /// Notes a reading at its page, and gives the page its text if that is to be kept.
     static func choose(
-        _ reading: PageReading, of reader: String, for page: inout PageResult, _ doubt: PageDoubt
+        _ reading: PageReading, of reader: String, for page: inout PageResult, _ fallbackRequest: FallbackRequest
     ) {
-        var isKept = TextChoice.keepsSecond(reading.text, certain: doubt.certainWords)
-        let isUnchecked = reading.confidence == nil && !TextChoice.canJudge(by: doubt.certainWords)
+        var isKept = TextChoice.keepsSecond(reading.text, certain: fallbackRequest.certainWords)
+        let isUnchecked = reading.confidence == nil && !TextChoice.canJudge(by: fallbackRequest.certainWords)
         let firstConfidence = page.confidence ?? 0
         if isKept, isUnchecked, firstConfidence >= TextChoice.legibleConfidence {
             isKept = TextChoice.resembles(reading.text, first: page.text)

@@ -11,7 +11,7 @@ extension NodeAnswers {
     /// For how long a status may look at new results, and a list of jobs between two of its lines.
     private static let catchUpPatience = Duration.milliseconds(50)
     /// Jobs that are looked up at once.
-    private static let poorChunkCount = 50
+    private static let lookupChunkCount = 50
 
     /// The pages of this node's copies of some shards by batch, and whether every result has been looked at. Nil while the
     /// index cannot be used, as with a full disk: that is no reason not to answer.
@@ -24,7 +24,7 @@ extension NodeAnswers {
     }
 
     /// This node's jobs of the named shards that have a page below a confidence, in order of arrival.
-    func listPoorHere(
+    func listLowConfidenceJobs(
         _ request: Ocr_V1_PeerListRequest, _ write: @Sendable (Ocr_V1_JobLine) async throws -> Void
     ) async throws {
         let shards = try shards(request.shards)
@@ -44,14 +44,14 @@ extension NodeAnswers {
             let after = place
             let found = try await ratings.run {
                 try confidence.records(
-                    below: limit, batch: batch, shards: shards, after: after, limit: Self.poorChunkCount)
+                    below: limit, batch: batch, shards: shards, after: after, limit: Self.lookupChunkCount)
             }
             guard let last = found.last else { return }
             place = last
             let lines = try await reads.run {
                 // One after the other: with outputs, results have megabytes.
                 try found.compactMap {
-                    try reader.records(at: [$0]).first.flatMap { Self.poorLine($0, below: limit, batches) }
+                    try reader.records(at: [$0]).first.flatMap { Self.lowConfidenceLine($0, below: limit, batches) }
                 }
             }
             for line in lines {
@@ -78,17 +78,21 @@ extension NodeAnswers {
     }
 
     /// Nil for a job of which no page is below the confidence any more.
-    private static func poorLine(_ entry: ReadRecord, below limit: Float, _ batches: [Batch]) -> Ocr_V1_JobLine? {
+    private static func lowConfidenceLine(_ entry: ReadRecord, below limit: Float, _ batches: [Batch])
+        -> Ocr_V1_JobLine?
+    {
         guard let stored = entry.result, let result = try? ResultCodec.decode(stored.body, withOutputs: false) else {
             return nil
         }
-        let poor = result.poorPages(below: limit)
-        guard let worst = poor.map(\.confidence).min() else { return nil }
+        let lowConfidence = result.lowConfidencePages(below: limit)
+        guard let worst = lowConfidence.map(\.confidence).min() else { return nil }
         var line = line(entry.record)
         line.confidence = worst
         let first = if case .pages(let first, _) = entry.record.specification.pages { first } else { 1 }
-        if result.pages.count > 1 || first > 1 { line.poorPages = poor.map { UInt32(clamping: first + $0.index) } }
-        line.unreadInkPages = poor.filter { result.pages[$0.index].notes.hasUnreadInk }.map {
+        if result.pages.count > 1 || first > 1 {
+            line.poorPages = lowConfidence.map { UInt32(clamping: first + $0.index) }
+        }
+        line.unreadInkPages = lowConfidence.filter { result.pages[$0.index].notes.hasUnreadInk }.map {
             UInt32(clamping: first + $0.index)
         }
         if let quality = quality(of: result, entry.record.specification, batches) { line.quality = quality.rawValue }

@@ -51,8 +51,8 @@ extension NodeAnswers {
                 for entry in page where wanted.isEmpty || wanted.contains(entry.record.outcome) {
                     var row: Ocr_V1_ExportRow
                     if let below {
-                        guard let poor = poorRow(entry, below: below) else { continue }
-                        row = poor
+                        guard let lowConfidence = lowConfidenceRow(entry, below: below) else { continue }
+                        row = lowConfidence
                     } else if request.splitFiles {
                         guard let first = try firstPartRow(entry) else { continue }
                         row = first
@@ -110,7 +110,7 @@ extension NodeAnswers {
 
     /// A job as a second pass looks for it; nil where it is good enough. An empty page has no confidence, and is not looked
     /// at again.
-    func poorRow(_ entry: ReadRecord, below limit: Float) -> Ocr_V1_ExportRow? {
+    func lowConfidenceRow(_ entry: ReadRecord, below limit: Float) -> Ocr_V1_ExportRow? {
         guard let stored = entry.result, let result = try? ResultCodec.decode(stored.body, withOutputs: false),
             (result.confidence ?? limit) < limit || result.unreadInkPageCount > 0
         else { return nil }

@@ -18,7 +18,7 @@ extension NodeAnswers {
     ) async throws {
         if request.distribution { return try await write(try await distributionHere(request)) }
         if request.hasFiles { return try await listFilesHere(request, write) }
-        if request.hasBelowConfidence { return try await listPoorHere(request, write) }
+        if request.hasBelowConfidence { return try await listLowConfidenceJobs(request, write) }
         if request.outcome == Self.damagedOutcome { return try await listDamagedHere(request, write) }
         let shards = try shards(request.shards)
         let outcome = request.hasOutcome ? try Self.outcome(named: request.outcome) : nil

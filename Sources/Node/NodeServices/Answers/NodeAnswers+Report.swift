@@ -53,7 +53,7 @@ extension NodeAnswers {
             if entry.batch.improves == nil { batch.counts.files = UInt64(held.files[entry.batch.id] ?? 0) }
             if let rated {
                 let tally = rated.pages[entry.batch.id] ?? PageTally()
-                batch.poorPages = UInt64(tally.poorCount)
+                batch.poorPages = UInt64(tally.lowConfidenceCount)
                 // The index follows the ledger: at rest it must cover exactly the done jobs, and in motion be up to date.
                 if tally.resultCount == entry.counts.done || (rated.isComplete && entry.counts.pending > 0) {
                     batch.counts.pages = UInt64(tally.pageCount)

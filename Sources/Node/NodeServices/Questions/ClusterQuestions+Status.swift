@@ -73,9 +73,9 @@ extension ClusterQuestions {
         work.deferred = reports.reduce(0) { $0 + $1.work.deferred }
         work.unreachable = survey.unreachable
         // What a second pass reads as poorly is told with the first one.
-        let poor = batches.filter { $0.improves == nil }.compactMap { survey.poorPages[$0.id] }
-        if !poor.isEmpty || batches.isEmpty { work.poorPages = UInt64(poor.reduce(0, +)) }
-        work.poorPagesComplete = survey.knowsPoorPages
+        let unknownConfidence = batches.filter { $0.improves == nil }.compactMap { survey.lowConfidencePages[$0.id] }
+        if !unknownConfidence.isEmpty || batches.isEmpty { work.poorPages = UInt64(unknownConfidence.reduce(0, +)) }
+        work.poorPagesComplete = survey.hasLowConfidenceCounts
         if let rate = survey.jobsPerSecond { work.jobsPerSecond = rate }
         work.watches = UInt64(own.watchCounts.values.reduce(0, +))
         let pending = Int(clamping: work.pending + work.running)
@@ -150,7 +150,7 @@ extension ClusterQuestions {
         status.cancelled = UInt64(counts.cancelled)
         status.total = UInt64(counts.total)
         status.damaged = UInt64(survey.damaged[id] ?? 0)
-        if let poor = survey.poorPages[id] { status.poorPages = UInt64(poor) }
+        if let lowConfidence = survey.lowConfidencePages[id] { status.poorPages = UInt64(lowConfidence) }
         if let files = survey.files[id, default: ReportedSum()].value { status.files = files }
         if let pages = survey.pages[id, default: ReportedSum()].value { status.pages = pages }
         return status
@@ -255,7 +255,7 @@ extension ClusterQuestions {
         }
         let watches = own.watchCounts
         progress.watches = UInt64(wanted.reduce(0) { $0 + (watches[$1] ?? 0) })
-        progress.poorPagesComplete = survey.knowsPoorPages
+        progress.poorPagesComplete = survey.hasLowConfidenceCounts
         progress.unknownShards = UInt64(survey.choice.unknown.count)
         progress.paused = loop.snapshot?.isPaused ?? false
         let left = Int(clamping: progress.pending + progress.running)

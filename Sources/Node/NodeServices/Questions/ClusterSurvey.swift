@@ -33,7 +33,7 @@ package struct ClusterSurvey: Sendable {
     /// Of the done jobs of the chosen shards those of which a little is lost.
     package var damaged: [BatchID: Int] = [:]
     /// Poor pages of the chosen shards by batch; none of nodes that do not tell.
-    package var poorPages: [BatchID: Int] = [:]
+    package var lowConfidencePages: [BatchID: Int] = [:]
     /// Files and pages of the chosen shards by batch.
     var files: [BatchID: ReportedSum] = [:]
     var pages: [BatchID: ReportedSum] = [:]
@@ -55,8 +55,8 @@ package struct ClusterSurvey: Sendable {
     /// Names that several live batches have.
     var twinNames: Set<String> = []
 
-    /// `poorPages` has those of every result.
-    var knowsPoorPages: Bool { coversAllShards && nodes.values.allSatisfy(\.poorPagesComplete) }
+    /// `lowConfidencePages` has those of every result.
+    var hasLowConfidenceCounts: Bool { coversAllShards && nodes.values.allSatisfy(\.poorPagesComplete) }
 
     package var total: OutcomeCounts { counts.values.reduce(into: OutcomeCounts()) { $0 += $1 } }
 
@@ -142,7 +142,7 @@ package struct ClusterSurvey: Sendable {
             }
             if report.counts.damaged > 0 { damaged[id, default: 0] += Int(clamping: report.counts.damaged) }
             if report.unsunk > 0 { undelivered[id, default: 0] += Int(clamping: report.unsunk) }
-            if report.hasPoorPages { poorPages[id, default: 0] += Int(clamping: report.poorPages) }
+            if report.hasPoorPages { lowConfidencePages[id, default: 0] += Int(clamping: report.poorPages) }
             guard !countsOnly else { continue }
             running[id, default: 0] += Int(clamping: report.counts.running)
             owed[id, default: 0] += Int(clamping: report.owed)

@@ -142,5 +142,5 @@ extension SinkFormats {
     /// Those of real results.
     package static let standard = SinkFormats(
         key: JobKeys.key, figures: { try? ResultCodec.decode($0.body, withOutputs: false) },
-        stub: ResultCodec.stub, isDoubtful: \.isDoubtful)
+        stub: ResultCodec.stub, needsFallback: \.needsFallback)
 }

@@ -25,7 +25,7 @@ package struct MachineFacts: Hashable, Sendable {
     package var zone = ""
 
     /// Why a directory that was used under `earlier` may be in use elsewhere; nil when it is where it was.
-    package func doubt(since earlier: MachineFacts) -> String? {
+    package func copyEvidence(since earlier: MachineFacts) -> String? {
         if !earlier.directory.isEmpty, !directory.isEmpty, earlier.directory != directory {
             return "the data directory was copied or moved since it was last used"
         }

@@ -65,11 +65,11 @@ struct ExistingText {
         }
         let placed: [WordOverlay.Word] = words.compactMap { word in
             guard case let box = moved(word.box), box.area > 0 else { return nil }
-            let isDoubtful: Bool = word.trust == .flawed || word.trust == .unconfirmed
+            let isSuspect: Bool = word.trust == .flawed || word.trust == .unconfirmed
             return WordOverlay.Word(
                 placed: PlacedWord(
                     text: String(String.UnicodeScalarView(word.scalars)), box: box,
-                    confidence: isDoubtful ? WordOverlay.doubtfulConfidence : 100, isTypeset: true),
+                    confidence: isSuspect ? WordOverlay.suspectWordConfidence : 100, isTypeset: true),
                 trust: word.trust, quarterTurns: (word.quarterTurns + turns) & 3, phrase: word.phrase,
                 isErased: isUncovered && Self.isErased(word))
         }

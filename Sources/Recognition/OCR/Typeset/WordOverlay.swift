@@ -22,7 +22,7 @@ struct WordOverlay {
     }
 
     /// Of a word that is flawed or unconfirmed: low enough for a page of such words to be reviewed.
-    static let doubtfulConfidence: Float = 50
+    static let suspectWordConfidence: Float = 50
 
     /// Shares of a word's height, unless they say otherwise.
     private enum Rules {
@@ -78,7 +78,7 @@ struct WordOverlay {
                 }
             }
         }
-        weighDoubts(Array(zip(lines.flatMap(\.words), matches.joined())))
+        verifySuspectWords(Array(zip(lines.flatMap(\.words), matches.joined())))
         let unread: [PageBox]? = marks.map { $0 + words.filter { !$0.counts }.map(\.box) }
         var contained: [Int] = []
         for (index, matches) in matches.enumerated() {
@@ -88,10 +88,10 @@ struct WordOverlay {
                     own.reduce(0) { $0 + boxes[$1].intersection(read.box).area } / read.box.area
                 }
                 let counted: [Int] = own.filter { words[$0].counts }
-                let isDoubted: Bool =
+                let isSuspect: Bool =
                     counted.count < own.count && share(counted.filter { boxes[$0].height <= tallest }) < Rules.wholeArea
                 let hasInk: Bool = unread?.contains { $0.intersection(read.box).area > 0 } ?? true
-                guard isDoubted || hasInk && !counted.isEmpty && hasMore(read, than: counted) else {
+                guard isSuspect || hasInk && !counted.isEmpty && hasMore(read, than: counted) else {
                     return hasInk && !(share(counted) >= Rules.coveredArea) ? read : nil
                 }
                 contained += counted.filter {
@@ -104,7 +104,7 @@ struct WordOverlay {
     }
 
     /// A doubted word is sound if the page's reading has it too, and refuted if that has something else with confidence.
-    private mutating func weighDoubts(_ readings: [(read: PlacedWord, matches: [Int])]) {
+    private mutating func verifySuspectWords(_ readings: [(read: PlacedWord, matches: [Int])]) {
         var leads: [Int: Float] = [:]
         for (read, matches) in readings {
             for index in matches where words[index].trust == .unconfirmed || words[index].trust == .refuted {

@@ -5,7 +5,7 @@ import FoundationEssentials
 import OCR
 import Readers
 
-struct DoubtfulPages {
+struct FallbackPageSelector {
     /// As the output `words` has it.
     private struct Word: Decodable {
         let text: String
@@ -34,11 +34,11 @@ struct DoubtfulPages {
             let read = words.map { FirstWord(text: $0.text, confidence: $0.confidence) }
             let page = recognition.pages[index]
             guard !page.isEmpty, !page.notes.isUnread, page.notes.textOrigin == nil,
-                page.notes.hasUnreadInk || TextChoice.isDoubtful(read)
+                page.notes.hasUnreadInk || TextChoice.isLowConfidence(read)
             else {
                 continue
             }
-            recognition.pages[index].notes.doubt = PageDoubt(certainWords: TextChoice.certain(read))
+            recognition.pages[index].notes.fallbackRequest = FallbackRequest(certainWords: TextChoice.certain(read))
         }
     }
 }
@@ -46,9 +46,9 @@ struct DoubtfulPages {
 extension JobResult {
     /// Whether a first reading has pages that a second reader should see. What the worker tells is the mean of words, not of
     /// letters: whoever reads the page again looks more closely.
-    package var isDoubtful: Bool {
+    package var needsFallback: Bool {
         pages.contains { page in
-            page.reviewConfidence.map { $0 < TextChoice.doubtfulConfidence } ?? false
+            page.reviewConfidence.map { $0 < TextChoice.lowConfidenceThreshold } ?? false
         }
     }
 }

@@ -5,14 +5,14 @@ import TestHarness
 import Testing
 
 @Suite(.waits)
-struct PoorPagesTests {
+struct LowConfidencePagesTests {
     private static let samples = Places.repository + "/Samples"
 
     @Test func `poor pages are told by wait, status and export, and listed by jobs`() throws {
         let node = try RunningNode()
         // English that is read as Hebrew.
-        let poor = Self.samples + "/eng_notice.webp"
-        #expect(node.command("submit", poor, "--batch", "two words", "--language", "heb").exitCode == 0)
+        let lowConfidence = Self.samples + "/eng_notice.webp"
+        #expect(node.command("submit", lowConfidence, "--batch", "two words", "--language", "heb").exitCode == 0)
         #expect(
             node.command("submit", Self.samples + "/eng_letter.png", "--batch", "good", "-l", "eng").exitCode == 0)
         let note = "1 page below confidence 60 (try --quality better, --rotate-pages or another --language): node jobs"

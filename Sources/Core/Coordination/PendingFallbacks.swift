@@ -3,7 +3,7 @@
 import ClusterModel
 
 /// The end of a first job that waits until its pages are a job of the second reader.
-struct DoubtfulEnd: Sendable {
+struct PendingFallback: Sendable {
     let slot: SlotIndex
     let assignment: Assignment
     let result: StoredResult
@@ -14,11 +14,11 @@ struct DoubtfulEnd: Sendable {
 }
 
 /// Ends of first jobs that wait for their jobs of the second reader.
-struct DoubtfulEnds: Sendable {
+struct PendingFallbacks: Sendable {
     /// By the key of the first job.
-    private(set) var byKey: [JobKey: DoubtfulEnd] = [:]
+    private(set) var byKey: [JobKey: PendingFallback] = [:]
 
-    subscript(key: JobKey) -> DoubtfulEnd? {
+    subscript(key: JobKey) -> PendingFallback? {
         get { byKey[key] }
         set { byKey[key] = newValue }
     }

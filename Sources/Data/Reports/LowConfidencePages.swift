@@ -4,7 +4,7 @@ import ClusterModel
 import Results
 import Wire
 
-package enum PoorPages {
+package enum LowConfidencePages {
     /// "12 pages below confidence 60 (try --quality better, …): node jobs --below 60"; nil where there is none.
     ///
     /// - Parameters:
@@ -16,7 +16,7 @@ package enum PoorPages {
         _ count: UInt64, quality: String?, isComplete: Bool = true, batch: String? = nil, isListed: Bool = true
     ) -> String? {
         guard count > 0 else { return nil }
-        let limit = Int(Limits.poorConfidence)
+        let limit = Int(Limits.lowConfidenceThreshold)
         let pages = "\(HumanText.count(count)) page\(count == 1 ? "" : "s")"
         // The higher levels rotate pages themselves.
         let rotation: String = rank(quality) == 0 ? ", --rotate-pages" : ""
@@ -49,7 +49,7 @@ package struct PageReview {
     package init(_ line: Ocr_V1_JobLine) { self.line = line }
 
     /// Nil from a node that does not tell the quality level.
-    private var advice: String? { line.hasQuality ? PoorPages.nextOption(after: line.quality) : nil }
+    private var advice: String? { line.hasQuality ? LowConfidencePages.nextOption(after: line.quality) : nil }
 
     /// "confidence 41, pages 2, 3; try --quality better".
     var text: String {

@@ -6,7 +6,7 @@ import MemoryLedger
 import TestHarness
 import Testing
 
-@Suite("A doubtful page", .computes) struct DoubtfulTests {
+@Suite("A doubtful page", .computes) struct FallbackJobTests {
     private static let pass = BatchID(name: "books.redo-paddle")
     private static let profile = Profile(reader: "paddle")
 
@@ -14,7 +14,7 @@ import Testing
     private func world() throws -> World {
         var world = try World(slots: 1) { configuration in
             configuration.abilities.readerTurns = ["paddle": 1]
-            configuration.isDoubtful = { result, language, name in
+            configuration.needsFallback = { result, language, name in
                 language == "eng" && name == "paddle" && result.digest.high < 5
             }
         }

@@ -3,7 +3,7 @@
 import ClusterModel
 
 /// Decides when a node rests: it takes no jobs, so that it does not spoil the first attempt of every job in the cluster.
-struct MachineDoubt: Sendable {
+struct MachineCircuitBreaker: Sendable {
     /// Jobs that other nodes must finish, with no success here in between, before the machine is blamed.
     private static let proofCount: Int = 5
     private static let rememberedCount: Int = 1_000
@@ -27,7 +27,7 @@ struct MachineDoubt: Sendable {
     }
 
     /// A job was finished here, which clears the machine.
-    mutating func noteSuccess() { if latestFailure != nil { self = MachineDoubt() } }
+    mutating func noteSuccess() { if latestFailure != nil { self = MachineCircuitBreaker() } }
 
     /// A job was finished by any node.
     mutating func noteDone(_ key: JobKey, at now: Instant) {

@@ -27,7 +27,7 @@ extension Coordinator {
         }
         guard !configuration.isReadOnly, let batch = try step.ledger.batch(assignment.specification.batch),
             !batch.isRemoved, batch.improves == nil, let reader = batch.profile.reader,
-            configuration.isDoubtful(result, assignment.specification.language, reader),
+            configuration.needsFallback(result, assignment.specification.language, reader),
             let pass = try readerPass(of: batch, reader, in: &step)
         else { return false }
         var specification = assignment.specification
@@ -35,7 +35,7 @@ extension Coordinator {
         specification.pages = pages
         let job = Submission(
             key: configuration.makeKey(pass, specification.source, pages), specification: specification)
-        doubtfulEnds[assignment.key] = DoubtfulEnd(slot: slot, assignment: assignment, result: result, job: job)
+        pendingFallbacks[assignment.key] = PendingFallback(slot: slot, assignment: assignment, result: result, job: job)
         return true
     }
 
@@ -55,23 +55,23 @@ extension Coordinator {
     }
 
     /// Submits what has not been, and takes the results whose jobs were admitted.
-    mutating func continueDoubtfulEnds(in step: inout Step<some Ledger>) throws(LedgerError) {
-        guard doubtfulEnds.hasReady else { return }
-        for (key, end) in doubtfulEnds.byKey.inOrder where end.request == nil && !end.isAdmitted {
+    mutating func advancePendingFallbacks(in step: inout Step<some Ledger>) throws(LedgerError) {
+        guard pendingFallbacks.hasReady else { return }
+        for (key, end) in pendingFallbacks.byKey.inOrder where end.request == nil && !end.isAdmitted {
             let request = takeOwnRequest()
-            doubtfulEnds[key]?.request = request
+            pendingFallbacks[key]?.request = request
             try submit([end.job], request: request, in: &step)
         }
-        for (key, end) in doubtfulEnds.byKey.inOrder where end.isAdmitted {
-            doubtfulEnds[key] = nil
+        for (key, end) in pendingFallbacks.byKey.inOrder where end.isAdmitted {
+            pendingFallbacks[key] = nil
             try finish(end.slot, end.assignment, .recognised(end.result), in: &step)
         }
     }
 
     /// A drain ends: what still waits is given back, and its jobs run again elsewhere.
-    mutating func giveBackDoubtfulEnds(in step: inout Step<some Ledger>) throws(LedgerError) {
-        for (key, end) in doubtfulEnds.byKey.inOrder {
-            doubtfulEnds[key] = nil
+    mutating func giveBackPendingFallbacks(in step: inout Step<some Ledger>) throws(LedgerError) {
+        for (key, end) in pendingFallbacks.byKey.inOrder {
+            pendingFallbacks[key] = nil
             try finish(end.slot, end.assignment, .returned, in: &step)
         }
     }
