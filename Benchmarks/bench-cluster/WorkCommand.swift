@@ -16,7 +16,7 @@ struct WorkCommand: AsyncParsableCommand {
     @Option(help: "Jobs.") var jobs = 10_000
     @Flag(help: "Only submit, to a cluster that works; waits for nothing.") var submitOnly = false
 
-    struct Figures: Encodable {
+    struct Statistics: Encodable {
         var jobs: Int
         var copies: UInt32
         var submitSeconds: Double
@@ -32,15 +32,15 @@ struct WorkCommand: AsyncParsableCommand {
             target: .unixDomainSocket(path: dataDir + "/node.sock"), transportSecurity: .plaintext,
             config: .defaults { $0.http2.targetWindowSize = 1 << 20 },
             serviceConfig: ServiceConfig(methodConfig: [service]))
-        let figures = try await withGRPCClient(transport: transport) { client in
+        let statistics = try await withGRPCClient(transport: transport) { client in
             try await measure(Ocr_V1_Admin.Client(wrapping: client))
         }
         let encoder = JSONEncoder()
         encoder.keyEncodingStrategy = .convertToSnakeCase
-        print(String(decoding: try encoder.encode(figures), as: UTF8.self))
+        print(String(decoding: try encoder.encode(statistics), as: UTF8.self))
     }
 
-    private func measure(_ admin: Ocr_V1_Admin.Client<HTTP2ClientTransport.Posix>) async throws -> Figures {
+    private func measure(_ admin: Ocr_V1_Admin.Client<HTTP2ClientTransport.Posix>) async throws -> Statistics {
         var everybody = Ocr_V1_PauseRequest()
         everybody.cluster = true
         if !submitOnly {
@@ -52,14 +52,14 @@ struct WorkCommand: AsyncParsableCommand {
         }
         var began = ContinuousClock.now
         let copies = try await submit(admin)
-        var figures = Figures(jobs: jobs, copies: copies, submitSeconds: (ContinuousClock.now - began).inSeconds)
-        if submitOnly { return figures }
+        var statistics = Statistics(jobs: jobs, copies: copies, submitSeconds: (ContinuousClock.now - began).inSeconds)
+        if submitOnly { return statistics }
         began = .now
         _ = try await admin.resume(everybody)
         var request = Ocr_V1_WaitRequest()
         request.batch = batch
         let start = began
-        figures.doneSeconds = try await admin.wait(request) { response in
+        statistics.doneSeconds = try await admin.wait(request) { response in
             var done: Double?
             for try await progress in response.messages {
                 if done == nil, progress.unknownShards == 0, progress.pending + progress.running == 0 {
@@ -71,8 +71,8 @@ struct WorkCommand: AsyncParsableCommand {
             }
             return done
         }
-        figures.durableSeconds = (ContinuousClock.now - start).inSeconds
-        return figures
+        statistics.durableSeconds = (ContinuousClock.now - start).inSeconds
+        return statistics
     }
 
     /// Submits paths that nobody opens. Returns the fewest copies that a chunk has.

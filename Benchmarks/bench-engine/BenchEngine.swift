@@ -27,7 +27,7 @@ struct InstantExecutor: JobExecutor {
     func interrupt(_ slot: SlotIndex) {}
 }
 
-struct Figures: Encodable {
+struct Statistics: Encodable {
     var jobsPerSecond: Double
     var submitPerSecond: Double
     var statusMilliseconds: Double
@@ -85,14 +85,14 @@ struct BenchEngine: AsyncParsableCommand {
             let facts = try? FileManager.default.attributesOfItem(atPath: path)
             return sum + ((facts?[.size] as? Int) ?? 0)
         }
-        let figures = Figures(
+        let statistics = Statistics(
             jobsPerSecond: Double(done) / worked, submitPerSecond: Double(pending) / submitted,
             statusMilliseconds: status * 1_000, databaseBytes: size, rssBytes: ProcessFacts.residentBytes() ?? 0)
         _ = try await loop.ask { .pause($0) }
         await loop.stop()
         let encoder = JSONEncoder()
         encoder.keyEncodingStrategy = .convertToSnakeCase
-        print(String(decoding: try encoder.encode(figures), as: UTF8.self))
+        print(String(decoding: try encoder.encode(statistics), as: UTF8.self))
     }
 
     private func submit(to batch: BatchID, _ loop: StepLoop) async throws {

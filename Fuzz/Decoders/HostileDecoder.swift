@@ -107,7 +107,7 @@ package enum HostileDecoder: UInt8, CaseIterable, Sendable {
 
     private func check(_ load: LoadRecord) {
         precondition(
-            load.figures.workers <= UInt32(Limits.workerCount) && load.figures.busy <= UInt32(Limits.workerCount))
+            load.metrics.workers <= UInt32(Limits.workerCount) && load.metrics.busy <= UInt32(Limits.workerCount))
     }
 
     private func check(_ state: StateExchange) {

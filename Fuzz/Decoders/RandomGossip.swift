@@ -52,7 +52,7 @@ extension SeededGenerator {
     package mutating func load() -> LoadRecord {
         LoadRecord(
             node: node(), boot: Boot(number()), version: number32(), ageMilliseconds: number32(),
-            figures: LoadFigures(
+            metrics: LoadMetrics(
                 workers: UInt32.random(in: 0...1_024, using: &self), busy: UInt32.random(in: 0...1_024, using: &self),
                 backlog: number(), secondsToDrain: Bool.random(using: &self) ? number32() : nil,
                 isAccepting: Bool.random(using: &self), isDraining: Bool.random(using: &self),

@@ -167,9 +167,9 @@ struct LargeClusterTrafficTests {
         try cluster.advance(.seconds(30))
         try cluster.submit((0...).lazy.filter { cluster.shard(of: $0) == shard }.prefix(200), at: victim)
         cluster.sent = []
-        let load = LoadFigures(workers: 1, busy: 1, backlog: 100, isAccepting: true)
+        let load = LoadMetrics(workers: 1, busy: 1, backlog: 100, isAccepting: true)
         for _ in 0..<60 {
-            try cluster.step(thief, [.loads([MemberLoad(id: victim.id, figures: load, age: .zero)])])
+            try cluster.step(thief, [.loads([MemberLoad(id: victim.id, metrics: load, age: .zero)])])
             try cluster.advance(.seconds(1))
             try cluster.end(try #require(thief.running.first), at: thief)
         }

@@ -240,7 +240,7 @@ final class MiniCluster {
                 let snapshot = other.core.snapshot
                 return MemberLoad(
                     id: other.id,
-                    figures: LoadFigures(
+                    metrics: LoadMetrics(
                         workers: UInt32(snapshot.slotCount), busy: UInt32(snapshot.busySlots),
                         backlog: UInt64(snapshot.backlog),
                         secondsToDrain: snapshot.secondsToDrain.map { UInt32($0) }, isAccepting: true,

@@ -12,7 +12,7 @@ struct PeerStatesTests {
     private let second = NodeID(Bits128(high: 2, low: 2))
 
     @Test func `the greatest backlog that gossip can tell is a backlog`() {
-        let load = KnownLoad(figures: LoadFigures(workers: 1, backlog: .max, secondsToDrain: 5), since: now)
+        let load = KnownLoad(metrics: LoadMetrics(workers: 1, backlog: .max, secondsToDrain: 5), since: now)
         #expect(load.expectedBacklog(at: now) > 1 << 62)
     }
 

@@ -40,9 +40,9 @@ struct StealingTests {
         let cluster = try MiniCluster(6)
         let thief = cluster.members[0]
         func report(_ member: MiniCluster.Member, backlog: UInt64, age: Int) -> MemberLoad {
-            let figures = LoadFigures(
+            let metrics = LoadMetrics(
                 workers: 2, busy: 2, backlog: backlog, secondsToDrain: UInt32(backlog / 2), isAccepting: true)
-            return MemberLoad(id: member.id, figures: figures, age: .seconds(age))
+            return MemberLoad(id: member.id, metrics: metrics, age: .seconds(age))
         }
         let reports =
             cluster.members[1...2].map { report($0, backlog: 100, age: 1) }
@@ -274,11 +274,11 @@ struct StealingTests {
     func `a starved thief pauses after a refusal, and then asks again`(isStarved: Bool) throws {
         let cluster = try MiniCluster(2)
         let (victim, thief) = (cluster.members[0], cluster.members[1])
-        let outdated = LoadFigures(workers: 2, busy: 2, backlog: 1_000, isAccepting: true)
+        let outdated = LoadMetrics(workers: 2, busy: 2, backlog: 1_000, isAccepting: true)
         func requestCount(inSeconds seconds: Int) throws -> Int {
             cluster.sent = []
             for _ in 0..<seconds {
-                let news = [MemberLoad(id: victim.id, figures: outdated, age: .zero)]
+                let news = [MemberLoad(id: victim.id, metrics: outdated, age: .zero)]
                 try cluster.step(thief, [.loads(news, stretch: isStarved ? 2 : 1)])
                 try cluster.advance(.seconds(1))
             }

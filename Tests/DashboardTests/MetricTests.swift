@@ -4,21 +4,21 @@ import Testing
 @testable import Dashboard
 
 @Suite(.computes) struct MetricTests {
-    private static var figures: NodeFigures {
-        var figures = NodeFigures(version: "1", engine: "a \"b\" \\ c\nd")
-        figures.ended = [("done", 3), ("failed", 1)]
-        figures.recognition = .init(buckets: [(0.5, 1), (1, 3)], sum: 4.25, count: 4)
-        figures.slots = 2
-        figures.pages = 7
-        figures.cost = 0.5
-        figures.clusterCost = 22
-        return figures
+    private static var metrics: NodeMetrics {
+        var metrics = NodeMetrics(version: "1", engine: "a \"b\" \\ c\nd")
+        metrics.ended = [("done", 3), ("failed", 1)]
+        metrics.recognition = .init(buckets: [(0.5, 1), (1, 3)], sum: 4.25, count: 4)
+        metrics.slots = 2
+        metrics.pages = 7
+        metrics.cost = 0.5
+        metrics.clusterCost = 22
+        return metrics
     }
 
     @Test func `each metric has its help and type before its samples, once`() {
         var declared: Set<Substring> = []
         var current: Substring = ""
-        for line in Exposition(Self.figures).text.split(separator: "\n") {
+        for line in Exposition(Self.metrics).text.split(separator: "\n") {
             let words = line.split(separator: " ")
             if line.hasPrefix("# HELP") {
                 #expect(declared.insert(words[2]).inserted && words.count > 3, "\(line)")
@@ -34,7 +34,7 @@ import Testing
     }
 
     @Test func `labels are escaped, whole numbers are whole, and what is not known is left out`() {
-        let text = Exposition(Self.figures).text
+        let text = Exposition(Self.metrics).text
         #expect(text.contains(#"ocr_build_info{version="1",engine="a \"b\" \\ c\nd"} 1"# + "\n"))
         #expect(text.contains("ocr_jobs_ended_total{outcome=\"done\"} 3\n"))
         #expect(text.contains("ocr_pages_total 7\n") && text.contains("\nocr_slots 2\n"))
@@ -44,7 +44,7 @@ import Testing
     }
 
     @Test func `a histogram ends with all of them`() {
-        let lines = Exposition(Self.figures).text.split(separator: "\n").filter { $0.hasPrefix("ocr_recognition") }
+        let lines = Exposition(Self.metrics).text.split(separator: "\n").filter { $0.hasPrefix("ocr_recognition") }
         #expect(
             lines == [
                 "ocr_recognition_seconds_bucket{le=\"0.5\"} 1", "ocr_recognition_seconds_bucket{le=\"1\"} 3",

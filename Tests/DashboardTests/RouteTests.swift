@@ -22,7 +22,7 @@ struct FixedAnswers: Answers {
             cluster: "archive", answeredBy: "a", work: WorkRow(jobs: JobCounts(done: 1, total: 2)), troubles: [],
             failures: FailureSummary(), batches: [BatchRow(name: Self.hostile, jobs: JobCounts())], nodes: [])
     }
-    func figures() async throws(OperationError) -> NodeFigures { NodeFigures(version: "1", engine: "e") }
+    func metrics() async throws(OperationError) -> NodeMetrics { NodeMetrics(version: "1", engine: "e") }
     func batch(_ name: String) async throws(OperationError) -> BatchAnswer {
         guard name == Self.hostile else {
             throw OperationError("there is no batch \(name)", hint: "see", kind: .notFound)

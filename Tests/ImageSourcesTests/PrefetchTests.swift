@@ -59,9 +59,9 @@ import Testing
             #expect(bytes(source) == pattern(3_000, seed: UInt8(number)))
         }
         #expect(network.fetches.count == 10)
-        let figures = prefetcher.figures()
-        #expect(figures.hits + figures.waits == 10)
-        #expect(figures.fetchedBytes == 30_000)
+        let metrics = prefetcher.metrics()
+        #expect(metrics.hits + metrics.waits == 10)
+        #expect(metrics.fetchedBytes == 30_000)
         try prefetcher.settle { $0.heldBytes == 0 }
     }
 
@@ -83,8 +83,8 @@ import Testing
         for part in parts.dropLast() { held.append(try prefetcher.open(part).get()) }
         for source in held { #expect(bytes(source) == pattern(3_000)) }
         #expect(network.fetches.count == 1)
-        #expect(prefetcher.figures().sharedCount == 5)
-        #expect(prefetcher.figures().heldBytes == 3_000)
+        #expect(prefetcher.metrics().sharedCount == 5)
+        #expect(prefetcher.metrics().heldBytes == 3_000)
         held = []
         try prefetcher.settle { $0.heldBytes == 0 }
         // Nobody holds it any more: a part that comes later fetches it again.
@@ -152,8 +152,8 @@ import Testing
         gate.open()
         #expect(try bytes(opened.get().get()) == pattern(3_000))
         #expect(network.fetches.count == 1)
-        #expect(prefetcher.figures().waitedNanoseconds > 0)
-        #expect(prefetcher.figures().hits == 0)
+        #expect(prefetcher.metrics().waitedNanoseconds > 0)
+        #expect(prefetcher.metrics().hits == 0)
     }
 
     @Test func `a slot does not wait behind others for a thread`() throws {
@@ -184,12 +184,12 @@ import Testing
             }
         }
         for slot in slots { #expect(try slot.get()) }
-        let figures = prefetcher.figures()
-        #expect(figures.peakHeldBytes <= 10_000)
-        #expect(figures.peakHeldBytes > 0)
-        #expect(figures.hits + figures.waits == 60)
+        let metrics = prefetcher.metrics()
+        #expect(metrics.peakHeldBytes <= 10_000)
+        #expect(metrics.peakHeldBytes > 0)
+        #expect(metrics.hits + metrics.waits == 60)
         // A slot may ask for what gives way just now, before it is gone.
-        #expect(network.fetches.count + figures.sharedCount == 60 + figures.evictedCount)
+        #expect(network.fetches.count + metrics.sharedCount == 60 + metrics.evictedCount)
         try prefetcher.settle { $0.heldBytes == 0 }
     }
 
@@ -200,7 +200,7 @@ import Testing
         for job in jobs { prefetcher.expect(job) }
         let slots = jobs.map { job in Later { prefetcher.open(job).map(\.byteCount) } }
         for (number, slot) in slots.enumerated() { #expect(try slot.get().get() == (number == 2 ? 50_000 : 400)) }
-        #expect(prefetcher.figures().peakHeldBytes == 50_000)
+        #expect(prefetcher.metrics().peakHeldBytes == 50_000)
     }
 
     @Test func `for a slot that waits, room is made at the cost of what nobody waits for`() throws {
@@ -212,10 +212,10 @@ import Testing
         try prefetcher.settle { $0.heldBytes == 1_000 && $0.fetchedCount == 2 }
         let third = try job(3, 400)
         #expect(try Later { prefetcher.open(third).map(\.byteCount) }.get().get() == 400)
-        #expect(prefetcher.figures().evictedCount == 1)
+        #expect(prefetcher.metrics().evictedCount == 1)
         // What gave way comes again.
         for job in held { #expect(try prefetcher.open(job).get().byteCount == 500) }
-        #expect(prefetcher.figures().peakHeldBytes <= 1_000)
+        #expect(prefetcher.metrics().peakHeldBytes <= 1_000)
     }
 
     @Test func `an assignment that is given back ends its fetch and frees its memory`() throws {
@@ -231,7 +231,7 @@ import Testing
         prefetcher.discard(queued)
         prefetcher.discard(running)
         gate.open()
-        try prefetcher.settle { $0.fetchedCount == 1 && prefetcher.readyFigure == 1 }
+        try prefetcher.settle { $0.fetchedCount == 1 && prefetcher.readyCount == 1 }
         #expect(network.fetches.map(\.key) == [jobKey(1), jobKey(3)])
         prefetcher.discard(last)
         clock.advance(Limits.keptSourceNanoseconds)
@@ -243,25 +243,25 @@ import Testing
         defer { prefetcher.stop() }
         let job = try job(1, 900)
         prefetcher.expect(job)
-        try prefetcher.settle { $0.fetchedCount == 1 && prefetcher.readyFigure == 1 }
+        try prefetcher.settle { $0.fetchedCount == 1 && prefetcher.readyCount == 1 }
         prefetcher.discard(job)
         clock.advance(Limits.keptSourceNanoseconds / 2)
-        #expect(prefetcher.figures().heldBytes == 900)
+        #expect(prefetcher.metrics().heldBytes == 900)
         let again = Assignment(
             key: job.key, epoch: job.epoch + 1, attempt: 1, specification: job.specification, profile: job.profile)
         prefetcher.expect(again)
-        try prefetcher.settle { $0.keptCount == 1 && prefetcher.readyFigure == 1 }
+        try prefetcher.settle { $0.keptCount == 1 && prefetcher.readyCount == 1 }
         prefetcher.discard(again)
         let third = assignment(1, job.specification, attempt: 3)
         #expect(try bytes(prefetcher.open(third).get()) == pattern(900))
         #expect(network.fetches.count == 1)
-        #expect(prefetcher.figures().keptCount == 2)
+        #expect(prefetcher.metrics().keptCount == 2)
         // Taken by a slot, it is kept no more.
         prefetcher.discard(third)
         try prefetcher.settle { $0.heldBytes == 0 }
         let last = assignment(1, job.specification, attempt: 4)
         prefetcher.expect(last)
-        try prefetcher.settle { $0.fetchedCount == 2 && prefetcher.readyFigure == 1 }
+        try prefetcher.settle { $0.fetchedCount == 2 && prefetcher.readyCount == 1 }
         prefetcher.discard(last)
         clock.advance(Limits.keptSourceNanoseconds)
         try prefetcher.settle { $0.heldBytes == 0 }
@@ -274,19 +274,19 @@ import Testing
         defer { prefetcher.stop() }
         let first = try job(1, 900)
         prefetcher.expect(first)
-        try prefetcher.settle { $0.fetchedCount == 1 && prefetcher.readyFigure == 1 }
+        try prefetcher.settle { $0.fetchedCount == 1 && prefetcher.readyCount == 1 }
         // Waits for memory already when the first is given back.
         let second = try job(2, 900)
         prefetcher.expect(second)
         prefetcher.discard(first)
-        try prefetcher.settle { $0.fetchedCount == 2 && prefetcher.readyFigure == 1 }
+        try prefetcher.settle { $0.fetchedCount == 2 && prefetcher.readyCount == 1 }
         prefetcher.discard(second)
         // Kept when the third asks.
         prefetcher.expect(try job(3, 900))
         try prefetcher.settle { $0.fetchedCount == 3 }
-        #expect(prefetcher.figures().heldBytes == 900)
-        #expect(prefetcher.figures().peakHeldBytes == 900)
-        #expect(prefetcher.figures().evictedCount == 0)
+        #expect(prefetcher.metrics().heldBytes == 900)
+        #expect(prefetcher.metrics().peakHeldBytes == 900)
+        #expect(prefetcher.metrics().evictedCount == 0)
     }
 
     @Test func `images of jobs that are given back are not kept in any number`() throws {
@@ -295,10 +295,10 @@ import Testing
         for number in 1...3 {
             let job = try job(UInt64(number), 100)
             prefetcher.expect(job)
-            try prefetcher.settle { $0.fetchedCount == number && prefetcher.readyFigure == 1 }
+            try prefetcher.settle { $0.fetchedCount == number && prefetcher.readyCount == 1 }
             prefetcher.discard(job)
         }
-        #expect(prefetcher.figures().heldBytes == 200)
+        #expect(prefetcher.metrics().heldBytes == 200)
         #expect(try prefetcher.open(try job(3, 100)).get().byteCount == 100)
         #expect(network.fetches.count == 3)
         #expect(try prefetcher.open(try job(1, 100)).get().byteCount == 100)
@@ -327,7 +327,7 @@ import Testing
         try prefetcher.settle { $0.fetchedCount == 1 }
         prefetcher.discard(again)
         #expect(try prefetcher.open(job).get().byteCount == 100)
-        #expect(prefetcher.figures().hits == 1)
+        #expect(prefetcher.metrics().hits == 1)
     }
 
     @Test func `what failed ahead is tried again when the slot asks`() throws {
@@ -351,13 +351,13 @@ import Testing
             assignment(number, specification(try place.write("\(number)", [1, 2]), origin: nil))
         }
         for job in jobs { prefetcher.expect(job) }
-        try prefetcher.settle { _ in prefetcher.aheadFigure == 3 }
+        try prefetcher.settle { _ in prefetcher.prefetchingCount == 3 }
         for job in jobs {
             let source = try prefetcher.open(job).get()
             #expect(source.way == .local && source.memoryByteCount == 0)
-            #expect(prefetcher.aheadFigure <= 4)
+            #expect(prefetcher.prefetchingCount <= 4)
         }
-        #expect(prefetcher.figures().peakHeldBytes == 0)
+        #expect(prefetcher.metrics().peakHeldBytes == 0)
     }
 
     @Test func `after a stop nobody waits`() throws {
@@ -405,8 +405,8 @@ extension SourcePrefetcher {
     /// Waits until the figures are so; other threads work towards it.
     func settle(_ isSo: (PrefetchStatistics) -> Bool) throws {
         let deadline = Date(timeIntervalSinceNow: 300)
-        while !isSo(figures()) {
-            try #require(Date() < deadline, "\(figures())")
+        while !isSo(metrics()) {
+            try #require(Date() < deadline, "\(metrics())")
             poll(nil, 0, 1)
         }
     }

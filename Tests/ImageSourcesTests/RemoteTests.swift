@@ -77,8 +77,8 @@ import Testing
     @Test func `fetches are counted, and the time that slots waited for them`() throws {
         let prefetcher = SourcePrefetcher(node().resolver, budgetBytes: 1 << 20)
         _ = try prefetcher.open(assignment(1, job(5_000))).get()
-        let figures = prefetcher.figures()
-        #expect(figures.fetchedCount == 1 && figures.fetchedBytes == 5_000 && figures.waits == 1)
-        #expect(figures.waitedNanoseconds > 0)
+        let metrics = prefetcher.metrics()
+        #expect(metrics.fetchedCount == 1 && metrics.fetchedBytes == 5_000 && metrics.waits == 1)
+        #expect(metrics.waitedNanoseconds > 0)
     }
 }

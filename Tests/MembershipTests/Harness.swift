@@ -43,7 +43,7 @@ enum Make {
     {
         LoadRecord(
             node: id(number), boot: Boot(boot), version: version, ageMilliseconds: age,
-            figures: LoadFigures(workers: 4, busy: 2, backlog: backlog))
+            metrics: LoadMetrics(workers: 4, busy: 2, backlog: backlog))
     }
 
     static func packet(

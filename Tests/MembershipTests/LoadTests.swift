@@ -11,7 +11,7 @@ import Testing
 
     @Test func `every ping, ack, request and nack carries the own load first`() throws {
         var driver = Driver(among: 6)
-        driver.give(.load(LoadFigures(workers: 8, busy: 8, backlog: 100, secondsToDrain: 50)))
+        driver.give(.load(LoadMetrics(workers: 8, busy: 8, backlog: 100, secondsToDrain: 50)))
         driver.give(.datagram(Make.packet(from: 3, .ping(sequence: 1, target: nil)), from: Make.endpoint(3)))
         driver.give(
             .datagram(
@@ -21,7 +21,7 @@ import Testing
         #expect(driver.sent.count > 6)
         for sent in driver.sent {
             let own = try #require(sent.packet.loads.first, "\(sent.packet.kind)")
-            #expect(own.node == Make.id(1) && own.figures.backlog == 100)
+            #expect(own.node == Make.id(1) && own.metrics.backlog == 100)
         }
     }
 
@@ -34,8 +34,8 @@ import Testing
     @Test func `the version rises with each change and at least once a second`() {
         var driver = Driver(among: 3)
         driver.respond = { MembershipEffect.answers(to: $0, silent: []) }
-        driver.give(.load(LoadFigures(workers: 1)))
-        driver.give(.load(LoadFigures(workers: 2)))
+        driver.give(.load(LoadMetrics(workers: 1)))
+        driver.give(.load(LoadMetrics(workers: 2)))
         driver.run(for: .seconds(10))
         let versions = driver.sent.compactMap { $0.packet.loads.first?.version }
         #expect(versions.first.map { $0 >= 2 } == true)
@@ -45,7 +45,7 @@ import Testing
     /// The own load and two others' before the first update: whatever the flood.
     @Test func `a flood of updates leaves room for the own load and two others`() throws {
         var driver = Driver(among: 60)
-        driver.give(.load(LoadFigures(workers: 1_024, busy: 1_024, backlog: .max, secondsToDrain: .max)))
+        driver.give(.load(LoadMetrics(workers: 1_024, busy: 1_024, backlog: .max, secondsToDrain: .max)))
         for round in 0..<20 {
             for number in 3...60 {
                 driver.hear(
@@ -67,7 +67,7 @@ import Testing
             var driver = Driver(among: 4)
             for version in order { driver.hear(loads: [Make.load(4, version: version, backlog: UInt64(version))]) }
             #expect(kept(4, driver)?.version == 5)
-            #expect(kept(4, driver)?.figures.backlog == 5)
+            #expect(kept(4, driver)?.metrics.backlog == 5)
         }
     }
 
@@ -104,11 +104,11 @@ import Testing
 
     @Test func `everybody soon knows everybody's load`() {
         var world = World(count: 10)
-        for number in 1...10 { world.give(number, .load(LoadFigures(workers: 4, backlog: UInt64(number)))) }
+        for number in 1...10 { world.give(number, .load(LoadMetrics(workers: 4, backlog: UInt64(number)))) }
         world.run(for: .seconds(6))
         for number in 1...10 {
             for other in 1...10 {
-                #expect(world[number].view(of: Make.id(other))?.load?.figures.backlog == UInt64(other))
+                #expect(world[number].view(of: Make.id(other))?.load?.metrics.backlog == UInt64(other))
             }
         }
     }
@@ -140,7 +140,7 @@ import Testing
         }
         var driver = Driver(among: 2, seed: UInt64(seed))
         driver.give(
-            .load(LoadFigures(workers: .max, busy: .max, backlog: .max, secondsToDrain: .max, drainDeadlineSeconds: 9)))
+            .load(LoadMetrics(workers: .max, busy: .max, backlog: .max, secondsToDrain: .max, drainDeadlineSeconds: 9)))
         var longest = 0
         for _ in 0..<60 {
             var updates: [MemberUpdate] = []
@@ -158,10 +158,10 @@ import Testing
                     zone: label(&generator), version: label(&generator))
                 updates.append(update)
                 var load = Make.load(number, version: .random(in: 1...(.max), using: &generator), boot: boot)
-                load.figures.backlog = .random(in: 0...(.max), using: &generator)
-                load.figures.secondsToDrain = Bool.random(using: &generator) ? .max : nil
-                load.figures.drainDeadlineSeconds = Bool.random(using: &generator) ? .max : nil
-                load.figures.isAccepting = Bool.random(using: &generator)
+                load.metrics.backlog = .random(in: 0...(.max), using: &generator)
+                load.metrics.secondsToDrain = Bool.random(using: &generator) ? .max : nil
+                load.metrics.drainDeadlineSeconds = Bool.random(using: &generator) ? .max : nil
+                load.metrics.isAccepting = Bool.random(using: &generator)
                 load.ageMilliseconds = .random(in: 0...(.max), using: &generator)
                 loads.append(load)
             }

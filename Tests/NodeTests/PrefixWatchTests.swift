@@ -241,7 +241,7 @@ private final class ScriptedQueue: EventQueue {
         #expect(prefix.requests == ["first", "next", "next"])
         #expect(book.sources.count == 2_500 && Set(book.sources).count == 2_500)
         #expect(book.chunks.allSatisfy { $0.count <= Limits.submissionChunkCount })
-        #expect(runner.figures.looks == 1 && runner.figures.new == 2_500)
+        #expect(runner.metrics.looks == 1 && runner.metrics.new == 2_500)
         pauses.wake()
         await pauses.next()
         #expect(prefix.requests.dropFirst(3) == ["end"])
@@ -267,17 +267,17 @@ private final class ScriptedQueue: EventQueue {
             watch(), lister: prefix, queue: nil, submit: { book.submit($0) }, sleep: { _ in try await pauses.sleep() })
         runner.start()
         await pauses.next()
-        #expect(runner.figures.message(watch().id).error == "access is denied")
+        #expect(runner.metrics.message(watch().id).error == "access is denied")
         prefix.state.withLock { $0.failure = nil }
         pauses.wake()
         await pauses.next()
-        #expect(runner.figures.message(watch().id).error == "not now")
+        #expect(runner.metrics.message(watch().id).error == "not now")
         // The next look is due in some seconds; until then only the end is looked at.
         while book.sources.isEmpty {
             pauses.wake()
             await pauses.next()
         }
-        #expect(runner.figures.message(watch().id).error.isEmpty)
+        #expect(runner.metrics.message(watch().id).error.isEmpty)
         runner.stop()
         pauses.end()
     }
@@ -355,11 +355,11 @@ private final class ScriptedQueue: EventQueue {
                 return answer
             }, sleep: { _ in try await pauses.sleep() })
         runner.start()
-        try await Self.wait { queue.left.count <= 2 && runner.figures.messages >= 3 && queue.receiveCount >= 2 }
+        try await Self.wait { queue.left.count <= 2 && runner.metrics.messages >= 3 && queue.receiveCount >= 2 }
         #expect(queue.left == ["r1", "r3"])
         #expect(book.sources == ["s3://scans/in/1.png"])
         #expect(queue.receiveCount >= 2)
-        #expect(runner.figures.note.contains("stay in the queue"))
+        #expect(runner.metrics.note.contains("stay in the queue"))
         runner.stop()
         pauses.end()
     }
@@ -383,7 +383,7 @@ private final class ScriptedQueue: EventQueue {
                 return book.submit(entries)
             }, sleep: { _ in try await pauses.sleep() })
         runner.start()
-        try await Self.wait { runner.figures.messages >= 3 }
+        try await Self.wait { runner.metrics.messages >= 3 }
         #expect(queue.left.isEmpty)
         #expect(Set(book.sources) == ["s3://scans/in/1.png"])
         #expect(tags.withLock { $0 } == ["\"second\""])

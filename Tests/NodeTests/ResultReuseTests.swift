@@ -109,7 +109,7 @@ import Wire
         #expect(try Self.decoded(answer) == expected)
         guard case .reused(let stored) = answer else { return }
         #expect(stored.digest == ResultCodec.digest(of: Self.result(7)))
-        #expect(reuse.figures.reused == 1)
+        #expect(reuse.metrics.reused == 1)
         // A copy of a copy names the job that was recognised.
         reuse.ended(Self.assignment(3), .recognised(stored))
         #expect(try Self.decoded(Self.take(4, 7, reuse))?.reused == Self.key(1))
@@ -125,7 +125,7 @@ import Wire
         #expect(reuse.answer(again) == .recognise)
         // Nor is a job given its own result.
         #expect(Self.take(1, 7, reuse) == .recognise)
-        #expect(reuse.figures.reused == 0)
+        #expect(reuse.metrics.reused == 0)
     }
 
     @Test func `a result that is only in the ledger is found, one that is damaged or of something else is not`() throws
@@ -167,12 +167,12 @@ import Wire
         #expect(Self.take(1, 7, reuse) == .recognise)
         // A second question for the same job, whose worker had ended, does not wait for itself.
         #expect(reuse.answer(Self.assignment(1)) == .recognise)
-        #expect(reuse.figures.followed == 0)
+        #expect(reuse.metrics.followed == 0)
         let followers = (2...3).map { number in Later { Self.take(number, 7, reuse) } }
-        settle { reuse.followingFigure == 2 }
+        settle { reuse.followerCount == 2 }
         reuse.ended(Self.assignment(1), .failed(Failure(.workerCrashed, "x")))
         // One of the two is the first now, the other waits for it.
-        settle { reuse.followingFigure == 1 && followers.contains { $0.isThere } }
+        settle { reuse.followerCount == 1 && followers.contains { $0.isThere } }
         let first = try #require(followers.firstIndex { $0.isThere })
         #expect(followers[first].get() == .recognise)
         try Self.finish(UInt64(2 + first), 7, reuse)
@@ -188,7 +188,7 @@ import Wire
         let reuse = World().reuse()
         #expect(Self.take(1, 7, reuse) == .recognise)
         let followers = (2...3).map { number in Later { Self.take(number, 7, reuse) } }
-        settle { reuse.followingFigure == 2 }
+        settle { reuse.followerCount == 2 }
         reuse.cancel(Self.assignment(2))
         #expect(followers[0].get() == .givenBack)
         #expect(!followers[1].isThere)
@@ -221,7 +221,7 @@ import Wire
         // A job that is nowhere.
         world.state.withLock { $0.answer = Self.key(51) }
         #expect(Self.take(4, 10, reuse) == .recognise)
-        #expect(reuse.figures.asked == 4 && reuse.figures.found == 3 && reuse.figures.refused == 1)
+        #expect(reuse.metrics.asked == 4 && reuse.metrics.found == 3 && reuse.metrics.refused == 1)
     }
 
     @Test func `a node answers what it was told`() {

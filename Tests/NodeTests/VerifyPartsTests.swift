@@ -48,7 +48,7 @@ import Wire
         let other = result("b") { $0.pages[0].confidence = 80 }
         #expect(compare(plain, other).difference == .text)
         #expect(compare(plain, result("a") { $0.pages[0].confidence = 90.00001 }).difference == .confidence)
-        #expect(compare(plain, result("a") { $0.pages[0].dpi = 200 }).difference == .figures)
+        #expect(compare(plain, result("a") { $0.pages[0].dpi = 200 }).difference == .metrics)
         let output = OutputBody(kind: .hocr, bytes: [1])
         #expect(compare(plain, result("a") { $0.outputs = [output] }).difference == .outputs)
         #expect(compare(plain, result("a") { $0.models = "eng:2" }).difference == .nothing)

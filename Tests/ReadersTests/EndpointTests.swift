@@ -125,8 +125,8 @@ import Testing
         let page = ReaderPage(path: place.page.path, language: "eng", dpi: 300, job: "1-1")
         let failure = await #expect(throws: ReaderFailure.self) { try await reader.read(page) }
         #expect(failure?.isOfReader == true && !reader.isWorking)
-        #expect(reader.figures.problem?.contains("reader-7b is not a multimodal model") == true)
-        #expect(reader.figures.failedCount == 0)
+        #expect(reader.metrics.problem?.contains("reader-7b is not a multimodal model") == true)
+        #expect(reader.metrics.failedCount == 0)
         // Somebody has started the server with another model.
         hasChanged.withLock { $0 = true }
         place.ahead.withLock { $0 = .seconds(3_600) }
@@ -177,7 +177,7 @@ import Testing
         let reader = place.reader(at: server.endpoint)
         await #expect(throws: ReaderFailure.self) { try await reader.read(place.page) }
         #expect(!reader.isWorking)
-        #expect(try #require(reader.figures.problem).contains("Quota used up"))
+        #expect(try #require(reader.metrics.problem).contains("Quota used up"))
         #expect(server.requests.count == 1)
 
         let silent = try await FakeService { _ in FakeAnswer(manner: .closed) }
@@ -247,7 +247,7 @@ import Testing
         let first = reader()
         let reading = try await first.read(place.page)
         #expect(reading.costMicros == 4_000)
-        #expect(first.figures.spentMicros == 4_000 && !first.isWorking)
+        #expect(first.metrics.spentMicros == 4_000 && !first.isWorking)
         // What was paid for is not asked again, even by another process.
         #expect(try await reader().read(place.page) == reading)
         #expect(server.requests.count == 1)

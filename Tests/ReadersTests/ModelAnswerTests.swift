@@ -63,7 +63,7 @@ import Testing
         let reader = place.reader(at: server.endpoint) { $0.price = ReaderPrice(inputMillion: 1, outputMillion: 10) }
         let failure = try #require(await #expect(throws: ReaderFailure.self) { try await reader.read(place.page) })
         #expect(failure.kind == .refused && !failure.isOfReader && failure.message.contains("recitation"))
-        #expect(server.requests.count == 1 && reader.isWorking && reader.figures.spentMicros == 800)
+        #expect(server.requests.count == 1 && reader.isWorking && reader.metrics.spentMicros == 800)
     }
 
     @Test(arguments: [("models/reader-7b", true), ("Reader-7B:latest", true), ("reader-7b:q4", false)])

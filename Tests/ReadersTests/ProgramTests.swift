@@ -51,7 +51,7 @@ import Testing
         let first = try await reader.read(ReaderPage(path: "/a.png"))
         #expect(first.text == "page 1" && first.confidence == 90)
         #expect(try await reader.read(ReaderPage(path: "/b.png")).text == "page 2")
-        #expect(reader.figures.pageCount == 2)
+        #expect(reader.metrics.pageCount == 2)
         reader.stop()
     }
 
@@ -111,7 +111,7 @@ import Testing
         let reader = Self.reader()
         _ = try await reader.read(ReaderPage(path: "/a.png"))
         let running = Task { await Self.failure(reader, "/hang.png") }
-        while reader.figures.runningCount == 0 { try await Task.sleep(for: .milliseconds(5)) }
+        while reader.metrics.runningCount == 0 { try await Task.sleep(for: .milliseconds(5)) }
         let waiting = Task.immediate { await Self.failure(reader, "/b.png") }
         running.cancel()
         waiting.cancel()

@@ -233,8 +233,8 @@ import Wire
         let detail = StatusReport(response).detail(width: 200)
         #expect(detail.contains("1,204 pages, 2 running, 0.2500 dollars; unavailable: busy: HTTP 429\n"), "\(detail)")
         let json = StatusReport(response).json.line
-        let figures = #""pages":1204,"failed":3,"running":2,"spent":0.25,"trouble":"busy: HTTP 429""#
-        #expect(json.contains(#""readers":[{"reader":"qwen",\#(figures)}]"#), "\(json)")
+        let metrics = #""pages":1204,"failed":3,"running":2,"spent":0.25,"trouble":"busy: HTTP 429""#
+        #expect(json.contains(#""readers":[{"reader":"qwen",\#(metrics)}]"#), "\(json)")
         response.nodes.append(Self.node(2))
         response.nodes[1].readers = [reader]
         #expect(StatusReport(response).screen(width: 200).contains("\nreader qwen: 2,408 pages, $0.5000 spent\n"))

@@ -35,15 +35,15 @@ import Testing
                 facts: own.facts ?? MemberFacts(name: "", endpoint: Endpoint(ipv4: 1, port: 1), zone: "", version: ""),
                 seed: UInt64(nameLength), at: .origin)
             var effects: [MembershipEffect] = []
-            let figures = LoadFigures(
+            let metrics = LoadMetrics(
                 workers: 1_024, busy: 1_024, backlog: .max, secondsToDrain: .max, isAccepting: false, isDraining: true,
                 drainDeadlineSeconds: .max)
             let others = (1...40).map { update($0, nameLength: $0 % 2 == 0 ? nameLength : 63 - nameLength) }
             let loads = others.map {
                 LoadRecord(
-                    node: $0.identity.id, boot: Boot(1), version: .max, ageMilliseconds: .max - 1, figures: figures)
+                    node: $0.identity.id, boot: Boot(1), version: .max, ageMilliseconds: .max - 1, metrics: metrics)
             }
-            core.handle(.load(figures), at: .origin, into: &effects)
+            core.handle(.load(metrics), at: .origin, into: &effects)
             let state = StateExchange(
                 cluster: Self.cluster, sender: others[0], digest: 1, members: others, loads: loads)
             core.handle(.exchangeRequested(StreamID(1), state), at: .origin, into: &effects)

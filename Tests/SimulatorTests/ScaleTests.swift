@@ -18,32 +18,32 @@ import Testing
         // With the default duration, so few jobs are over in half a minute, and the start dominates the utilisation.
         var plan = plan
         plan.meanJob = .milliseconds(1_850)
-        let figures = try ScaleWorld(plan: plan).run()
-        #expect(figures.hasEnded && figures.pendingLeft == 0 && figures.copiesOff == 0)
-        #expect(figures.busyShare >= ScaleFigures.busyTarget)
-        #expect(figures.duplicateShare <= ScaleFigures.duplicateTarget)
+        let metrics = try ScaleWorld(plan: plan).run()
+        #expect(metrics.hasEnded && metrics.pendingLeft == 0 && metrics.copiesOff == 0)
+        #expect(metrics.busyShare >= ScaleMetrics.busyTarget)
+        #expect(metrics.duplicateShare <= ScaleMetrics.duplicateTarget)
         // A short run: it is held against a queue without delays, and a few seconds for the last to find each other; they
         // are as much longer as jobs are on the slowest machine.
         let slowest = plan.machines.map(\.speed).min() ?? 1
-        #expect((figures.makespan - figures.perfectQueue).inSeconds <= 6 / slowest)
-        #expect(figures.stolen > 0, "nobody had to steal: this run shows nothing")
+        #expect((metrics.makespan - metrics.perfectQueue).inSeconds <= 6 / slowest)
+        #expect(metrics.stolen > 0, "nobody had to steal: this run shows nothing")
     }
 
     /// With fewer nodes, load reports are too fresh to mislead a thief.
     @Test(.systemTier, arguments: [ScalePlan.mixed, ScalePlan.books].map { $0(100, 4, 40_000, 1) })
     func `a large mixed fleet is nearly as fast as a perfect queue`(plan: ScalePlan) throws {
-        let figures = try ScaleWorld(plan: plan).run()
-        #expect(figures.missed == [], "\(figures.queueRatio) times as long, \(figures.busyShare) busy")
-        #expect((figures.jobCount > plan.jobCount) == plan.hasLongFiles)
+        let metrics = try ScaleWorld(plan: plan).run()
+        #expect(metrics.missed == [], "\(metrics.queueRatio) times as long, \(metrics.busyShare) busy")
+        #expect((metrics.jobCount > plan.jobCount) == plan.hasLongFiles)
     }
 
     @Test(.systemTier)
     func `machines that are replaced lose nothing and have enough time`() throws {
-        let figures = try ScaleWorld(
+        let metrics = try ScaleWorld(
             plan: .replaced(nodes: Self.nodes, slots: Self.slots, jobs: Self.jobs, count: 4)
         ).run()
-        #expect(figures.hasEnded && figures.pendingLeft == 0 && figures.copiesOff == 0)
-        #expect(figures.replaced == 4 && figures.cutOff == 0)
+        #expect(metrics.hasEnded && metrics.pendingLeft == 0 && metrics.copiesOff == 0)
+        #expect(metrics.replaced == 4 && metrics.cutOff == 0)
     }
 
     @Test(.systemTier)

@@ -67,7 +67,7 @@ import Testing
     }
 
     /// Longer jobs than the default keep the run cheap, and long beside the time that detection takes.
-    private func measure(_ plan: ScalePlan, passesOver: Bool = true) throws -> ScaleFigures {
+    private func measure(_ plan: ScalePlan, passesOver: Bool = true) throws -> ScaleMetrics {
         var plan = plan
         plan.meanJob = .seconds(2)
         plan.passesOver = passesOver
@@ -80,7 +80,7 @@ import Testing
         let sick = try measure(.sick(nodes: 10, slots: 1, jobs: 3_000, count: 2))
         #expect(healthy.hasEnded && sick.hasEnded && sick.pendingLeft == 0 && sick.copiesOff == 0)
         #expect(sick.passedOver == 2 && sick.evictions == 0)
-        #expect(sick.makespan.inSeconds <= healthy.makespan.inSeconds * ScaleFigures.sickRatioTarget)
+        #expect(sick.makespan.inSeconds <= healthy.makespan.inSeconds * ScaleMetrics.sickRatioTarget)
     }
 
     @Test func `without the health core two sick nodes hold up the work for ever`() throws {
@@ -88,7 +88,7 @@ import Testing
     }
 
     @Test func `a healthy overloaded cluster passes over nobody`() throws {
-        let figures = try measure(.overloaded(nodes: 12, slots: 2, jobs: 1_500))
-        #expect(figures.hasEnded && figures.evictions == 0)
+        let metrics = try measure(.overloaded(nodes: 12, slots: 2, jobs: 1_500))
+        #expect(metrics.hasEnded && metrics.evictions == 0)
     }
 }

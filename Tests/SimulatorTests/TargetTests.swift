@@ -15,9 +15,9 @@ import Testing
 
     @Test(arguments: [2, 3, 5, 10])
     func `nobody is declared dead who merely works hard`(nodes: Int) {
-        let figures = measurement.falseDeaths(nodes: nodes, hours: Tier.isLong ? 24 : 0.5)
-        #expect(figures.deaths == 0)
-        #expect(figures.suspicions > 20, "this load does not stress anybody")
+        let statistics = measurement.falseDeaths(nodes: nodes, hours: Tier.isLong ? 24 : 0.5)
+        #expect(statistics.deaths == 0)
+        #expect(statistics.suspicions > 20, "this load does not stress anybody")
     }
 
     @Test func `a crash is known to all of 10 nodes within 5 s in the median`() throws {

@@ -43,8 +43,8 @@ import Wire
             let load = generator.load()
             let actual = try nested(GossipCodec.encode(load))
             let numbers: [UInt64] = [
-                load.boot.rawValue, UInt64(load.version), UInt64(load.ageMilliseconds), UInt64(load.figures.workers),
-                UInt64(load.figures.busy), load.figures.backlog,
+                load.boot.rawValue, UInt64(load.version), UInt64(load.ageMilliseconds), UInt64(load.metrics.workers),
+                UInt64(load.metrics.busy), load.metrics.backlog,
             ]
             let zeros = numbers.filter { $0 == 0 }.count
             #expect(load.byteCount >= actual)
@@ -99,7 +99,7 @@ import Wire
             statusAgeSeconds: .max)
         let load = LoadRecord(
             node: id, boot: Boot(.max), version: .max, ageMilliseconds: .max,
-            figures: LoadFigures(
+            metrics: LoadMetrics(
                 workers: 1_024, busy: 1_024, backlog: .max, secondsToDrain: .max, isAccepting: false, isDraining: true,
                 drainDeadlineSeconds: .max))
         let state = StateExchange(

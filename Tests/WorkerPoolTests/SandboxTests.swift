@@ -81,9 +81,9 @@ import WorkerPool
             $0.sandbox = .off
             $0.niceness = 7
         }
-        let figures = try off.report("figures", 1)
-        #expect(figures["nice"] == "7")
-        #expect(figures["descriptors"] == "0,1,2,3")
+        let metrics = try off.report("figures", 1)
+        #expect(metrics["nice"] == "7")
+        #expect(metrics["descriptors"] == "0,1,2,3")
     }
 
     @Test func `what is missing has the cure that fits`() {

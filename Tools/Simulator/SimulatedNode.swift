@@ -44,7 +44,7 @@ package final class SimulatedNode {
     var timerAt: Instant?
     /// This node's calls over TCP that have no answer yet.
     var calls: [StreamID: Int] = [:]
-    var figures = LoadFigures()
+    var metrics = LoadMetrics()
 
     /// Its clock: offset and drift against the world's.
     let clockOffset: Int64

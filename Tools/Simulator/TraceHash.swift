@@ -79,9 +79,9 @@ package struct TraceHash: Hashable, Sendable {
         case .discovered(let contacts, _):
             add(22)
             for contact in contacts { add(contact.endpoint.address.low) }
-        case .load(let figures):
+        case .load(let metrics):
             add(4)
-            add(figures.backlog)
+            add(metrics.backlog)
         case .exchangeRequested(_, let state):
             add(5)
             add(state)

@@ -53,8 +53,8 @@ extension World {
             identity: MemberIdentity(id: node.id, boot: node.boot, session: chance.generator.next()),
             facts: MemberFacts(name: node.name, endpoint: node.endpoint, zone: zone, version: "1.0.0"),
             seed: chance.generator.next(), at: node.local(now))
-        node.figures = firstFigures
-        handle(.load(node.figures), by: node)
+        node.metrics = initialLoad
+        handle(.load(node.metrics), by: node)
         let endpoints = seeds.filter { $0 !== node }.map(\.endpoint)
         let remembered = node.remembered
         if !endpoints.isEmpty { handle(.join(endpoints), by: node) }
@@ -89,10 +89,10 @@ extension World {
 
     func loadChanges(_ node: SimulatedNode, _ life: Int) {
         guard node.isRunning, node.life == life, let mean = loadChangeMean else { return }
-        node.figures.busy = UInt32(chance.number(below: 9))
-        node.figures.backlog = UInt64(chance.number(below: 100_000))
-        node.figures.secondsToDrain = UInt32(node.figures.backlog / 2)
-        deliver(.load(node.figures), to: node)
+        node.metrics.busy = UInt32(chance.number(below: 9))
+        node.metrics.backlog = UInt64(chance.number(below: 100_000))
+        node.metrics.secondsToDrain = UInt32(node.metrics.backlog / 2)
+        deliver(.load(node.metrics), to: node)
         queue.insert(.loadChanges(node: node.index, life: life), at: now + chance.exponential(mean: mean))
     }
 

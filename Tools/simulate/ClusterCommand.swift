@@ -156,19 +156,19 @@ private final class Tally: Sendable {
         state.withLock { state in
             Swift.print(
                 Table([
-                    Figure("seeds", "\(state.seeds)"),
-                    Figure("seeds a minute", "\((Double(state.seeds) / seconds * 60).text(0))"),
-                    Figure("steps", "\(state.steps)"), Figure("jobs", "\(state.jobs)"),
-                    Figure("jobs run once more", "\(state.duplicates)"),
-                    Figure(
+                    Statistic("seeds", "\(state.seeds)"),
+                    Statistic("seeds a minute", "\((Double(state.seeds) / seconds * 60).text(0))"),
+                    Statistic("steps", "\(state.steps)"), Statistic("jobs", "\(state.jobs)"),
+                    Statistic("jobs run once more", "\(state.duplicates)"),
+                    Statistic(
                         "answers checked, short, complete",
                         "\(state.answers.all), \(state.answers.short), \(state.answers.complete)"),
-                    Figure("at rest after healing, median", state.rest.median().text(1) + " s"),
-                    Figure("the same, longest", state.rest.maximum.text(1) + " s"),
-                    Figure(
+                    Statistic("at rest after healing, median", state.rest.median().text(1) + " s"),
+                    Statistic("the same, longest", state.rest.maximum.text(1) + " s"),
+                    Statistic(
                         "sick node passed over, median and longest",
                         "\(state.passingOver.median().text(1)) s, \(state.passingOver.maximum.text(1)) s"),
-                    Figure("seeds with a violation", "\(state.failed.count)", target: ("0", state.failed.isEmpty)),
+                    Statistic("seeds with a violation", "\(state.failed.count)", target: ("0", state.failed.isEmpty)),
                 ]).text, terminator: "")
             if !state.failed.isEmpty { Swift.print("failed: \(state.failed.sorted())") }
         }

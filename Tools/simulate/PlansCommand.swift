@@ -34,10 +34,10 @@ struct PlansCommand: ParsableCommand {
         }
         print(
             Table([
-                Figure("seeds", "\(seeds)"), Figure("events", "\(events)"),
-                Figure("seeds with a violation", "\(failed)", target: ("0", failed == 0)),
-                Figure("agreement after healing, median", times.median().text(1) + " s"),
-                Figure("the same, longest", times.maximum.text(1) + " s"),
+                Statistic("seeds", "\(seeds)"), Statistic("events", "\(events)"),
+                Statistic("seeds with a violation", "\(failed)", target: ("0", failed == 0)),
+                Statistic("agreement after healing, median", times.median().text(1) + " s"),
+                Statistic("the same, longest", times.maximum.text(1) + " s"),
             ]).text, terminator: "")
         if failed > 0 { throw ExitCode(1) }
     }

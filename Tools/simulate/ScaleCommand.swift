@@ -52,19 +52,19 @@ struct ScaleCommand: ParsableCommand {
                 plan = .replaced(nodes: nodes, slots: slots, jobs: jobs, count: replacements, seed: seed)
             default: throw ValidationError("there is no scenario \"\(name)\"")
             }
-            let (figures, wall) = try measure(plan)
-            if !figures.missed.isEmpty { isMissed = true }
+            let (metrics, wall) = try measure(plan)
+            if !metrics.missed.isEmpty { isMissed = true }
             table.add([
-                plan.name, "\(figures.jobCount)", "\(plan.machines.count)", "\(plan.slotCount)",
-                (figures.busyShare * 100).text(2), figures.ratio.text(3), figures.queueRatio.text(3),
-                (figures.duplicateShare * 100).text(3), (figures.stolenShare * 100).text(1),
-                figures.perJob(figures.messages).text(1), (figures.perJob(figures.bytes) / 1_000).text(1),
-                figures.perJob(figures.writes).text(1), (figures.makespan.inSeconds / 3_600).text(2),
+                plan.name, "\(metrics.jobCount)", "\(plan.machines.count)", "\(plan.slotCount)",
+                (metrics.busyShare * 100).text(2), metrics.ratio.text(3), metrics.queueRatio.text(3),
+                (metrics.duplicateShare * 100).text(3), (metrics.stolenShare * 100).text(1),
+                metrics.perJob(metrics.messages).text(1), (metrics.perJob(metrics.bytes) / 1_000).text(1),
+                metrics.perJob(metrics.writes).text(1), (metrics.makespan.inSeconds / 3_600).text(2),
                 wall.inSeconds.text(0),
-                figures.missed.isEmpty ? "met" : "MISSED: " + figures.missed.joined(separator: ", "),
+                metrics.missed.isEmpty ? "met" : "MISSED: " + metrics.missed.joined(separator: ", "),
             ])
-            if figures.replaced > 0 {
-                var drains = figures.drains
+            if metrics.replaced > 0 {
+                var drains = metrics.drains
                 tell(
                     "\(plan.name): drained in \(drains.median().text(0)) s in the median, "
                         + "\(drains.maximum.text(0)) s at most\n")
@@ -82,37 +82,37 @@ struct ScaleCommand: ParsableCommand {
         let (healthy, _) = try measure(.even(nodes: nodes - sickNodes, slots: slots, jobs: jobs, seed: seed))
         let (sick, _) = try measure(.sick(nodes: nodes, slots: slots, jobs: jobs, count: sickNodes, seed: seed))
         let ratio = sick.makespan.inSeconds / healthy.makespan.inSeconds
-        let isFast = sick.hasEnded && healthy.hasEnded && ratio <= ScaleFigures.sickRatioTarget
+        let isFast = sick.hasEnded && healthy.hasEnded && ratio <= ScaleMetrics.sickRatioTarget
         let faults = sick.pendingLeft + sick.copiesOff
         print(
             Table([
-                Figure("makespan of \(nodes - sickNodes) healthy nodes", Self.makespan(healthy)),
-                Figure("with \(sickNodes) sick nodes besides", Self.makespan(sick)),
-                Figure("ratio", ratio.text(3), target: ("at most \(ScaleFigures.sickRatioTarget)", isFast)),
-                Figure(
+                Statistic("makespan of \(nodes - sickNodes) healthy nodes", Self.makespan(healthy)),
+                Statistic("with \(sickNodes) sick nodes besides", Self.makespan(sick)),
+                Statistic("ratio", ratio.text(3), target: ("at most \(ScaleMetrics.sickRatioTarget)", isFast)),
+                Statistic(
                     "sick nodes passed over", "\(sick.passedOver)",
                     target: ("\(sickNodes)", sick.passedOver == sickNodes)),
-                Figure("the last one after", sick.lastPassedOver.map { $0.inSeconds.text(1) + " s" } ?? "-"),
-                Figure("healthy nodes passed over", "\(sick.evictions)", target: ("0", sick.evictions == 0)),
-                Figure("records pending or misplaced at rest", "\(faults)", target: ("0", faults == 0)),
+                Statistic("the last one after", sick.lastPassedOver.map { $0.inSeconds.text(1) + " s" } ?? "-"),
+                Statistic("healthy nodes passed over", "\(sick.evictions)", target: ("0", sick.evictions == 0)),
+                Statistic("records pending or misplaced at rest", "\(faults)", target: ("0", faults == 0)),
             ]).text)
         return isFast && sick.passedOver == sickNodes && sick.evictions == 0 && faults == 0
     }
 
     /// Runs a cluster whose nodes are all healthy and slow. Returns whether it finishes and passes over nobody.
     private func overload() throws -> Bool {
-        let (figures, _) = try measure(.overloaded(nodes: nodes, slots: slots, jobs: jobs, seed: seed))
+        let (metrics, _) = try measure(.overloaded(nodes: nodes, slots: slots, jobs: jobs, seed: seed))
         print(
             Table([
-                Figure(
-                    "makespan of \(nodes) overloaded nodes", Self.makespan(figures), target: ("ends", figures.hasEnded)),
-                Figure("nodes passed over", "\(figures.evictions)", target: ("0", figures.evictions == 0)),
+                Statistic(
+                    "makespan of \(nodes) overloaded nodes", Self.makespan(metrics), target: ("ends", metrics.hasEnded)),
+                Statistic("nodes passed over", "\(metrics.evictions)", target: ("0", metrics.evictions == 0)),
             ]).text)
-        return figures.hasEnded && figures.evictions == 0
+        return metrics.hasEnded && metrics.evictions == 0
     }
 
-    private static func makespan(_ figures: ScaleFigures) -> String {
-        figures.hasEnded ? figures.makespan.inSeconds.text(1) + " s" : "did not end"
+    private static func makespan(_ metrics: ScaleMetrics) -> String {
+        metrics.hasEnded ? metrics.makespan.inSeconds.text(1) + " s" : "did not end"
     }
 
     /// What coordination costs a node, by the size of the cluster.
@@ -126,19 +126,19 @@ struct ScaleCommand: ParsableCommand {
                 throw ValidationError("\"\(text)\" is not a number of nodes between 1 and 5,000")
             }
             let plan = ScalePlan.even(nodes: size, slots: slots, jobs: size * slots * flatJobs, seed: seed)
-            let (figures, wall) = try measure(plan)
+            let (metrics, wall) = try measure(plan)
             table.add([
-                "\(size)", "\(plan.jobCount)", figures.perJob(figures.messages).text(1),
-                (figures.perJob(figures.bytes) / 1_000).text(1), figures.perJob(figures.writes).text(1),
-                figures.perNodeHour(figures.messages).text(0), (figures.perNodeHour(figures.bytes) / 1_000_000).text(0),
-                figures.perNodeHour(figures.writes).text(0), (figures.busyShare * 100).text(2),
-                (figures.stolenShare * 100).text(1), wall.inSeconds.text(0),
+                "\(size)", "\(plan.jobCount)", metrics.perJob(metrics.messages).text(1),
+                (metrics.perJob(metrics.bytes) / 1_000).text(1), metrics.perJob(metrics.writes).text(1),
+                metrics.perNodeHour(metrics.messages).text(0), (metrics.perNodeHour(metrics.bytes) / 1_000_000).text(0),
+                metrics.perNodeHour(metrics.writes).text(0), (metrics.busyShare * 100).text(2),
+                (metrics.stolenShare * 100).text(1), wall.inSeconds.text(0),
             ])
         }
         print(table.text, terminator: "")
     }
 
-    private func measure(_ plan: ScalePlan) throws -> (ScaleFigures, Duration) {
+    private func measure(_ plan: ScalePlan) throws -> (ScaleMetrics, Duration) {
         var plan = plan
         plan.meanJob = .milliseconds(jobMilliseconds)
         let world = ScaleWorld(plan: plan)
@@ -151,12 +151,12 @@ struct ScaleCommand: ParsableCommand {
                     "\(plan.name), \(plan.machines.count) nodes: \((world.now - .origin).inSeconds.text(0)) s, "
                         + "\(world.doneCount) done, \(world.idleSlots) idle, \(world.waiting) wait, "
                         + "\(world.behind) behind others, busy \((world.busyShare * 100).text(2)) %, "
-                        + "\(world.figures.refusals) of \(world.figures.stealAnswers) steals refused, "
+                        + "\(world.metrics.refusals) of \(world.metrics.stealAnswers) steals refused, "
                         + "wall \((clock.now - began).inSeconds.text(1)) s\n")
             }
         }
-        let figures = try world.run()
-        return (figures, clock.now - began)
+        let metrics = try world.run()
+        return (metrics, clock.now - began)
     }
 
     /// On stderr: the table alone is the output.

@@ -83,11 +83,12 @@ struct LoadCommand: ParsableCommand {
             "nodes", "hours", "false deaths", "suspicions", "refuted", "kbit/s sent", "load age s", "99 %",
         ])
         for size in try common.sizes([2, 3, 5, 10]) {
-            var figures = measurement.falseDeaths(nodes: size, hours: hours)
+            var statistics = measurement.falseDeaths(nodes: size, hours: hours)
             table.add([
-                "\(size)", figures.hours.text(1), "\(figures.deaths)", "\(figures.suspicions)",
-                "\(figures.refutations)", figures.sentKilobitsPerSecond.text(1), figures.loadAge.median().text(1),
-                figures.loadAge.percentile99().text(1),
+                "\(size)", statistics.hours.text(1), "\(statistics.deaths)", "\(statistics.suspicions)",
+                "\(statistics.refutations)", statistics.sentKilobitsPerSecond.text(1),
+                statistics.loadAge.median().text(1),
+                statistics.loadAge.percentile99().text(1),
             ])
         }
         print(table.text, terminator: "")

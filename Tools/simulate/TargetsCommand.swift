@@ -16,42 +16,42 @@ struct TargetsCommand: ParsableCommand {
 
     func run() throws {
         let measurement = try common.measurement()
-        var figures: [Figure] = []
+        var statistics: [Statistic] = []
         for size in try common.sizes([2, 3, 5, 10, 100]) {
             let time = size > 10 ? hours / 20 : hours
             let loaded = measurement.falseDeaths(nodes: size, hours: time)
-            figures.append(
-                Figure(
+            statistics.append(
+                Statistic(
                     "\(size) nodes: false deaths in \(time.text(1)) h at 100 % CPU, 20 % loss", "\(loaded.deaths)",
                     target: ("0", loaded.deaths == 0)))
             var crashes = measurement.crashes(nodes: size, trials: trials, isLoaded: false)
             let known = crashes.known.median() ?? .infinity
             let bound: Double? = size == 10 ? 5 : size == 100 ? 9 : nil
-            figures.append(
-                Figure(
+            statistics.append(
+                Statistic(
                     "\(size) nodes: crash known to all, median (99 %)",
                     "\(known.text(2)) (\(crashes.known.percentile99().text(2))) s",
                     target: bound.map { ("<= \($0.text(0)) s", known <= $0) }))
             let idle = measurement.idle(nodes: size)
             let sent = idle.sentKilobitsPerSecond
-            figures.append(
-                Figure(
+            statistics.append(
+                Statistic(
                     "\(size) nodes: sent (and received) per node at rest",
                     "\(sent.text(2)) (\(idle.receivedKilobitsPerSecond.text(2))) kbit/s",
                     target: ("<= 10 kbit/s", sent <= 10)))
             let healed = measurement.partition(nodes: size)
-            figures.append(
-                Figure(
+            statistics.append(
+                Statistic(
                     "\(size) nodes: halves apart for 1 h agree after", healed.text(1) + " s",
                     target: ("<= 60 s", (healed ?? .infinity) <= 60)))
             let started = measurement.start(nodes: size)
-            figures.append(
-                Figure(
+            statistics.append(
+                Statistic(
                     "\(size) nodes: started at once, agree after", started.text(1) + " s",
                     target: size <= 100 ? ("<= 15 s", (started ?? .infinity) <= 15) : nil))
         }
-        print(Table(figures).text, terminator: "")
-        if figures.contains(where: { $0.target.map { !$0.isMet } ?? false }) { throw ExitCode(1) }
+        print(Table(statistics).text, terminator: "")
+        if statistics.contains(where: { $0.target.map { !$0.isMet } ?? false }) { throw ExitCode(1) }
     }
 }
 

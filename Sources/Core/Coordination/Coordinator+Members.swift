@@ -190,10 +190,10 @@ extension Coordinator {
 
     mutating func handleLoads(_ list: [MemberLoad], at now: Instant) {
         for load in list where load.id != node && members.isAlive(load.id) {
-            loads[load.id] = KnownLoad(figures: load.figures, since: now - load.age)
+            loads[load.id] = KnownLoad(metrics: load.metrics, since: now - load.age)
         }
         estimateBacklog(at: now)
-        hear(of: list.lazy.map(\.figures), at: now)
+        hear(of: list.lazy.map(\.metrics), at: now)
     }
 
     /// Whether a job's latest attempt may run at another node that is there.

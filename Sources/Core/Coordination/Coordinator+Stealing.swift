@@ -48,7 +48,7 @@ extension Coordinator {
     }
 
     /// News of loads: a thief that has found nobody to ask tries again when there is something to get.
-    mutating func hear(of news: some Sequence<LoadFigures>, at now: Instant) {
+    mutating func hear(of news: some Sequence<LoadMetrics>, at now: Instant) {
         if news.contains(where: { $0.backlog > 0 || $0.busy > 0 }) { thief.lastWork = now }
         if thief.asked == nil, news.contains(where: { $0.backlog > 0 }) { timers.start(.stealing, at: now) }
     }
@@ -91,7 +91,7 @@ extension Coordinator {
         var sample: [Candidate] = []
         for (id, load) in loads where isWorthAsking(id) {
             guard load.expectedBacklog(at: now) > 0 else { continue }
-            sample.append(Candidate(id: id, isDraining: load.figures.isDraining, promise: load.promise(at: now)))
+            sample.append(Candidate(id: id, isDraining: load.metrics.isDraining, promise: load.promise(at: now)))
         }
         guard !sample.isEmpty else {
             // Loads are old in large clusters: while there is work at all, somebody is asked.
@@ -127,7 +127,7 @@ extension Coordinator {
     private mutating func refused(at now: Instant) {
         thief.refusals = min(thief.refusals + 1, Self.hurriedTries + 16)
         let doubled = timing.stealBackoffBase * Int(1 << max(0, thief.refusals - 1 - Self.hurriedTries))
-        let isWorkLeft = loads.contains { $0.value.figures.backlog > 0 && members.isAlive($0.key) }
+        let isWorkLeft = loads.contains { $0.value.metrics.backlog > 0 && members.isAlive($0.key) }
         let crowd = isWorkLeft ? 1 : max(1, members.alivePeers.count / Self.askingNodeCount)
         let ceiling = timing.stealBackoffCeiling * crowd
         // One that still has work need not ask again before half of it is done.
@@ -143,10 +143,10 @@ extension Coordinator {
         guard thief.note(grant.number) else { return }
         if thief.asked?.number == grant.number { thief.asked = nil }
         if var load = loads[victim] {
-            load.figures.backlog = grant.backlog
+            load.metrics.backlog = grant.backlog
             let (work, overflow) = grant.backlog.multipliedReportingOverflow(by: grant.typicalMilliseconds)
-            let seconds = work / 1_000 / UInt64(max(1, load.figures.workers))
-            if grant.typicalMilliseconds > 0, !overflow { load.figures.secondsToDrain = UInt32(clamping: seconds) }
+            let seconds = work / 1_000 / UInt64(max(1, load.metrics.workers))
+            if grant.typicalMilliseconds > 0, !overflow { load.metrics.secondsToDrain = UInt32(clamping: seconds) }
             load.since = step.now
             loads[victim] = load
             estimateBacklog(at: step.now)

@@ -85,13 +85,13 @@ extension [ClusterMember] {
 /// What was last heard of a member's load.
 package struct MemberLoad: Hashable, Sendable {
     package let id: NodeID
-    package var figures: LoadFigures
+    package var metrics: LoadMetrics
     /// How old it was when it was handed in.
     package var age: Duration
 
-    package init(id: NodeID, figures: LoadFigures, age: Duration) {
+    package init(id: NodeID, metrics: LoadMetrics, age: Duration) {
         self.id = id
-        self.figures = figures
+        self.metrics = metrics
         self.age = age
     }
 }

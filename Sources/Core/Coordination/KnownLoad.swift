@@ -8,16 +8,16 @@ struct KnownLoad: Hashable, Sendable {
     /// A report of this age counts a sixteenth of a new one.
     private static let agingTime: Duration = .seconds(8)
 
-    var figures: LoadFigures
+    var metrics: LoadMetrics
     var since: Instant
 
     /// Jobs that nobody has started there by now if all went as the member said. In a large cluster what is known is older
     /// than what is left to do takes.
     func expectedBacklog(at now: Instant) -> UInt64 {
-        guard figures.backlog > 0, let seconds = figures.secondsToDrain else { return figures.backlog }
+        guard metrics.backlog > 0, let seconds = metrics.secondsToDrain else { return metrics.backlog }
         let whole = Double(seconds) + 1
         let left = whole - (now - since).inSeconds
-        return left > 0 ? UInt64(Double(Int64(clamping: figures.backlog)) * min(1, left / whole)) + 1 : 0
+        return left > 0 ? UInt64(Double(Int64(clamping: metrics.backlog)) * min(1, left / whole)) + 1 : 0
     }
 
     /// The weight of the report, 1 while it is new. Thieves go where the backlog is large, so an old report of a large one
@@ -38,8 +38,8 @@ extension Coordinator {
         for id in members.alivePeers {
             guard let load = loads[id] else { continue }
             jobs += load.promise(at: now)
-            weight += Double(load.figures.workers) * load.confidence(at: now)
-            slotCount += Double(load.figures.workers)
+            weight += Double(load.metrics.workers) * load.confidence(at: now)
+            slotCount += Double(load.metrics.workers)
         }
         peerBacklog = (perSlot: weight > 0 ? jobs / weight : 0, slotCount: slotCount)
     }

@@ -218,11 +218,11 @@ extension Membership {
 
     // MARK: Loads
 
-    mutating func noteOwnLoad(_ figures: LoadFigures, at now: Instant) {
+    mutating func noteOwnLoad(_ metrics: LoadMetrics, at now: Instant) {
         let version = (own.load?.version ?? 0) &+ 1
         _ = table.update(identity.id) { member in
             member.load = LoadRecord(
-                node: identity.id, boot: identity.boot, version: version, ageMilliseconds: 0, figures: figures)
+                node: identity.id, boot: identity.boot, version: version, ageMilliseconds: 0, metrics: metrics)
             member.loadReceived = now
         }
     }
@@ -257,7 +257,7 @@ extension Membership {
             return
         }
         guard member.load.map({ record.isNewer(than: $0) }) ?? true else { return }
-        if member.load?.figures.hasWork != false || record.figures.hasWork { loadNewsCount += 1 }
+        if member.load?.metrics.hasWork != false || record.metrics.hasWork { loadNewsCount += 1 }
         _ = table.update(record.node) { member in
             member.load = record
             member.loadReceived = now
@@ -266,7 +266,7 @@ extension Membership {
     }
 }
 
-extension LoadFigures {
+extension LoadMetrics {
     fileprivate var hasWork: Bool { busy > 0 || backlog > 0 }
 }
 

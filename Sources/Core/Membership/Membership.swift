@@ -124,7 +124,7 @@ package struct Membership: Sendable {
         case .join(let endpoints): join(endpoints, at: now, into: &effects)
         case .rejoin(let members): rejoin(members, at: now, into: &effects)
         case .discovered(let contacts, let source): discover(contacts, source: source, at: now, into: &effects)
-        case .load(let figures): noteOwnLoad(figures, at: now)
+        case .load(let metrics): noteOwnLoad(metrics, at: now)
         case .exchangeRequested(let stream, let state):
             let reply = answer(state, at: now, into: &effects)
             remember(at: now, into: &effects)

@@ -34,7 +34,7 @@ package enum MembershipInput: Hashable, Sendable {
     /// What a host name or a registry yields now, most promising first; replaces what that source yielded before.
     case discovered([SeedContact], source: Int)
     /// This node's own load, whenever it changes.
-    case load(LoadFigures)
+    case load(LoadMetrics)
     /// A peer began an exchange: answered by `.replyToExchange` with the same id.
     case exchangeRequested(StreamID, StateExchange)
     /// The end of an exchange that this node began.

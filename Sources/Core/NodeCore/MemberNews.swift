@@ -52,7 +52,7 @@ package struct MemberNews: Sendable {
             guard !view.isSelf, view.status.isPresent, let load = view.load, let received = view.loadReceived
             else { return nil }
             let age = (now - received) + .milliseconds(Int64(load.ageMilliseconds))
-            return MemberLoad(id: view.identity.id, figures: load.figures, age: age)
+            return MemberLoad(id: view.identity.id, metrics: load.metrics, age: age)
         }
     }
 }

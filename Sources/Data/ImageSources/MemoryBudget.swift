@@ -48,7 +48,7 @@ final class MemoryBudget: @unchecked Sendable {
     init(limit: Int) { self.limit = limit }
 
     /// Bytes granted now, and at most so far.
-    var figures: (held: Int, peak: Int) {
+    var metrics: (held: Int, peak: Int) {
         condition.lock()
         defer { condition.unlock() }
         return (held, peak)

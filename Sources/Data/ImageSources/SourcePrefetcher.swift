@@ -151,28 +151,28 @@ package final class SourcePrefetcher: @unchecked Sendable {
         threads = []
     }
 
-    package func figures() -> PrefetchStatistics {
+    package func metrics() -> PrefetchStatistics {
         forgetExpired()
-        let memory = budget.figures
+        let memory = budget.metrics
         condition.lock()
         defer { condition.unlock() }
-        var figures = statistics
+        var metrics = statistics
         let now = now()
-        figures.waitedNanoseconds += Int64(clamping: now &* UInt64(waitingCount) &- waitingSince)
-        figures.heldBytes = memory.held
-        figures.peakHeldBytes = memory.peak
-        return figures
+        metrics.waitedNanoseconds += Int64(clamping: now &* UInt64(waitingCount) &- waitingSince)
+        metrics.heldBytes = memory.held
+        metrics.peakHeldBytes = memory.peak
+        return metrics
     }
 
     /// Images that are open, or being opened, for assignments that have not taken them.
-    var aheadFigure: Int {
+    var prefetchingCount: Int {
         condition.lock()
         defer { condition.unlock() }
         return aheadCount
     }
 
     /// Images that are here for assignments that have not taken them.
-    var readyFigure: Int {
+    var readyCount: Int {
         condition.lock()
         defer { condition.unlock() }
         return entries.values.count { if case .ready = $0.phase { true } else { false } }

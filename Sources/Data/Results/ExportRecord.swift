@@ -103,13 +103,13 @@ package struct ExportRecord: Hashable, Sendable {
         let reused = ("reused", JSONValue(result?.reused?.description))
         guard let result else { return [reused] }
         let pages = result.pages.enumerated().map { index, page in
-            let figures: [(String, JSONValue)] = [
+            let metrics: [(String, JSONValue)] = [
                 ("page", JSONValue((self.page ?? 1) + index)), ("text", result.isWhole ? .text(page.text) : .null),
                 ("confidence", page.confidence.map { .float($0) } ?? .null), ("words", JSONValue(page.wordCount)),
                 ("width", JSONValue(page.width)), ("height", JSONValue(page.height)), ("dpi", JSONValue(page.dpi)),
                 ("rotation", JSONValue(page.rotationDegrees)), ("blank", .bool(page.isEmpty)),
             ]
-            return JSONValue.object(figures + Self.members(page.findings) + Self.members(page.notes))
+            return JSONValue.object(metrics + Self.members(page.findings) + Self.members(page.notes))
         }
         var notes = PageNotes(
             damage: result.damage(firstPage: page ?? 1), isUnread: false,

@@ -10,7 +10,7 @@ package final class HeldRecords {
     private static let memoryByteLimit: Int = 16 << 20
 
     /// The rows without their texts and outputs.
-    package private(set) var figures: [ExportRecord] = []
+    package private(set) var summaries: [ExportRecord] = []
     private var results: [Int: JobResult] = [:]
     private var places: [Int: (offset: Int64, count: Int)] = [:]
     private var memoryByteCount: Int = 0
@@ -21,11 +21,11 @@ package final class HeldRecords {
     deinit { file?.descriptor.release() }
 
     package func add(_ record: ExportRecord) throws(ExportError) {
-        defer { figures.append(record.withoutBodies) }
+        defer { summaries.append(record.withoutBodies) }
         guard let result = record.result else { return }
         memoryByteCount +=
             result.outputs.reduce(0) { $0 + $1.bytes.count } + result.pages.reduce(0) { $0 + $1.text.utf8.count }
-        guard memoryByteCount > Self.memoryByteLimit else { return results[figures.count] = result }
+        guard memoryByteCount > Self.memoryByteLimit else { return results[summaries.count] = result }
         do {
             let body: [UInt8] = try ResultCodec.encode(result).body
             if file == nil {
@@ -36,7 +36,7 @@ package final class HeldRecords {
                 )
             }
             try file?.descriptor.write(all: body)
-            places[figures.count] = (file?.byteCount ?? 0, body.count)
+            places[summaries.count] = (file?.byteCount ?? 0, body.count)
             file?.byteCount += Int64(body.count)
         } catch {
             throw ExportError(
@@ -46,7 +46,7 @@ package final class HeldRecords {
 
     /// A whole row.
     package func record(_ index: Int) throws(ExportError) -> ExportRecord {
-        var record: ExportRecord = figures[index]
+        var record: ExportRecord = summaries[index]
         record.result = results[index]
         guard let place = places[index], let file else { return record }
         do {
@@ -62,8 +62,8 @@ package final class HeldRecords {
     /// The rows of each source, in the order in which they came.
     package var sources: [HeldSource] {
         var sources: [HeldSource] = []
-        for (index, row) in figures.enumerated() {
-            if index == 0 || figures[index - 1].source != row.source {
+        for (index, row) in summaries.enumerated() {
+            if index == 0 || summaries[index - 1].source != row.source {
                 sources.append(HeldSource(source: row.source, rows: index..<index))
             }
             sources[sources.count - 1].take(row)

@@ -120,7 +120,7 @@ struct BulkFormat: LineFormat {
             let action = JSONValue.object([("_index", .text(index)), ("_id", .text("\(record.job)-\(number)"))])
             JSONValue.object([("index", action)]).write(to: &lines)
             lines.append(0x0A)
-            let figures: [(String, JSONValue)] = [
+            let metrics: [(String, JSONValue)] = [
                 ("job", .text(record.job)), ("source", .text(record.source.text)), ("batch", .text(record.batch)),
                 ("page", JSONValue(number)), ("pages", JSONValue(result.filePageCount ?? result.pages.count)),
                 ("language", .text(page.findings?.language ?? record.language)), ("text", .text(page.text)),
@@ -130,7 +130,7 @@ struct BulkFormat: LineFormat {
                 ("sha256", .text(HexText.text(result.sourceSHA256))), ("engine", .text(result.engine)),
                 ("models", .text(result.models)), ("profile", .text(result.profileDigest)),
             ]
-            JSONValue.object(figures + ExportRecord.members(page.notes)).write(to: &lines)
+            JSONValue.object(metrics + ExportRecord.members(page.notes)).write(to: &lines)
             lines.append(0x0A)
         }
         return lines

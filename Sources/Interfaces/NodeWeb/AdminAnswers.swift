@@ -27,7 +27,7 @@ struct AdminAnswers: Answers {
     let downloads = Seats(4, of: "downloads")
     private let failures = AnswerMemory<FailureSummary>(lasting: .seconds(300))
     private let distributions = AnswerMemory<[UInt64]>(lasting: .seconds(60))
-    private let clusterFigures = ClusterFigures()
+    private let clusterMetrics = ClusterMetrics()
 
     /// Jobs that are listed to find the worst among them: those of one step of confidence may be many.
     private static let reviewedCount = 10_000
@@ -70,18 +70,18 @@ struct AdminAnswers: Answers {
         }
     }
 
-    func figures() async throws(OperationError) -> NodeFigures {
+    func metrics() async throws(OperationError) -> NodeMetrics {
         try await Self.asking {
-            if let recent = clusterFigures.recent(at: .now) {
+            if let recent = clusterMetrics.recent(at: .now) {
                 let node = try await own()
                 var status = recent.status
                 status.nodes = status.nodes.map { $0.id == node.id ? node : $0 }
-                return NodeFigures(status, failures: recent.failures, machine)
+                return NodeMetrics(status, failures: recent.failures, machine)
             }
             let status = try await client.status(.init(), options: Self.options)
             let summary = try await failures(status.work.failed)
-            clusterFigures.keep(status, summary, at: .now)
-            return NodeFigures(status, failures: summary, machine)
+            clusterMetrics.keep(status, summary, at: .now)
+            return NodeMetrics(status, failures: summary, machine)
         }
     }
 

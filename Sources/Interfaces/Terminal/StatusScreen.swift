@@ -160,9 +160,9 @@ extension StatusReport {
     /// "reader qwen: 1,204 pages, $2.41 spent": of each that has been used, summed over the nodes.
     private var readerLines: [String] {
         let readers = Dictionary(grouping: response.nodes.flatMap(\.readers), by: \.name)
-        return readers.sorted { $0.key < $1.key }.compactMap { name, figures in
-            let pages = figures.reduce(UInt64(0)) { $0 &+ $1.pages }
-            let spent = figures.reduce(0.0) { $0 + $1.spent }
+        return readers.sorted { $0.key < $1.key }.compactMap { name, metrics in
+            let pages = metrics.reduce(UInt64(0)) { $0 &+ $1.pages }
+            let spent = metrics.reduce(0.0) { $0 + $1.spent }
             var parts: [String] = []
             if pages > 0 { parts.append("\(HumanText.count(pages)) page\(pages == 1 ? "" : "s")") }
             if spent > 0 { parts.append("$\(HumanText.amount(spent)) spent") }

@@ -174,7 +174,7 @@ extension CoordinationCodec {
         guard setting.name.utf8.count <= settingByteCount, setting.value.utf8.count <= settingByteCount else {
             throw .malformed("size of a setting")
         }
-        let version = try figure(setting.version, versionLimit, "version of a setting")
+        let version = try boundedNumber(setting.version, versionLimit, "version of a setting")
         let writer = try node(setting.writer)
         return ClusterSetting.Name(rawValue: setting.name).map {
             ClusterSetting(name: $0, value: setting.value, version: version, writer: writer)

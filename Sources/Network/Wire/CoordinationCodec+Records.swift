@@ -184,7 +184,7 @@ extension CoordinationCodec {
         return Batch(
             id: try batch(name: message.name, generation: message.generation), profile: profile,
             language: try language(message.language),
-            version: try figure(message.version, versionLimit, "version of a batch"),
+            version: try boundedNumber(message.version, versionLimit, "version of a batch"),
             writer: try node(message.writer), createdSeconds: message.createdSeconds, isRemoved: message.isRemoved,
             sink: message.hasSink ? message.sink : nil,
             improves: message.hasImproves

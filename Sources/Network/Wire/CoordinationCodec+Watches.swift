@@ -50,7 +50,7 @@ extension CoordinationCodec {
             intervalSeconds: message.intervalSeconds, queueURL: message.queueURL, origin: try node(message.origin),
             folder: message.hasFolderNumber
                 ? FolderIdentity(number: message.folderNumber, madeNanoseconds: message.folderMadeNanoseconds) : nil,
-            state: state, version: try figure(message.version, versionLimit, "version of a watch"),
+            state: state, version: try boundedNumber(message.version, versionLimit, "version of a watch"),
             writer: try node(message.writer), createdSeconds: message.createdSeconds)
         guard watch.complaint == nil else { throw .malformed("values of a watch") }
         return watch

@@ -171,7 +171,7 @@ extension CoordinationCodec {
         for text in message.languages { languages.append(try language(text)) }
         return StealRequest(
             number: message.number, boot: Boot(message.boot),
-            workMilliseconds: try figure(message.workMilliseconds, millisecondLimit, "time of work"),
+            workMilliseconds: try boundedNumber(message.workMilliseconds, millisecondLimit, "time of work"),
             workers: message.workers, idle: message.idle, languages: languages, lacked: message.lacked)
     }
 
@@ -186,9 +186,9 @@ extension CoordinationCodec {
         }
         return StealGrant(
             number: message.number, jobs: jobs, batches: try decode(message.batches),
-            leaseMilliseconds: try figure(message.leaseMilliseconds, millisecondLimit, "time of a lease"),
-            typicalMilliseconds: try figure(message.typicalMilliseconds, millisecondLimit, "time of a job"),
-            backlog: try figure(message.backlog, backlogLimit, "backlog"))
+            leaseMilliseconds: try boundedNumber(message.leaseMilliseconds, millisecondLimit, "time of a lease"),
+            typicalMilliseconds: try boundedNumber(message.typicalMilliseconds, millisecondLimit, "time of a job"),
+            backlog: try boundedNumber(message.backlog, backlogLimit, "backlog"))
     }
 
     static func decode(_ message: Ocr_V1_HeldJobsMessage) throws(PacketError) -> [HeldJob] {

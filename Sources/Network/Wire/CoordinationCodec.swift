@@ -153,7 +153,7 @@ package enum CoordinationCodec {
         return value
     }
 
-    static func figure(_ value: UInt64, _ limit: UInt64, _ part: String) throws(PacketError) -> UInt64 {
+    static func boundedNumber(_ value: UInt64, _ limit: UInt64, _ part: String) throws(PacketError) -> UInt64 {
         guard value <= limit else { throw .malformed(part) }
         return value
     }

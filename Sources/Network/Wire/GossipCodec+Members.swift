@@ -58,15 +58,15 @@ extension GossipCodec {
         message.boot = load.boot.rawValue
         message.version = load.version
         message.ageMilliseconds = load.ageMilliseconds
-        message.workers = load.figures.workers
-        message.busy = load.figures.busy
-        message.backlog = load.figures.backlog
-        if let seconds = load.figures.secondsToDrain { message.secondsToDrain = seconds }
-        message.isRefusing = !load.figures.isAccepting
-        message.isDraining = load.figures.isDraining
-        if let seconds = load.figures.drainDeadlineSeconds { message.drainDeadlineSeconds = seconds }
-        message.costPerHour = load.figures.costPerHour
-        message.costSoFar = load.figures.costSoFar
+        message.workers = load.metrics.workers
+        message.busy = load.metrics.busy
+        message.backlog = load.metrics.backlog
+        if let seconds = load.metrics.secondsToDrain { message.secondsToDrain = seconds }
+        message.isRefusing = !load.metrics.isAccepting
+        message.isDraining = load.metrics.isDraining
+        if let seconds = load.metrics.drainDeadlineSeconds { message.drainDeadlineSeconds = seconds }
+        message.costPerHour = load.metrics.costPerHour
+        message.costSoFar = load.metrics.costSoFar
         return message
     }
 
@@ -131,7 +131,7 @@ extension GossipCodec {
         return LoadRecord(
             node: try node(message.node), boot: Boot(message.boot), version: message.version,
             ageMilliseconds: message.ageMilliseconds,
-            figures: LoadFigures(
+            metrics: LoadMetrics(
                 workers: message.workers, busy: message.busy, backlog: message.backlog,
                 secondsToDrain: message.hasSecondsToDrain ? message.secondsToDrain : nil,
                 isAccepting: !message.isRefusing, isDraining: message.isDraining,

@@ -183,8 +183,8 @@ package enum ResultCodec {
             if let findings = page.findings {
                 digest.update("findings")
                 digest.update(findings.script ?? "")
-                for figure in [findings.scriptConfidence, findings.orientationConfidence, findings.skewDegrees] {
-                    digest.update(UInt64((figure + 0).bitPattern))
+                for number in [findings.scriptConfidence, findings.orientationConfidence, findings.skewDegrees] {
+                    digest.update(UInt64((number + 0).bitPattern))
                 }
                 digest.update(findings.language ?? "")
             }

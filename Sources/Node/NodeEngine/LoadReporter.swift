@@ -50,12 +50,12 @@ package final class LoadReporter: Service {
 
     private func report() {
         guard !state.withLock({ $0.isStopped }), let snapshot = loop.snapshot else { return }
-        var figures = LoadFigures(
+        var metrics = LoadMetrics(
             of: snapshot, busy: snapshot.busySlots, isDraining: snapshot.drain != nil,
             deadlineSeconds: departure.remainingSeconds)
         let cost = costs.own(at: .now)
-        (figures.costPerHour, figures.costSoFar) = (cost.perHour, cost.spent)
-        gossip.postFromChore(.load(figures))
+        (metrics.costPerHour, metrics.costSoFar) = (cost.perHour, cost.spent)
+        gossip.postFromChore(.load(metrics))
         let now = gossip.now
         let isDue = state.withLock { state in
             let isRecent = state.lastTick.map { now - $0 < Self.idleInterval } ?? false

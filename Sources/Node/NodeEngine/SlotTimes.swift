@@ -30,7 +30,7 @@ extension StepLoop {
 }
 
 /// What is told of all slots of a node together; nil where it is not measured.
-package struct SlotFigures: Hashable, Sendable {
+package struct SlotMetrics: Hashable, Sendable {
     package var times: SlotTimes?
     /// Waiting for images in proportion to having a job, over the last minute.
     package var waitingShare: Double?

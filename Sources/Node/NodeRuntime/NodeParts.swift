@@ -80,13 +80,13 @@ struct NodeParts: Sendable {
         let answers = NodeAnswers(
             facts: facts, loop: loop, reader: reader, indexes: indexes,
             languages: InstalledLanguages(options.workers),
-            workers: WorkerFigures(
+            workers: WorkerMetrics(
                 reports: { executor.reports() },
                 slots: {
-                    SlotFigures(
-                        times: loop.slotTimes(of: executor), waitingShare: waiting.share, reused: reuse?.figures.reused)
+                    SlotMetrics(
+                        times: loop.slotTimes(of: executor), waitingShare: waiting.share, reused: reuse?.metrics.reused)
                 },
-                prefetch: { prefetcher.figures() }, note: engine.workerNote,
+                prefetch: { prefetcher.metrics() }, note: engine.workerNote,
                 readers: { engine.secondReaders.status }, pagesPerSecond: { engine.gauges.pagesPerSecond }),
             notice: { notices.text }, departure: ending.departure, cluster: reference, watches: watches, sinks: sinks,
             costs: costs, verifyWorkers: verifyWorkers)

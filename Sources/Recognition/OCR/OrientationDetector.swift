@@ -49,12 +49,12 @@ final class OrientationDetector {
             String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self)
         }
         return Look(
-            quarterTurns: Int(orientation.quarter_turns), confidence: Self.figure(orientation.confidence),
-            script: script, scriptConfidence: Self.figure(orientation.script_confidence))
+            quarterTurns: Int(orientation.quarter_turns), confidence: Self.rounded(orientation.confidence),
+            script: script, scriptConfidence: Self.rounded(orientation.script_confidence))
     }
 
     /// In hundredths: more says nothing.
-    static func figure(_ value: Float) -> Float {
+    static func rounded(_ value: Float) -> Float {
         value.isFinite && value > 0 ? (value * 100).rounded() / 100 : 0
     }
 }

@@ -185,7 +185,7 @@ extension Recogniser {
     private func look(of legible: Legible, on page: borrowing DecodedPage, _ sample: PageSample, isDecisive: Bool)
         throws(Failure) -> OrientationDetector.Look
     {
-        let confidence = OrientationDetector.figure(Float(10 * legible.lead / OrientationBounds.certainLead))
+        let confidence = OrientationDetector.rounded(Float(10 * legible.lead / OrientationBounds.certainLead))
         var look = OrientationDetector.Look(
             quarterTurns: legible.quarterTurns, confidence: confidence, script: "Latin", scriptConfidence: confidence)
         let reading = legible.reading

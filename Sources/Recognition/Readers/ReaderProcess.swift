@@ -139,7 +139,7 @@ final class ReaderProcess {
             if isCancelled() { return .cancelled }
             let now = MonotonicClock.now.nanoseconds
             guard now < deadline else { return .timeout }
-            let memory = ProcessFigures.rssBytes(of: pid)
+            let memory = ProcessMetrics.rssBytes(of: pid)
             guard memory <= memoryByteCount else { return .tooMuchMemory(memory) }
             var waits = [
                 pollfd(fd: socket, events: Int16(POLLIN), revents: 0),

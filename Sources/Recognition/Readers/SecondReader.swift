@@ -11,7 +11,7 @@ internal import ObjectStorage
 import Synchronization
 
 /// What a reader has done since the node started.
-package struct ReaderFigures: Hashable, Sendable {
+package struct ReaderMetrics: Hashable, Sendable {
     /// Pages that it has read, and those of which it found no text.
     package var pageCount = 0
     package var failedCount = 0
@@ -32,7 +32,7 @@ package final class SecondReader: Sendable {
     }
 
     private struct State {
-        var figures = ReaderFigures()
+        var metrics = ReaderMetrics()
         var restsUntil: ContinuousClock.Instant?
         /// Why it rests, or did last; nil since it has read a page.
         var problem: ReaderFailure?
@@ -110,11 +110,11 @@ package final class SecondReader: Sendable {
             start, limit: definition.parallelCount, pageTimeout: definition.pageTimeout, emptyPage: emptyPage)
     }
 
-    package var figures: ReaderFigures {
-        var figures = state.withLock { $0.figures }
-        figures.spentMicros = spending.micros
-        figures.problem = (refusal ?? state.withLock { $0.problem })?.text
-        return figures
+    package var metrics: ReaderMetrics {
+        var metrics = state.withLock { $0.metrics }
+        metrics.spentMicros = spending.micros
+        metrics.problem = (refusal ?? state.withLock { $0.problem })?.text
+        return metrics
     }
 
     /// Whether pages may be given to it now.
@@ -145,7 +145,7 @@ package final class SecondReader: Sendable {
         guard let turn = await turns.enter(definition.name) else { throw ReaderFailure(.cancelled, "given up") }
         defer { withExtendedLifetime(turn) {} }
         if let refusal { throw refusal }
-        state.withLock { $0.figures.runningCount += 1 }
+        state.withLock { $0.metrics.runningCount += 1 }
         let began = now()
         var outcome = await ask(page)
         let milliseconds = Int(clamping: (now() - began).nanoseconds / 1_000_000)
@@ -163,7 +163,7 @@ package final class SecondReader: Sendable {
         note(outcome)
         if let shelf, let name, outcome.isFinal {
             await shelf.keep(outcome, as: name, for: page.job)
-            if case .success = outcome, figures.pageCount % Self.tidyInterval == 1 { await shelf.tidy() }
+            if case .success = outcome, metrics.pageCount % Self.tidyInterval == 1 { await shelf.tidy() }
         }
         return try outcome.get()
     }
@@ -172,12 +172,12 @@ package final class SecondReader: Sendable {
     private func isOfPage(_ failure: ReaderFailure, _ name: String) async -> Bool {
         guard failure.mayBeOfPage else { return false }
         var works = state.withLock { state in
-            state.suspects[name].map { $0.pageCount < state.figures.pageCount } ?? false
+            state.suspects[name].map { $0.pageCount < state.metrics.pageCount } ?? false
         }
         if !works, case .endpoint(let reader) = source { works = (try? await reader.check()) != nil }
         return state.withLock { state in
             if state.suspects.count >= ReaderLimits.suspectCount { state.suspects = [:] }
-            state.suspects[name, default: Suspect()].pageCount = state.figures.pageCount
+            state.suspects[name, default: Suspect()].pageCount = state.metrics.pageCount
             if works { state.suspects[name, default: Suspect()].failures += 1 }
             return state.suspects[name, default: Suspect()].failures >= Self.blamingFailures
         }
@@ -229,15 +229,15 @@ package final class SecondReader: Sendable {
     private func note(_ outcome: Result<PageReading, ReaderFailure>) {
         let now = now()
         state.withLock { state in
-            state.figures.runningCount -= 1
+            state.metrics.runningCount -= 1
             guard case .failure(let failure) = outcome else {
-                state.figures.pageCount += 1
+                state.metrics.pageCount += 1
                 (state.failures, state.restsUntil, state.problem) = (0, nil, nil)
                 return
             }
             guard failure.kind != .cancelled else { return }
             guard failure.isOfReader else {
-                state.figures.failedCount += 1
+                state.metrics.failedCount += 1
                 return
             }
             state.failures += 1

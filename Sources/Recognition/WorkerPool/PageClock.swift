@@ -22,7 +22,7 @@ struct PageClock {
 
         init(of pid: pid_t) {
             wall = MonotonicClock.nanoseconds()
-            processor = ProcessFigures.cpuNanoseconds(of: pid)
+            processor = ProcessMetrics.cpuNanoseconds(of: pid)
         }
     }
 

@@ -141,8 +141,8 @@ final class Slot: Sendable {
             var statistics = shared.statistics
             statistics.cpuSeconds = shared.reapedCPUSeconds
             if let pid = statistics.pid {
-                statistics.rssBytes = ProcessFigures.rssBytes(of: pid)
-                statistics.cpuSeconds += ProcessFigures.cpuSeconds(of: pid)
+                statistics.rssBytes = ProcessMetrics.rssBytes(of: pid)
+                statistics.cpuSeconds += ProcessMetrics.cpuSeconds(of: pid)
             }
             return statistics
         }

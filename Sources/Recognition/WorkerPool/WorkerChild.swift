@@ -211,7 +211,7 @@ final class WorkerChild {
 }
 
 /// What /proc says of a living process.
-package enum ProcessFigures {
+package enum ProcessMetrics {
     package static func rssBytes(of pid: pid_t) -> Int {
         let fields = fields(of: "/proc/\(pid)/statm")
         return fields.count > 1 ? (Int(fields[1]) ?? 0) * Int(getpagesize()) : 0

@@ -100,7 +100,7 @@ package final class ConfidenceIndex: Sendable {
         self.layout = layout
         self.rate = rate
         let path = DataDirectory.confidencePath(in: reader.directory)
-        let next = try reader.resultFigures().next
+        let next = try reader.resultCounters().next
         let opened: State
         do throws(LedgerError) {
             opened = try Self.open(path, node, nextResult: next)
@@ -228,11 +228,11 @@ package final class ConfidenceIndex: Sendable {
 
     /// Looks at the next rows of a round, where results have gone since the last one.
     private func goRound(_ state: inout State) throws(LedgerError) {
-        let figures = try reader.resultFigures()
+        let metrics = try reader.resultCounters()
         if state.place == nil {
-            guard figures.gone != state.goneBefore else { return }
+            guard metrics.gone != state.goneBefore else { return }
             state.place = 0
-            state.goneAtStart = figures.gone
+            state.goneAtStart = metrics.gone
         }
         let connection = state.connection
         let query = try connection.prepare("SELECT record, result FROM rated WHERE record > ? ORDER BY record LIMIT ?")
@@ -326,7 +326,7 @@ package final class ConfidenceIndex: Sendable {
 
 extension LedgerReader {
     /// The number that the next result gets, and how many results there were that are not there any more.
-    fileprivate func resultFigures() throws(LedgerError) -> (next: Int64, gone: Int64) {
+    fileprivate func resultCounters() throws(LedgerError) -> (next: Int64, gone: Int64) {
         try read { snapshot, names in
             let query = try snapshot.prepare("SELECT value FROM meta WHERE name = 'next_result'")
             guard try query.step() else { throw LedgerError.corrupt("the table meta lacks next_result") }

@@ -30,7 +30,7 @@ enum ClusterText {
                         + (member.standing == .serving ? "" : " \(member.standing)")
                 }.joined(separator: ", ")
         case .loads(let loads, _):
-            "loads " + loads.map { "\(world.name(of: $0.id)) \($0.figures.backlog)" }.joined(separator: ", ")
+            "loads " + loads.map { "\(world.name(of: $0.id)) \($0.metrics.backlog)" }.joined(separator: ", ")
         case .counted(let assignment, let pageCount): "\(text(assignment)) is the first of \(pageCount) pages"
         case .finished(let slot, let assignment, let outcome):
             switch outcome {

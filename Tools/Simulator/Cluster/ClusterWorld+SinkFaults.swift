@@ -8,7 +8,7 @@ extension ClusterWorld {
     private static let formats = SinkFormats(
         key: { batch, source, _ in JobBook.key(batch, source.text.split(separator: "/").last.flatMap { Int($0) } ?? 0)
         },
-        figures: { _ in nil }, stub: { StoredResult(digest: $0.digest, body: []) }, needsFallback: { _ in false })
+        decodeSummary: { _ in nil }, stub: { StoredResult(digest: $0.digest, body: []) }, needsFallback: { _ in false })
 
     /// What clients ask for: two of three worlds with sinks have PDFs.
     func draft(_ name: String, language: String, improves: BatchID? = nil) -> BatchDraft {

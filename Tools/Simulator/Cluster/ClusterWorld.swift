@@ -55,7 +55,7 @@ package final class ClusterWorld {
         messageLoss = settings.messageLoss
         messageDuplication = settings.messageDuplication
         world.loadChangeMean = nil
-        world.firstFigures = LoadFigures()
+        world.initialLoad = LoadMetrics()
         world.zoneCount = settings.zoneCount
         world.clockDriftPartsPerMillion = settings.clockDriftPartsPerMillion
         world.onEvent = { [unowned self] _, member, event in hear(event, nodes[member.index]) }
@@ -113,11 +113,11 @@ package final class ClusterWorld {
         guard !world.isHeldUp(node.member) else { return }
         let snapshot = core.snapshot
         reviewHealth(of: node, links: snapshot.links)
-        let figures = LoadFigures(
+        let metrics = LoadMetrics(
             of: snapshot, busy: node.slots.count { $0.running != nil }, isDraining: node.drain != nil)
-        if figures != node.member.figures {
-            node.member.figures = figures
-            world.deliver(.load(figures), to: node.member)
+        if metrics != node.member.metrics {
+            node.member.metrics = metrics
+            world.deliver(.load(metrics), to: node.member)
         }
         guard node.isJoined else { return }
         // Not every change is an event: a suspicion of a later incarnation brings a dead member back.

@@ -63,7 +63,7 @@ extension TraceHash {
                 add(member.boot.rawValue << 8 | UInt64(member.standing.rawValue) << 1 | (member.isAlive ? 1 : 0))
             }
         case .loads(let loads, _):
-            for load in loads { add(load.figures.backlog) }
+            for load in loads { add(load.metrics.backlog) }
         case .message(let message, let sender):
             add(sender)
             add(message)

@@ -33,7 +33,7 @@ final class ScaleNode {
     /// When the core wants to be called again.
     var timer: Instant?
     /// Its figures as of the last time that somebody heard them.
-    var load = LoadFigures()
+    var load = LoadMetrics()
     var loadTime = Instant(nanoseconds: -1)
     var standing = MemberStanding.serving
     var isGone = false
@@ -62,11 +62,11 @@ final class ScaleNode {
     func look<Value>(_ body: (inout Coordinator) -> Value) -> Value { body(&coordinator) }
 
     /// What the node says of itself now, at most once for each moment.
-    func figures(at now: Instant) -> LoadFigures {
+    func metrics(at now: Instant) -> LoadMetrics {
         guard loadTime != now else { return load }
         loadTime = now
         load = look { core in
-            LoadFigures(
+            LoadMetrics(
                 workers: UInt32(core.configuration.slotCount), busy: UInt32(core.busySlots),
                 backlog: UInt64(core.unstarted),
                 secondsToDrain: core.secondsToDrain.map { UInt32(clamping: Int64($0)) },

@@ -16,8 +16,8 @@ extension ScaleWorld {
         guard let verdict = node.health.review(signs, members: views, at: now) else { return }
         if node.standing != .draining { node.standing = verdict.isPassedOver ? .failing : .serving }
         if verdict.isPassedOver, !wasPassedOver {
-            if node.machine.sickness == nil { figures.evictions += 1 } else { figures.passedOver += 1 }
-            figures.lastPassedOver = now - ScalePlan.start
+            if node.machine.sickness == nil { metrics.evictions += 1 } else { metrics.passedOver += 1 }
+            metrics.lastPassedOver = now - ScalePlan.start
         }
         spread(ScalePlan.news)
     }

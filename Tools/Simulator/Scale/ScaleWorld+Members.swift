@@ -31,7 +31,7 @@ extension ScaleWorld {
         for _ in 0..<ScalePlan.freshLoads {
             let other = nodes[chance.number(below: nodes.count)]
             guard !other.isGone, other !== node, !heard.contains(where: { $0.id == other.id }) else { continue }
-            heard.append(MemberLoad(id: other.id, figures: other.figures(at: now), age: .zero))
+            heard.append(MemberLoad(id: other.id, metrics: other.metrics(at: now), age: .zero))
         }
         guard !heard.isEmpty else { return }
         try hand(.loads(heard), to: node)
@@ -53,14 +53,14 @@ extension ScaleWorld {
 
     /// The drain has ended: the process leaves, and another machine comes.
     func leave(_ node: ScaleNode) {
-        figures.drains.add((now - (node.noticeTime ?? now)).inSeconds)
+        metrics.drains.add((now - (node.noticeTime ?? now)).inSeconds)
         replace(node, ScalePlan.news)
     }
 
     /// The machine ends whether it is safe or not.
     func cutOff(_ node: ScaleNode) {
         guard !node.isGone else { return }
-        figures.cutOff += 1
+        metrics.cutOff += 1
         replace(node, ScalePlan.deathNews)
     }
 
@@ -69,7 +69,7 @@ extension ScaleWorld {
         count(slots: -node.machine.slots)
         node.isGone = true
         node.inbox = []
-        figures.replaced += 1
+        metrics.replaced += 1
         spread(delay)
         let fresh = addNode(node.machine)
         spread(ScalePlan.news)

@@ -53,7 +53,7 @@ package final class ScaleWorld {
     var queue = EventQueue<Event>()
     var chance: Chance
     package internal(set) var now = Instant.origin
-    package internal(set) var figures: ScaleFigures
+    package internal(set) var metrics: ScaleMetrics
     var clients: [Client] = []
     /// The truth about the members, in the same order for the coordination core and for the health core.
     var memberList: [ClusterMember] = []
@@ -77,7 +77,7 @@ package final class ScaleWorld {
         mix = plan.mix
         batch = BatchID(name: "scale")
         chance = Chance(seed: plan.seed)
-        figures = ScaleFigures(plan: plan)
+        metrics = ScaleMetrics(plan: plan)
         for machine in plan.machines { addNode(machine) }
     }
 
@@ -100,16 +100,16 @@ package final class ScaleWorld {
 
     /// Runs until all jobs are done, then until everything is at rest; gives up after ten times the ideal, or a
     /// hundred times if the nodes are overloaded.
-    package func run() throws(LedgerError) -> ScaleFigures {
+    package func run() throws(LedgerError) -> ScaleMetrics {
         begin()
-        let limit = ScalePlan.start + figures.ideal * (plan.stepDelay > .zero ? 100 : 10) + .seconds(600)
-        while doneCount < figures.jobCount, let event = queue.removeFirst() {
+        let limit = ScalePlan.start + metrics.ideal * (plan.stepDelay > .zero ? 100 : 10) + .seconds(600)
+        while doneCount < metrics.jobCount, let event = queue.removeFirst() {
             now = event.time
-            if now > limit { return figures }
+            if now > limit { return metrics }
             try take(event.event)
         }
-        figures.hasEnded = true
-        figures.makespan = now - ScalePlan.start
+        metrics.hasEnded = true
+        metrics.makespan = now - ScalePlan.start
         sumUp()
         // Two comparisons of all replicas.
         let rest = now + .seconds(60)
@@ -118,7 +118,7 @@ package final class ScaleWorld {
             try take(event.event)
         }
         try inspect()
-        return figures
+        return metrics
     }
 
     private func begin() {
@@ -144,7 +144,7 @@ package final class ScaleWorld {
         }
         for number in 0..<plan.replacementCount {
             let share = 0.1 + 0.75 * Double(number) / Double(max(1, plan.replacementCount))
-            queue.insert(.notice, at: ScalePlan.start + .nanoseconds(Int64(Double(figures.ideal.nanoseconds) * share)))
+            queue.insert(.notice, at: ScalePlan.start + .nanoseconds(Int64(Double(metrics.ideal.nanoseconds) * share)))
         }
         if onProgress != nil { queue.insert(.progress, at: now + progressInterval) }
     }
@@ -196,7 +196,7 @@ package final class ScaleWorld {
         try node.coordinator.finishStep(at: now, ledger: node.ledger, into: &node.effects)
         try node.ledger.commit()
         let changes = node.ledger.changeCount - before
-        figures.steps += 1
+        metrics.steps += 1
         node.isStepping = true
         node.stepNumber += 1
         if changes > 0, node.machine.sickness == .stalledDisk { return }
@@ -236,11 +236,11 @@ package final class ScaleWorld {
             stop(node, slot.rawValue)
             node.inbox.append(.finished(slot, assignment, .returned))
         case .send(let peer, let message):
-            figures.messages += 1
-            figures.bytes += MessageSize.of(message)
+            metrics.messages += 1
+            metrics.bytes += MessageSize.of(message)
             if case .grant(let grant) = message {
-                figures.stealAnswers += 1
-                if grant.jobs.isEmpty { figures.refusals += 1 }
+                metrics.stealAnswers += 1
+                if grant.jobs.isEmpty { metrics.refusals += 1 }
             }
             let receiver = ScaleNode.index(peer)
             guard nodes.indices.contains(receiver), node.machine.sickness != .tcpDown,
@@ -279,8 +279,8 @@ package final class ScaleWorld {
         let assignment = node.slots[slot].assignments.removeFirst()
         stop(node, slot)
         let job = JobMix.job(assignment.key)
-        figures.runs += 1
-        if done.insert(job).inserted, doneCount == figures.jobCount / 100 * 99 { figures.busyShare = busyShare }
+        metrics.runs += 1
+        if done.insert(job).inserted, doneCount == metrics.jobCount / 100 * 99 { metrics.busyShare = busyShare }
         let result = StoredResult(digest: assignment.key.bits, body: [])
         let outcome = mix.splitPageCount(job).map { WorkOutcome.recognisedInPart(result, pageCount: $0) }
         try hand(.finished(SlotIndex(slot), assignment, outcome ?? .recognised(result)), to: node)
@@ -317,10 +317,10 @@ package final class ScaleWorld {
     private func sumUp() {
         for node in nodes {
             let counters = node.coordinator.counters
-            figures.stolen += counters.stolenIn
-            figures.backups += counters.backups
-            figures.leasesExpired += counters.leasesExpired
-            figures.writes += node.ledger.changeCount
+            metrics.stolen += counters.stolenIn
+            metrics.backups += counters.backups
+            metrics.leasesExpired += counters.leasesExpired
+            metrics.writes += node.ledger.changeCount
         }
     }
 
@@ -329,9 +329,9 @@ package final class ScaleWorld {
         var copies = 0
         for node in nodes where !node.isGone && node.machine.sickness == nil {
             let counts = try node.ledger.counts(batch)
-            figures.pendingLeft += counts.pending
+            metrics.pendingLeft += counts.pending
             copies += counts.total
         }
-        figures.copiesOff = abs(copies - figures.jobCount * min(ScalePlan.replicas, plan.machines.count))
+        metrics.copiesOff = abs(copies - metrics.jobCount * min(ScalePlan.replicas, plan.machines.count))
     }
 }

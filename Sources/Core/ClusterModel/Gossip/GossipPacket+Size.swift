@@ -70,18 +70,18 @@ extension LoadRecord {
     /// Encoded length inside a packet, its tag included.
     package var byteCount: Int {
         let numbers: [UInt64] = [
-            boot.rawValue, UInt64(version), UInt64(ageMilliseconds), UInt64(figures.workers), UInt64(figures.busy),
-            figures.backlog,
+            boot.rawValue, UInt64(version), UInt64(ageMilliseconds), UInt64(metrics.workers), UInt64(metrics.busy),
+            metrics.backlog,
         ]
         var content = 18 + numbers.reduce(0) { $0 + 1 + GossipPacket.varint($1) }
-        for optional in [figures.secondsToDrain, figures.drainDeadlineSeconds] {
+        for optional in [metrics.secondsToDrain, metrics.drainDeadlineSeconds] {
             if let value = optional { content += 1 + GossipPacket.varint(UInt64(value)) }
         }
-        for amount in [figures.costPerHour, figures.costSoFar] where amount > 0 {
+        for amount in [metrics.costPerHour, metrics.costSoFar] where amount > 0 {
             content += 1 + GossipPacket.varint(amount)
         }
-        if !figures.isAccepting { content += 2 }
-        if figures.isDraining { content += 2 }
+        if !metrics.isAccepting { content += 2 }
+        if metrics.isDraining { content += 2 }
         return GossipPacket.nested(content)
     }
 }

@@ -1,7 +1,7 @@
 // How busy a node is, as it says itself; carried by every probe and its answer (docs/internals/membership.md).
 
 /// The figures of a node's load.
-package struct LoadFigures: Hashable, Sendable {
+package struct LoadMetrics: Hashable, Sendable {
     /// Worker slots, and how many of them work; 0...`Limits.workerCount`.
     package var workers: UInt32
     package var busy: UInt32
@@ -45,14 +45,14 @@ package struct LoadRecord: Hashable, Sendable {
     /// Milliseconds since the node made the record, summed up over the nodes that passed it on (their clocks are not
     /// compared; time on the network is not counted). Not part of the order.
     package var ageMilliseconds: UInt32
-    package var figures: LoadFigures
+    package var metrics: LoadMetrics
 
-    package init(node: NodeID, boot: Boot, version: UInt32, ageMilliseconds: UInt32, figures: LoadFigures) {
+    package init(node: NodeID, boot: Boot, version: UInt32, ageMilliseconds: UInt32, metrics: LoadMetrics) {
         self.node = node
         self.boot = boot
         self.version = version
         self.ageMilliseconds = ageMilliseconds
-        self.figures = figures
+        self.metrics = metrics
     }
 
     package func isNewer(than other: LoadRecord) -> Bool {

@@ -13,21 +13,21 @@ internal import Coordination
 /// What a core cannot do itself, because it knows no encoding.
 package struct SinkFormats: Sendable {
     let key: @Sendable (BatchID, SourceReference, PageRange) -> JobKey
-    let figures: @Sendable (StoredResult) -> JobResult?
+    let decodeSummary: @Sendable (StoredResult) -> JobResult?
     let stub: @Sendable (StoredResult) -> StoredResult?
     let needsFallback: @Sendable (JobResult) -> Bool
 
     /// - Parameters:
-    ///   - figures: decodes a result; its outputs are not needed.
+    ///   - decodeSummary: decodes a result; its outputs are not needed.
     ///   - stub: as `CoordinatorConfiguration.makeStub`.
     ///   - needsFallback: whether a fallback engine should see some of its pages.
     package init(
         key: @escaping @Sendable (BatchID, SourceReference, PageRange) -> JobKey,
-        figures: @escaping @Sendable (StoredResult) -> JobResult?,
+        decodeSummary: @escaping @Sendable (StoredResult) -> JobResult?,
         stub: @escaping @Sendable (StoredResult) -> StoredResult?,
         needsFallback: @escaping @Sendable (JobResult) -> Bool
     ) {
-        (self.key, self.figures, self.stub, self.needsFallback) = (key, figures, stub, needsFallback)
+        (self.key, self.decodeSummary, self.stub, self.needsFallback) = (key, decodeSummary, stub, needsFallback)
     }
 }
 
@@ -79,7 +79,7 @@ package struct Adoption: Sendable {
         if let head, isCurrent(head) {
             first = submission(submitted, epoch: 0, head, like: entry)
             isAdopted = !head.isJournalled
-            let result = head.copy.result.flatMap(formats.figures)
+            let result = head.copy.result.flatMap(formats.decodeSummary)
             let ranges = PageSplit.furtherParts(pageCount: result?.filePageCount ?? 0)
             let byPages = Dictionary(further.map { ($0.record.specification.pages, $0) }) { one, _ in one }
             parts = ranges.map { part($0, of: head.record, byPages[$0], like: entry) }
@@ -168,7 +168,7 @@ package struct Adoption: Sendable {
             specification: specification, epoch: old.epoch, outcome: old.outcome, attempts: old.attempts,
             failures: old.failures, lastFailure: old.lastFailure, resultDigest: old.resultDigest)
         if job.kind == .unversioned, let stub = job.stub {
-            let result = formats.figures(stub)
+            let result = formats.decodeSummary(stub)
             record.end(with: stub, damage: result?.recordedDamage(firstPage: specification.pages.firstPage))
         }
         return RecordCopy(
@@ -185,7 +185,7 @@ package struct Adoption: Sendable {
 
     /// The job of a second pass for a result with low-confidence pages that no fallback engine has read.
     package static func unread(_ copy: RecordCopy, formats: SinkFormats) -> JobSpecification? {
-        guard let result = copy.result.flatMap(formats.figures), formats.needsFallback(result),
+        guard let result = copy.result.flatMap(formats.decodeSummary), formats.needsFallback(result),
             result.pages.allSatisfy({ $0.notes.readings.isEmpty })
         else { return nil }
         var specification = copy.record.specification

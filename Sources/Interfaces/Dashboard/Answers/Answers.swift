@@ -6,7 +6,7 @@ import ClusterModel
 package protocol Answers: Sendable {
     func overview() async throws(OperationError) -> Overview
     /// What this node alone counts, for `/metrics`.
-    func figures() async throws(OperationError) -> NodeFigures
+    func metrics() async throws(OperationError) -> NodeMetrics
     func batch(_ name: String) async throws(OperationError) -> BatchAnswer
     func files(_ question: FilesQuestion) async throws(OperationError) -> FilesAnswer
     /// Refuses a download that would not account for every job, unless `isPartial` allows that. `isForExcel` is about

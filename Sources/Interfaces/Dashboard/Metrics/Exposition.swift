@@ -38,7 +38,7 @@ struct Exposition {
         sample(name, facts, 1)
     }
 
-    mutating func add(_ name: String, _ help: String, _ histogram: NodeFigures.Histogram?) {
+    mutating func add(_ name: String, _ help: String, _ histogram: NodeMetrics.Histogram?) {
         guard let histogram else { return }
         head(name, .histogram, help)
         for (end, count) in histogram.buckets { sample("\(name)_bucket", [("le", Self.number(end))], Double(count)) }
@@ -77,7 +77,7 @@ struct Exposition {
 
 extension Exposition {
     /// All metrics of a node.
-    init(_ node: NodeFigures) {
+    init(_ node: NodeMetrics) {
         add(
             "ocr_build_info", "Version of the node and of its engine.",
             facts: [("version", node.version), ("engine", node.engine)])
@@ -102,7 +102,7 @@ extension Exposition {
         add("ocr_api_queue_jobs", .gauge, "Files, or parts of long files, queued for /v1/ocr.", UInt64(api.queued))
     }
 
-    private mutating func addWork(_ node: NodeFigures) {
+    private mutating func addWork(_ node: NodeMetrics) {
         add(
             "ocr_jobs_ended_total", .counter, "Jobs finished on this node since startup.", by: "outcome", node.ended
         )
@@ -120,7 +120,7 @@ extension Exposition {
         add("ocr_stolen_out_total", .counter, "Jobs that other nodes stole from this node.", node.stolenOut)
     }
 
-    private mutating func addCluster(_ node: NodeFigures) {
+    private mutating func addCluster(_ node: NodeMetrics) {
         add("ocr_cluster_jobs", .gauge, "Jobs in the whole cluster.", by: "outcome", node.jobs)
         add(
             "ocr_cluster_jobs_complete", .gauge, "1 when ocr_cluster_jobs covers everything that was submitted.",
@@ -149,7 +149,7 @@ extension Exposition {
             node.suspicionsRefuted)
     }
 
-    private mutating func addMachine(_ node: NodeFigures) {
+    private mutating func addMachine(_ node: NodeMetrics) {
         add("ocr_ledger_commits_total", .counter, "Ledger transactions since startup.", node.commits)
         add("ocr_ledger_writable", .gauge, "0 while the ledger cannot be written.", node.isLedgerWritable ? 1.0 : 0)
         add("ocr_log_dropped_lines_total", .counter, "Log lines dropped since startup.", node.droppedLogLines)

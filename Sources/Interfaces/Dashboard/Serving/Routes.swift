@@ -73,7 +73,7 @@ struct Routes: Sendable {
         ]
         return [
             Self.get("/metrics") { _ in
-                var metrics = Exposition(try await answers.figures())
+                var metrics = Exposition(try await answers.metrics())
                 metrics.add(meter.counts)
                 return Response(Array(metrics.text.utf8), type: Exposition.contentType)
             },

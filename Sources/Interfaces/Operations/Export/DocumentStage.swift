@@ -89,7 +89,7 @@ final class DocumentStage: @unchecked Sendable {
         let place: Int = open.lastIndex { $0.name == name } ?? open.count
         while open.count > place + 1 { try await close(open.removeLast(), forward) }
         if place == open.count { open.append((name, HeldRecords())) }
-        guard open[place].rows.figures.count < Limits.filePageCount else { throw Self.tooLong(name) }
+        guard open[place].rows.summaries.count < Limits.filePageCount else { throw Self.tooLong(name) }
         try open[place].rows.add(row)
     }
 
@@ -184,10 +184,10 @@ final class DocumentStage: @unchecked Sendable {
                 (hasLayer, hasAny) = (hasLayer || output.kind == .pdfLayer, true)
             }
         }
-        let isSingle: Bool = rows.figures.count == 1 && rows.figures[0].result?.filePageCount == nil
+        let isSingle: Bool = rows.summaries.count == 1 && rows.summaries[0].result?.filePageCount == nil
         guard hasAny, hasLayer || !isSingle else { return (nil, [:]) }
-        guard acceptsUnfinished || rows.figures.haveEnded,
-            !hasPDF(name, rows.figures[sources[0].rows.lowerBound].job, recipe)
+        guard acceptsUnfinished || rows.summaries.haveEnded,
+            !hasPDF(name, rows.summaries[sources[0].rows.lowerBound].job, recipe)
         else { return (AssembledPDF(path: nil, recipe: recipe), [:]) }
         try Task.checkCancellation()
         scratch = try scratch ?? ScratchFolder()

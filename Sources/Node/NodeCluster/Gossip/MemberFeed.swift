@@ -77,8 +77,8 @@ package final class MemberFeed: Sendable {
         let members = core.members
         take(members)
         for member in members {
-            guard let figures = member.load?.figures else { continue }
-            costs.note(MachineCost(perHour: figures.costPerHour, spent: figures.costSoFar), of: member.identity.id)
+            guard let metrics = member.load?.metrics else { continue }
+            costs.note(MachineCost(perHour: metrics.costPerHour, spent: metrics.costSoFar), of: member.identity.id)
         }
         tell(.loads(MemberNews.loads(members, at: time), stretch: core.gossipStretch))
     }

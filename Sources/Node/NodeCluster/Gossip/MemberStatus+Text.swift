@@ -12,9 +12,9 @@ extension Ocr_V1_NodeStatus {
         id = member.identity.id.description
         note(member, at: now)
         guard let load = member.load, member.status.isPresent else { return }
-        workers = UInt64(load.figures.workers)
-        busy = UInt64(load.figures.busy)
-        pending = load.figures.backlog
+        workers = UInt64(load.metrics.workers)
+        busy = UInt64(load.metrics.busy)
+        pending = load.metrics.backlog
     }
 
     /// Takes over what this node, and not the member itself, knows about the member.
@@ -36,9 +36,9 @@ extension Ocr_V1_NodeStatus {
             ageSeconds = max(0, (now - member.since).inSeconds)
         }
         if !member.hasDatagrams { datagramsBlocked = true }
-        if let figures = member.load?.figures, member.status.isPresent {
-            if let seconds = figures.secondsToDrain { secondsToDrain = Double(seconds) }
-            if let deadline = figures.drainDeadlineSeconds, !hasDrainDeadline { drainDeadline = Double(deadline) }
+        if let metrics = member.load?.metrics, member.status.isPresent {
+            if let seconds = metrics.secondsToDrain { secondsToDrain = Double(seconds) }
+            if let deadline = metrics.drainDeadlineSeconds, !hasDrainDeadline { drainDeadline = Double(deadline) }
         }
     }
 
@@ -58,7 +58,7 @@ extension Ocr_V1_NodeStatus {
     private static func state(_ member: MemberView) -> String {
         switch member.status {
         case .alive:
-            member.facts.standing == .draining || member.load?.figures.isDraining ?? false ? "draining" : "alive"
+            member.facts.standing == .draining || member.load?.metrics.isDraining ?? false ? "draining" : "alive"
         case .suspect: "suspect"
         case .dead: "dead"
         case .left: "left"

@@ -64,14 +64,14 @@ package final class SecondReaders: Sendable {
     /// In the order of their names.
     package var status: [Ocr_V1_ReaderStatus] {
         readers.values.sorted { $0.definition.name < $1.definition.name }.map { reader in
-            let figures = reader.figures
+            let metrics = reader.metrics
             var status = Ocr_V1_ReaderStatus()
             status.name = reader.definition.name
-            status.pages = UInt64(figures.pageCount)
-            status.failed = UInt64(figures.failedCount)
-            status.running = UInt64(figures.runningCount)
-            status.spent = Double(figures.spentMicros) / 1e6
-            status.trouble = figures.problem ?? ""
+            status.pages = UInt64(metrics.pageCount)
+            status.failed = UInt64(metrics.failedCount)
+            status.running = UInt64(metrics.runningCount)
+            status.spent = Double(metrics.spentMicros) / 1e6
+            status.trouble = metrics.problem ?? ""
             status.languages = reader.definition.languages.sorted()
             return status
         }

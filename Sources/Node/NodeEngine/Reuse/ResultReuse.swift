@@ -41,7 +41,7 @@ struct ReuseSurroundings: Sendable {
 }
 
 /// Figures since the start.
-package struct ReuseFigures: Hashable, Sendable {
+package struct DeduplicationMetrics: Hashable, Sendable {
     /// Jobs that got another one's result.
     package var reused = 0
     /// Jobs that waited for another one of this node.
@@ -84,7 +84,7 @@ package final class ResultReuse: @unchecked Sendable {
     private var recent = RecentResults()
     private var index = ContentIndex()
     private var foundByteCount = 0
-    private var statistics = ReuseFigures()
+    private var statistics = DeduplicationMetrics()
     private var isStopped = false
 
     /// Blocks while the journal is read.
@@ -99,10 +99,10 @@ package final class ResultReuse: @unchecked Sendable {
         journal?.replay { index.note($0.content, $0.job) }
     }
 
-    package var figures: ReuseFigures { locked { statistics } }
+    package var metrics: DeduplicationMetrics { locked { statistics } }
 
     /// Jobs that wait for another one now; for tests.
-    var followingFigure: Int { locked { followingCount } }
+    var followerCount: Int { locked { followingCount } }
     private var followingCount = 0
 
     // MARK: A job's way

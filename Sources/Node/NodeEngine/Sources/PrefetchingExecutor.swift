@@ -50,7 +50,7 @@ struct PrefetchingExecutor: SlotExecutor {
 
     func times() -> SlotTimes? {
         SlotTimes(
-            busyNanoseconds: pool.busyNanoseconds, waitingNanoseconds: prefetcher.figures().waitedNanoseconds)
+            busyNanoseconds: pool.busyNanoseconds, waitingNanoseconds: prefetcher.metrics().waitedNanoseconds)
     }
 
     func assign(_ assignment: Assignment, to slot: SlotIndex) {

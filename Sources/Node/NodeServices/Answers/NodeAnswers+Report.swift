@@ -169,10 +169,10 @@ extension NodeAnswers {
             node.costPerHour = MachineCost.dollars(cost.perHour)
             node.costSoFar = MachineCost.dollars(cost.spent)
         }
-        let figures = workers.slots()
-        if let reused = figures.reused { node.reused = UInt64(reused) }
-        if let times = figures.times { node.waitingSeconds = Double(times.waitingNanoseconds) / 1e9 }
-        if let share = figures.waitingShare { node.waitingShare = share }
+        let metrics = workers.slots()
+        if let reused = metrics.reused { node.reused = UInt64(reused) }
+        if let times = metrics.times { node.waitingSeconds = Double(times.waitingNanoseconds) / 1e9 }
+        if let share = metrics.waitingShare { node.waitingShare = share }
         node.slots = workers.reports().enumerated().map { index, report in
             var slot = Ocr_V1_SlotStatus()
             slot.slot = UInt32(index)

@@ -14,16 +14,16 @@ import SystemSupport
 import Wire
 
 /// What the workers of a node say of themselves.
-package struct WorkerFigures: Sendable {
+package struct WorkerMetrics: Sendable {
     package let reports: @Sendable () -> [SlotReport]
-    package let slots: @Sendable () -> SlotFigures
+    package let slots: @Sendable () -> SlotMetrics
     let prefetch: @Sendable () -> PrefetchStatistics
     package let note: WorkerNote
     package let readers: @Sendable () -> [Ocr_V1_ReaderStatus]
     let pagesPerSecond: @Sendable () -> Double
 
     package init(
-        reports: @escaping @Sendable () -> [SlotReport], slots: @escaping @Sendable () -> SlotFigures,
+        reports: @escaping @Sendable () -> [SlotReport], slots: @escaping @Sendable () -> SlotMetrics,
         prefetch: @escaping @Sendable () -> PrefetchStatistics, note: WorkerNote,
         readers: @escaping @Sendable () -> [Ocr_V1_ReaderStatus], pagesPerSecond: @escaping @Sendable () -> Double
     ) {
@@ -43,7 +43,7 @@ package struct NodeAnswers: Sendable {
     package let reader: LedgerReader
     let indexes: LedgerIndexes
     package let languages: any LanguageCatalogue
-    package let workers: WorkerFigures
+    package let workers: WorkerMetrics
     /// What the cloud announces to this machine; nil when nothing.
     package let notice: @Sendable () -> String?
     package let departure: Departure
@@ -59,7 +59,7 @@ package struct NodeAnswers: Sendable {
 
     package init(
         facts: NodeFacts, loop: StepLoop, reader: LedgerReader, indexes: LedgerIndexes,
-        languages: any LanguageCatalogue, workers: WorkerFigures, notice: @escaping @Sendable () -> String?,
+        languages: any LanguageCatalogue, workers: WorkerMetrics, notice: @escaping @Sendable () -> String?,
         departure: Departure, cluster: ClusterReference, watches: WatchSupervisor, sinks: SinkWriter, costs: CostBook,
         verifyWorkers: VerifyWorkers
     ) {

@@ -59,7 +59,7 @@ package final class IdleExit: Sendable {
         guard service.departure.stage == .serving else { return await stayIfNeeded(service) }
         guard let members = await service.cluster.value?.loop.inspect({ core, _ in core.members }) else { return }
         let present = members.filter(\.status.isPresent)
-        let isBusy = present.contains { $0.load?.figures.busy ?? 0 > 0 }
+        let isBusy = present.contains { $0.load?.metrics.busy ?? 0 > 0 }
         let (rank, begin) = (present.count { $0.identity.id < node }, loop.now)
         let isDue = state.withLock { state in
             if isBusy { state.watch?.noteWork(at: begin) }

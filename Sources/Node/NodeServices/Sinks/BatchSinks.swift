@@ -141,6 +141,6 @@ package struct BatchSinks: ClusterUser {
 extension SinkFormats {
     /// Those of real results.
     package static let standard = SinkFormats(
-        key: JobKeys.key, figures: { try? ResultCodec.decode($0.body, withOutputs: false) },
+        key: JobKeys.key, decodeSummary: { try? ResultCodec.decode($0.body, withOutputs: false) },
         stub: ResultCodec.stub, needsFallback: \.needsFallback)
 }

@@ -23,7 +23,7 @@ struct ResultComparison: Hashable, Sendable {
         /// The text is the same, how sure the engine is of it is not.
         case confidence
         /// Number of words, size, resolution, rotation of a page.
-        case figures
+        case metrics = "figures"
         /// hOCR, PDF, …; text and figures are the same.
         case outputs
         /// Only the names of what made them.
@@ -63,8 +63,8 @@ struct ResultComparison: Hashable, Sendable {
             difference = .text
         } else if first.pages.map(\.confidence) != second.pages.map(\.confidence) {
             difference = .confidence
-        } else if first.pages.map(Self.figures) != second.pages.map(Self.figures) {
-            difference = .figures
+        } else if first.pages.map(Self.metrics) != second.pages.map(Self.metrics) {
+            difference = .metrics
         } else if isKnown {
             difference = first.outputs == second.outputs ? .nothing : .outputs
         } else {
@@ -72,7 +72,7 @@ struct ResultComparison: Hashable, Sendable {
         }
     }
 
-    private static func figures(of page: PageResult) -> PageResult {
+    private static func metrics(of page: PageResult) -> PageResult {
         var page = page
         page.text = ""
         page.notes = .none

@@ -73,7 +73,7 @@ final class PrefixRunner: WatchRunner {
     private let rules: LanguageRules
     private let submit: @Sendable ([Ocr_V1_SubmitEntry]) async -> WatchSubmission
     private let sleep: @Sendable (Duration) async throws -> Void
-    private let state = Mutex(WatchFigures())
+    private let state = Mutex(WatchMetrics())
     private let tasks = Mutex<[Task<Void, Never>]>([])
 
     /// After a failed look or question.
@@ -98,7 +98,7 @@ final class PrefixRunner: WatchRunner {
         tasks.withLock { $0 = started }
     }
 
-    var figures: WatchFigures { state.withLock { $0 } }
+    var metrics: WatchMetrics { state.withLock { $0 } }
 
     func stop() { for task in tasks.withLock({ $0 }) { task.cancel() } }
 

@@ -9,13 +9,13 @@ import Wire
 
 /// One watch on the node that runs it. Begins when it is made.
 protocol WatchRunner: Sendable {
-    var figures: WatchFigures { get }
+    var metrics: WatchMetrics { get }
     /// Lets it end soon; what it is just submitting may still be admitted.
     func stop()
 }
 
 /// How a watch goes since this node took it up.
-struct WatchFigures: Sendable {
+struct WatchMetrics: Sendable {
     var looks = 0
     var lastLook: ContinuousClock.Instant?
     var new = 0
@@ -81,7 +81,7 @@ final class FolderRunner: WatchRunner, FolderWatchTarget {
     private let rules: LanguageRules
     private let submit: @Sendable ([Ocr_V1_SubmitEntry]) async -> WatchSubmission
     private let onFolder: @Sendable (FolderIdentity) -> Void
-    private let state = Mutex(WatchFigures())
+    private let state = Mutex(WatchMetrics())
     private let folder = Mutex<FolderWatch?>(nil)
 
     /// - Parameters:
@@ -105,7 +105,7 @@ final class FolderRunner: WatchRunner, FolderWatchTarget {
         }
     }
 
-    var figures: WatchFigures { state.withLock { $0 } }
+    var metrics: WatchMetrics { state.withLock { $0 } }
 
     func stop() { folder.withLock { $0?.stop() } }
 

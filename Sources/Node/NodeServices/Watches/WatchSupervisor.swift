@@ -80,11 +80,11 @@ package final class WatchSupervisor: Sendable {
     var progress: [Ocr_V1_WatchProgress] {
         let (running, failures) = state.withLock { ($0.running, $0.failures) }
         let failed = failures.map { id, reason in
-            var figures = WatchFigures()
-            figures.error = reason
-            return figures.message(id)
+            var metrics = WatchMetrics()
+            metrics.error = reason
+            return metrics.message(id)
         }
-        return (running.map { $0.value.runner.figures.message($0.key) } + failed).sorted { $0.id < $1.id }
+        return (running.map { $0.value.runner.metrics.message($0.key) } + failed).sorted { $0.id < $1.id }
     }
 
     // MARK: Looking

@@ -1,7 +1,7 @@
 // What one node counts for `/metrics` (docs/reference/http.md#metrics).
 
 /// Figures of one node. Nil where it is not known.
-package struct NodeFigures: Sendable {
+package struct NodeMetrics: Sendable {
     /// Times in buckets that only grow.
     package struct Histogram: Sendable {
         /// Upper ends in seconds, rising, each with the count of all that took no longer.

@@ -6,7 +6,7 @@ import NodeSupport
 import Reports
 import Wire
 
-extension NodeFigures {
+extension NodeMetrics {
     /// - Parameter status: with all members; the figures are those of the one that answered.
     init(_ status: Ocr_V1_StatusResponse, failures: FailureSummary, _ machine: MachineGauges) {
         let node = status.nodes.first { $0.id == status.answeredBy } ?? Ocr_V1_NodeStatus()

@@ -8,7 +8,7 @@ import Wire
 /// What `/metrics` tells of the whole cluster (docs/reference/http.md#metrics). Every node is scraped, and each of them
 /// has to ask all
 /// others: the more there are, the less often they do.
-final class ClusterFigures: Sendable {
+final class ClusterMetrics: Sendable {
     private struct Known {
         let status: Ocr_V1_StatusResponse
         let failures: FailureSummary

@@ -37,7 +37,7 @@ package struct Distribution: Sendable {
 }
 
 /// One line of a table of figures.
-package struct Figure: Sendable {
+package struct Statistic: Sendable {
     package let what: String
     package let value: String
     /// What it should be, and whether it is; nil for figures that are only told.
@@ -57,12 +57,12 @@ package struct Table: Sendable {
 
     package init(_ header: [String]) { self.header = header }
 
-    package init(_ figures: [Figure]) {
+    package init(_ statistics: [Statistic]) {
         self.init(["figure", "measured", "target", ""])
-        for figure in figures {
+        for statistic in statistics {
             add([
-                figure.what, figure.value, figure.target?.text ?? "",
-                figure.target.map { $0.isMet ? "met" : "MISSED" } ?? "",
+                statistic.what, statistic.value, statistic.target?.text ?? "",
+                statistic.target.map { $0.isMet ? "met" : "MISSED" } ?? "",
             ])
         }
     }

@@ -4,7 +4,7 @@
 package import ClusterModel
 package import Coordination
 
-extension LoadFigures {
+extension LoadMetrics {
     /// What a node says of itself. What its machine costs is not known to the core, and left out.
     ///
     /// - Parameters:

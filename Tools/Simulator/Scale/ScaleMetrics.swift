@@ -2,7 +2,7 @@
 
 internal import ClusterModel
 
-package struct ScaleFigures: Sendable {
+package struct ScaleMetrics: Sendable {
     package let plan: ScalePlan
     /// The jobs that were submitted, and the further parts of books.
     package let jobCount: Int

@@ -7,7 +7,7 @@ import TestHarness
 import Testing
 import Wire
 
-@Suite(.computes) struct ClusterFiguresTests {
+@Suite(.computes) struct ClusterMetricsTests {
     private let start = ContinuousClock.now
 
     @Test func `the cluster's cost includes machines that have left`() {
@@ -16,8 +16,8 @@ import Wire
         var status = Ocr_V1_StatusResponse()
         status.nodes = [own]
         status.work.costSoFar = 22
-        let figures = NodeFigures(status, failures: FailureSummary(), MachineGauges(directory: "/") { 0 })
-        #expect(figures.cost == 12 && figures.clusterCost == 22)
+        let metrics = NodeMetrics(status, failures: FailureSummary(), MachineGauges(directory: "/") { 0 })
+        #expect(metrics.cost == 12 && metrics.clusterCost == 22)
     }
 
     @Test func `a node that fails the jobs which others finish is an unhealthy member`() {
@@ -26,22 +26,22 @@ import Wire
         status.nodes[1].name = "scan-2"
         status.nodes[1].waits = [.init()]
         status.nodes[1].waits[0].kind = "jobs"
-        let figures = NodeFigures(status, failures: FailureSummary(), MachineGauges(directory: "/") { 0 })
-        #expect(figures.unhealthyMembers.map { [$0.0, $0.1] } == [["scan-2", "failing-jobs"]])
+        let metrics = NodeMetrics(status, failures: FailureSummary(), MachineGauges(directory: "/") { 0 })
+        #expect(metrics.unhealthyMembers.map { [$0.0, $0.1] } == [["scan-2", "failing-jobs"]])
     }
 
     @Test(arguments: [(1, 0.0), (4, 2), (300, 150)])
     func `the more nodes are scraped, the less often they ask each other`(count: Int, seconds: Double) {
-        let figures = ClusterFigures()
+        let metrics = ClusterMetrics()
         var status = Ocr_V1_StatusResponse()
         status.nodes = (0..<count + 2).map { index in
             var node = Ocr_V1_NodeStatus()
             node.state = index < count ? "alive" : index == count ? "left" : "dead"
             return node
         }
-        #expect(figures.recent(at: start) == nil)
-        figures.keep(status, FailureSummary(), at: start)
-        #expect(figures.recent(at: start + .seconds(seconds)) == nil)
-        #expect((figures.recent(at: start + .seconds(seconds * 0.9)) != nil) == (count > 1))
+        #expect(metrics.recent(at: start) == nil)
+        metrics.keep(status, FailureSummary(), at: start)
+        #expect(metrics.recent(at: start + .seconds(seconds)) == nil)
+        #expect((metrics.recent(at: start + .seconds(seconds * 0.9)) != nil) == (count > 1))
     }
 }
