@@ -13,15 +13,15 @@ import Testing
     }
 
     @Test func `pages that come at once share one look at the cluster`() async throws {
-        let looks = Counter()
-        let feed = OverviewFeed(FixedAnswers(onOverview: { looks.add() }), interval: .seconds(3_600))
+        let polls = Counter()
+        let feed = OverviewFeed(FixedAnswers(onOverview: { polls.add() }), interval: .seconds(3_600))
         try await withThrowingTaskGroup(of: ByteBuffer.self) { group in
             for _ in 0..<10 { group.addTask { try await feed.recent() } }
             for try await json in group { #expect(String(buffer: json).contains("\"cluster\":\"archive\"")) }
         }
-        #expect(looks.value == 1)
+        #expect(polls.value == 1)
         // Who asks for it by its address gets what is true now.
-        _ = try await feed.look()
-        #expect(looks.value == 2)
+        _ = try await feed.poll()
+        #expect(polls.value == 2)
     }
 }

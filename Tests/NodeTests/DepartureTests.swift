@@ -42,7 +42,7 @@ import Testing
         #expect(departure.stage == .draining && departure.isOverdue)
         let begun = departure.begin(Self.wish(.zero, endsAtDeadline: true), remaining: 2, spools: false)
         #expect(!begun.isNew)
-        departure.lookAtDeadline()
+        departure.checkAtDeadline()
         #expect(departure.stage == .finishing && departure.end == .forced && !departure.isOverdue)
         #expect(departure.leftBehind == "3 jobs")
     }

@@ -55,12 +55,12 @@ import Testing
             configuration: CoordinatorConfiguration(node: NodeID(Bits128(high: 1, low: 1)), slotCount: 1, seed: 1)
         ).snapshot
         waiters.publish(snapshot)
-        let (looks, look) = AsyncStream<Int>.makeStream()
+        let (polls, poll) = AsyncStream<Int>.makeStream()
         async let waiting: Void = waiters.wait { snapshot in
-            look.yield(snapshot.undeliveredCount)
+            poll.yield(snapshot.undeliveredCount)
             return snapshot.undeliveredCount > 0
         }
-        var seen = looks.makeAsyncIterator()
+        var seen = polls.makeAsyncIterator()
         #expect(await seen.next() == 0)
         snapshot.undeliveredCount = 1
         waiters.publish(snapshot)

@@ -26,7 +26,7 @@ struct PrefixWatchCommandTests {
     }
 
     @Test("are looked at again and again, and what comes is recognised; a store that is away is said")
-    func looks() throws {
+    func scans() throws {
         let moto = try MotoServer(checksSignatures: true)
         try moto.aws("s3", "mb", "s3://scans")
         try moto.aws("s3", "cp", "--quiet", Self.image, "s3://scans/in/b.gif")

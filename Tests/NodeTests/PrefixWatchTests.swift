@@ -179,7 +179,7 @@ private final class ScriptedQueue: EventQueue {
     }
 
     /// One look: what is given out, all of it safe.
-    private func look(_ blocks: inout KnownBlocks, _ entries: [KnownBlocks.Entry]) -> [KnownBlocks.Entry] {
+    private func scan(_ blocks: inout KnownBlocks, _ entries: [KnownBlocks.Entry]) -> [KnownBlocks.Entry] {
         blocks.begin()
         var given: [KnownBlocks.Entry] = []
         func take(_ block: [KnownBlocks.Entry]?) {
@@ -197,25 +197,25 @@ private final class ScriptedQueue: EventQueue {
     @Test func `of a listing that is known nothing is given out, and of a changed one the block of the change`() {
         var blocks = KnownBlocks()
         var all = entries(30_000)
-        #expect(look(&blocks, all) == all)
-        #expect(look(&blocks, all).isEmpty)
+        #expect(scan(&blocks, all) == all)
+        #expect(scan(&blocks, all).isEmpty)
         #expect(blocks.count < all.count / 50, "\(blocks.count) digests")
         let new = KnownBlocks.Entry(
             source: SourceReference(path: "s3://scans/in/100123a.png"),
             fingerprint: SourceFingerprint(byteCount: 1, modifiedNanoseconds: 0))
         all.insert(new, at: 124)
-        let given = look(&blocks, all)
+        let given = scan(&blocks, all)
         #expect(given.contains(new) && given.count <= KnownBlocks.entryLimit)
-        #expect(look(&blocks, all).isEmpty)
+        #expect(scan(&blocks, all).isEmpty)
         let other = KnownBlocks.Entry(
             source: all[20_000].source, fingerprint: SourceFingerprint(byteCount: 2, modifiedNanoseconds: 0))
         all[20_000] = other
-        #expect(look(&blocks, all).contains(other))
+        #expect(scan(&blocks, all).contains(other))
         // What goes is forgotten; when it comes back it is new.
         let gone = all.remove(at: 50)
-        _ = look(&blocks, all)
+        _ = scan(&blocks, all)
         all.insert(gone, at: 50)
-        #expect(look(&blocks, all).contains(gone))
+        #expect(scan(&blocks, all).contains(gone))
     }
 
     @Test func `a block that is not safe is given out again`() {
@@ -241,7 +241,7 @@ private final class ScriptedQueue: EventQueue {
         #expect(prefix.requests == ["first", "next", "next"])
         #expect(book.sources.count == 2_500 && Set(book.sources).count == 2_500)
         #expect(book.chunks.allSatisfy { $0.count <= Limits.submissionChunkCount })
-        #expect(runner.metrics.looks == 1 && runner.metrics.new == 2_500)
+        #expect(runner.metrics.scanCount == 1 && runner.metrics.new == 2_500)
         pauses.wake()
         await pauses.next()
         #expect(prefix.requests.dropFirst(3) == ["end"])
@@ -283,14 +283,14 @@ private final class ScriptedQueue: EventQueue {
     }
 
     @Test func `the pause between looks grows while nothing comes, and with what a look takes`() {
-        var pacing = LookPacing(interval: .seconds(30))
-        #expect(pacing.pause(afterLook: .seconds(1), pages: 1, foundNew: false) == .seconds(30))
-        #expect(pacing.pause(afterLook: .seconds(1), pages: 9, foundNew: false) == .seconds(60))
-        #expect(pacing.pause(afterLook: .seconds(1), pages: 9, foundNew: false) == .seconds(120))
-        #expect(pacing.pause(afterLook: .seconds(60), pages: 9, foundNew: false) == .seconds(600))
-        #expect(pacing.pause(afterLook: .seconds(1), pages: 9, foundNew: true) == .seconds(30))
+        var pacing = ScanScheduler(interval: .seconds(30))
+        #expect(pacing.pause(afterScan: .seconds(1), pages: 1, foundNew: false) == .seconds(30))
+        #expect(pacing.pause(afterScan: .seconds(1), pages: 9, foundNew: false) == .seconds(60))
+        #expect(pacing.pause(afterScan: .seconds(1), pages: 9, foundNew: false) == .seconds(120))
+        #expect(pacing.pause(afterScan: .seconds(60), pages: 9, foundNew: false) == .seconds(600))
+        #expect(pacing.pause(afterScan: .seconds(1), pages: 9, foundNew: true) == .seconds(30))
         var last = Duration.zero
-        for _ in 0..<20 { last = pacing.pause(afterLook: .zero, pages: 9, foundNew: false) }
+        for _ in 0..<20 { last = pacing.pause(afterScan: .zero, pages: 9, foundNew: false) }
         #expect(last == .seconds(3_600))
     }
 

@@ -82,7 +82,7 @@ import Wire
     private static func take(_ number: UInt64, _ image: UInt8, _ reuse: ResultReuse) -> ResultReuse.Answer {
         let job = assignment(number)
         reuse.expect(job)
-        reuse.look(for: content(image), job, cancellation: SourceCancellation())
+        reuse.lookUp(for: content(image), job, cancellation: SourceCancellation())
         return reuse.answer(job)
     }
 
@@ -121,7 +121,7 @@ import Wire
         try Self.finish(1, 7, reuse)
         let again = Self.assignment(2, epoch: 1)
         reuse.expect(again)
-        reuse.look(for: Self.content(7), again, cancellation: SourceCancellation())
+        reuse.lookUp(for: Self.content(7), again, cancellation: SourceCancellation())
         #expect(reuse.answer(again) == .recognise)
         // Nor is a job given its own result.
         #expect(Self.take(1, 7, reuse) == .recognise)

@@ -91,14 +91,14 @@ private final class Collector: FolderWatchTarget, Sendable {
         scratch.folder("sub")
         try scratch.file("sub/old.png", Self.image)
         let watch = try Collector(scratch.path)
-        try watch.wait("the first look") { $0.now.looks == 1 }
+        try watch.wait("the first look") { $0.now.scanCount == 1 }
         #expect(watch.count == 2)
         try scratch.file("new.png", Self.image)
         try scratch.file("sub/new", Self.image)
         try scratch.file("text.txt", Array("no image".utf8))
         try watch.wait("the new ones") { $0.count == 4 }
         try watch.end()
-        #expect(watch.now.looks == 1)
+        #expect(watch.now.scanCount == 1)
         #expect(watch.times(scratch.full("text.txt")) == 0)
         for name in ["old.png", "sub/old.png", "new.png", "sub/new"] {
             #expect(watch.times(scratch.full(name)) == 1, "\(name)")
@@ -108,7 +108,7 @@ private final class Collector: FolderWatchTarget, Sendable {
     @Test func `a file is taken when its writer closes it, not before, and again when it has changed`() throws {
         let early = try write(scratch.full("early.png"))
         let watch = try Collector(scratch.path)
-        try watch.wait("the first look") { $0.now.looks == 1 }
+        try watch.wait("the first look") { $0.now.scanCount == 1 }
         #expect(watch.now.unsettled == 1, "it is open for writing")
         let late = try write(scratch.full("late.png"))
         _ = Glibc.write(late, Self.image, 8)
@@ -129,7 +129,7 @@ private final class Collector: FolderWatchTarget, Sendable {
 
     @Test func `temporary names are not taken, what they are renamed to is`() throws {
         let watch = try Collector(scratch.path)
-        try watch.wait("the first look") { $0.now.looks == 1 }
+        try watch.wait("the first look") { $0.now.scanCount == 1 }
         scratch.folder(".hidden")
         for name in [".a.png", "b.png.part", "c.tmp", ".hidden/d.png", "e.png.part"] {
             try scratch.file(name, Self.image)
@@ -144,7 +144,7 @@ private final class Collector: FolderWatchTarget, Sendable {
 
     @Test func `folders that come are watched from their first file on, however deep they are made at once`() throws {
         let watch = try Collector(scratch.path)
-        try watch.wait("the first look") { $0.now.looks == 1 }
+        try watch.wait("the first look") { $0.now.scanCount == 1 }
         var expected: Set<[UInt8]> = []
         for number in 0..<40 {
             // A folder and its files in one go: the files come before anybody can listen to the folder.
@@ -162,15 +162,15 @@ private final class Collector: FolderWatchTarget, Sendable {
         try watch.end()
         // A file may be found in its new folder and told of by it as well; whoever submits it knows it the second time.
         for path in expected { #expect((1...2).contains(watch.times(path))) }
-        #expect(watch.now.looks == 1)
+        #expect(watch.now.scanCount == 1)
     }
 
     @Test func `a folder that is moved inside is known under its new name`() throws {
         scratch.folder("a")
         let watch = try Collector(scratch.path)
-        try watch.wait("the first look") { $0.now.looks == 1 }
+        try watch.wait("the first look") { $0.now.scanCount == 1 }
         rename("a", "b")
-        try watch.wait("all is looked at again") { $0.now.looks == 2 }
+        try watch.wait("all is looked at again") { $0.now.scanCount == 2 }
         try scratch.file("b/new.png", Self.image)
         try watch.wait("the file under the new name") { $0.times(scratch.full("b/new.png")) == 1 }
         try watch.end()
@@ -180,11 +180,11 @@ private final class Collector: FolderWatchTarget, Sendable {
     @Test func `without events files are found by looks, and those that were taken are not handed over again`() throws {
         try scratch.file("a.png", Self.image)
         let watch = try Collector(scratch.path, intervalSeconds: 1, listens: false)
-        try watch.wait("the first look") { $0.now.looks == 1 }
+        try watch.wait("the first look") { $0.now.scanCount == 1 }
         try scratch.file("b.png", Self.image)
         try watch.wait("the new one") { $0.times(scratch.full("b.png")) == 1 }
-        let looks = watch.now.looks
-        try watch.wait("one more look") { $0.now.looks > looks }
+        let scanCount = watch.now.scanCount
+        try watch.wait("one more look") { $0.now.scanCount > scanCount }
         try watch.end()
         #expect(watch.times(scratch.full("a.png")) == 1 && watch.times(scratch.full("b.png")) == 1)
     }
@@ -199,7 +199,7 @@ private final class Collector: FolderWatchTarget, Sendable {
     @Test func `a folder that is away is said, and watched again when it is back`() throws {
         scratch.folder("in")
         let watch = try Collector(scratch.full("in"), intervalSeconds: 1)
-        try watch.wait("the first look") { $0.now.looks == 1 }
+        try watch.wait("the first look") { $0.now.scanCount == 1 }
         let before = watch.now.folder
         rename("in", "elsewhere")
         try watch.wait("the error") { $0.now.error == "does not exist" }

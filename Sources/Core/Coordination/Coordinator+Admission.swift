@@ -24,7 +24,7 @@ extension Coordinator {
         }
         var pending = PendingSubmission(
             request: request, batch: id, deadline: step.now + timing.submission,
-            nextLook: step.now + timing.resend)
+            nextCheck: step.now + timing.resend)
         pending.admission.copies = Int.max
         pending.admission.wantedCopies = wantedCopies
         let accepted = entries.prefix(Limits.submissionChunkCount).filter { $0.specification.batch == id }
@@ -74,14 +74,14 @@ extension Coordinator {
     /// While answers arrive in a large cluster, the missing ones are probably queued, and asking again would delay them.
     private mutating func postponeResends(at now: Instant) {
         guard !isSmallCluster, let lastAnswer = submissions.lastAnswer else { return }
-        let look: Instant = lastAnswer + timing.resend
+        let checkTime: Instant = lastAnswer + timing.resend
         let deadline: Instant = lastAnswer + timing.submission
-        for (request, pending) in submissions.byRequest where now >= pending.nextLook && now < look {
+        for (request, pending) in submissions.byRequest where now >= pending.nextCheck && now < checkTime {
             submissions.byRequest[request]?.deadline = max(pending.deadline, deadline)
             let isPostponed: Bool = pending.postponementsLeft > 0
             submissions.byRequest[request]?.postponementsLeft =
                 isPostponed ? pending.postponementsLeft - 1 : PendingSubmission.postponementCount
-            if isPostponed { submissions.byRequest[request]?.nextLook = look }
+            if isPostponed { submissions.byRequest[request]?.nextCheck = checkTime }
         }
     }
 
@@ -102,7 +102,7 @@ extension Coordinator {
     mutating func resendSubmissions(in step: inout Step<some Ledger>) throws(LedgerError) {
         postponeResends(at: step.now)
         let next = step.now + timing.resend
-        for (request, pending) in submissions.byRequest.inOrder where step.now >= pending.nextLook {
+        for (request, pending) in submissions.byRequest.inOrder where step.now >= pending.nextCheck {
             guard step.now < pending.deadline, let batch = try step.ledger.batch(pending.batch),
                 !batch.isRemoved
             else {
@@ -112,10 +112,10 @@ extension Coordinator {
                 submissions.byRequest[request] = ended
                 // What waits for copies here ends by its own, shorter deadline.
                 settle(request, in: &step)
-                submissions.byRequest[request]?.nextLook = next
+                submissions.byRequest[request]?.nextCheck = next
                 continue
             }
-            submissions.byRequest[request]?.nextLook = min(pending.deadline, next)
+            submissions.byRequest[request]?.nextCheck = min(pending.deadline, next)
             for (number, part) in pending.parts.inOrder {
                 submissions.byRequest[request]?.parts[number] = nil
                 let (own, others) = byPrimary(part.entries)

@@ -5,7 +5,7 @@
 import ClusterModel
 
 extension Coordinator {
-    private static let lookInterval = Duration.milliseconds(200)
+    private static let pollInterval = Duration.milliseconds(200)
     private static let catalogueInterval = Duration.milliseconds(500)
     /// How often what is left is counted: it is a walk over all digests.
     private static let countInterval = Duration.milliseconds(100)
@@ -76,7 +76,7 @@ extension Coordinator {
             drain.phase = .pushing
             timers[.handOver] = step.now
         }
-        timers[.drain] = step.now + (isDue ? Self.lookInterval : Self.countInterval)
+        timers[.drain] = step.now + (isDue ? Self.pollInterval : Self.countInterval)
         self.drain = drain
     }
 

@@ -12,7 +12,7 @@ import ClusterModel
 
 extension Coordinator {
     /// How often it is looked whether a language has been installed.
-    private static let languageLook = Duration.seconds(5)
+    private static let languagePollInterval = Duration.seconds(5)
     /// How long jobs wait that come for a place whose others were given up.
     private static let secondChance = Duration.seconds(3_600)
 
@@ -112,12 +112,12 @@ extension Coordinator {
             timers[.languages] = nil
             return
         }
-        let looksAtLanguages = !timers.isAhead(.languages, at: step.now)
-        if looksAtLanguages { timers[.languages] = step.now + Self.languageLook }
+        let checksLanguages = !timers.isAhead(.languages, at: step.now)
+        if checksLanguages { timers[.languages] = step.now + Self.languagePollInterval }
         for need in setAside.lanes.keys.sorted() {
             switch need {
             case .language, .option:
-                guard looksAtLanguages, canMeet(need) else { continue }
+                guard checksLanguages, canMeet(need) else { continue }
             // Its jobs leave it one by one, each for a turn.
             case .reader: continue
             case .place(let place):
@@ -164,7 +164,7 @@ extension Coordinator {
     /// jobs that it had to leave.
     mutating func lackedNeeds(in step: inout Step<some Ledger>) throws(LedgerError) -> [String] {
         if step.now >= thief.lackedUntil {
-            thief.lackedUntil = step.now + Self.languageLook
+            thief.lackedUntil = step.now + Self.languagePollInterval
             thief.lacked = thief.lacked.filter { !canMeet($0) }
             for batch in try step.ledger.batches() where !batch.isRemoved {
                 let profile = batch.jobProfile

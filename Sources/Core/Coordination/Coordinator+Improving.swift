@@ -38,35 +38,35 @@ extension Coordinator {
         improvements.byNumber[request.number] = Improvement(
             slot: slot, assignment: assignment, request: request,
             patience: step.now + timing.copies + timing.resend * 3,
-            nextLook: step.now)
+            nextCheck: step.now)
         if let record = try step.ledger.record(assignment.key), record.outcome == .pending,
             record.epoch == assignment.epoch, record.attempts == assignment.attempt, isSuspect(record)
         {
             // It kills no nodes, should this one die while it waits.
             try endAttempt(of: record, because: "recognised, and not compared yet", in: &step)
         }
-        try lookForFirst(request.number, in: &step)
+        try findFirstResult(request.number, in: &step)
         return true
     }
 
     /// Asks again where nobody has answered, and ends what is decided.
     mutating func continueImprovements(in step: inout Step<some Ledger>) throws(LedgerError) {
-        for number in improvements.byNumber.filter({ $0.value.nextLook <= step.now }).keys.sorted() {
-            try lookForFirst(number, in: &step)
+        for number in improvements.byNumber.filter({ $0.value.nextCheck <= step.now }).keys.sorted() {
+            try findFirstResult(number, in: &step)
         }
         for number in improvements.byNumber.filter(\.value.isDecided).keys.sorted() {
             try endImprovement(number, in: &step)
         }
     }
 
-    private mutating func lookForFirst(_ number: UInt64, in step: inout Step<some Ledger>) throws(LedgerError) {
+    private mutating func findFirstResult(_ number: UInt64, in step: inout Step<some Ledger>) throws(LedgerError) {
         guard let improvement = improvements.byNumber[number] else { return }
         guard step.now < improvement.patience else {
             return try putOff(number, "the first result is not available yet", in: &step)
         }
         let request = improvement.request
         let next = step.now + timing.resend
-        improvements.byNumber[number]?.nextLook = next
+        improvements.byNumber[number]?.nextCheck = next
         switch placement.primary(of: request.key) {
         case node?: try handleImprove(request, of: node, in: &step)
         case let primary?:

@@ -87,7 +87,7 @@ extension Submissions {
 
     fileprivate mutating func resendSoon(at now: Instant) {
         for request in byRequest.keys {
-            byRequest[request]?.nextLook = now
+            byRequest[request]?.nextCheck = now
             byRequest[request]?.postponementsLeft = 0
         }
     }

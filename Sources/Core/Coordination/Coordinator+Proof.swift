@@ -12,7 +12,7 @@ extension Coordinator {
     private static let namedCount = 500
 
     mutating func beginProof(_ request: RequestID, in step: inout Step<some Ledger>) throws(LedgerError) {
-        var proof = CopyProof(nextLook: step.now + timing.proof)
+        var proof = CopyProof(nextCheck: step.now + timing.proof)
         var shards: [NodeID: [ShardDigest]] = [:]
         let staying = Set(members.staying)
         for index in 0..<layout.count where try step.ledger.counts(ShardIndex(index)).total > 0 {
@@ -49,7 +49,7 @@ extension Coordinator {
     /// Answers the looks that are complete, or have waited for long enough.
     mutating func continueProofs(in step: inout Step<some Ledger>) throws(LedgerError) {
         for (request, proof) in proofs.inOrder
-        where proof.isComplete || step.now >= proof.nextLook {
+        where proof.isComplete || step.now >= proof.nextCheck {
             proofs[request] = nil
             step.reply(.proof(try outcome(of: proof, ledger: step.ledger)), to: request)
         }
@@ -60,7 +60,7 @@ extension Coordinator {
         outcome.answered = proof.answers.keys.sorted()
         outcome.silent = proof.asked.values.filter { proof.answers[$0] == nil }.sorted()
         if isBroken(by: .proveFromMemory), !proof.asked.isEmpty { return outcome }
-        var looked = 0
+        var examined = 0
         for index in 0..<layout.count {
             let shard = ShardIndex(index)
             let counts = try ledger.counts(shard)
@@ -76,14 +76,14 @@ extension Coordinator {
                 }
                 if isProven { continue }
                 let count = Int(digests[bucket].count)
-                guard !holders.isEmpty, looked + count <= Self.exactCount else {
+                guard !holders.isEmpty, examined + count <= Self.exactCount else {
                     // A part of the shard: how many of it have ended is not worth a walk.
                     let pending = min(counts.pending, count)
                     outcome.jobs += pending
                     outcome.results += count - pending
                     continue
                 }
-                looked += count
+                examined += count
                 for stamp in try ledger.stamps(in: layout.keyRange(shard: shard, bucket: bucket), limit: .max)
                 where try !isConfirmed(stamp.key, in: shard, by: holders, ledger: ledger) {
                     let isPending = try ledger.record(stamp.key)?.outcome == .pending

@@ -379,9 +379,9 @@ package struct Coordinator: Sendable {
         var deadlines: [Instant?] = [
             timers.earliest(where: isWaited), takesWork ? deferred.nextDue : nil,
             takesWork ? fetches.nextChange(after: latest) : nil,
-            proofs.values.map(\.nextLook).min(), unsuited.nextEnd, submissions.nextLook, inventories.nextLook,
+            proofs.values.map(\.nextCheck).min(), unsuited.nextEnd, submissions.nextCheck, inventories.nextCheck,
             operations.asked.values.map(\.deadline).min(),
-            configuration.isReadOnly ? nil : improvements.nextLook, links.nextRound,
+            configuration.isReadOnly ? nil : improvements.nextCheck, links.nextRound,
         ]
         if hasPeers { deadlines += [parkedSteals.map(\.until).min(), peers.nextResend] }
         return deadlines.compactMap(\.self).min()

@@ -30,7 +30,7 @@ package struct CopyProof: Sendable {
     var offered: [ShardIndex: RecordDigest] = [:]
     var answers: [NodeID: [ShardIndex: Answer]] = [:]
     /// Whoever has not answered by then is not there.
-    let nextLook: Instant
+    let nextCheck: Instant
 
     var isComplete: Bool { answers.count == asked.count }
 }

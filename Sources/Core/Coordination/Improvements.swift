@@ -10,7 +10,7 @@ struct Improvement: Sendable {
     /// Until then somebody is asked; a slot has better things to do than to wait longer.
     let patience: Instant
     /// When the primary of then is asked again.
-    var nextLook: Instant
+    var nextCheck: Instant
     /// This node was the primary, and has decided.
     var isDecided = false
 }
@@ -27,7 +27,7 @@ struct Improvements: Sendable {
 
     /// Whether something is to be ended at once.
     var hasDecided: Bool { byNumber.values.contains(where: \.isDecided) }
-    var nextLook: Instant? { byNumber.values.map(\.nextLook).min() }
+    var nextCheck: Instant? { byNumber.values.map(\.nextCheck).min() }
 
     /// Since when a first job has been missed.
     mutating func missing(_ key: JobKey, at now: Instant) -> Instant {

@@ -33,7 +33,7 @@ struct Inventories: Sendable {
 
     init(layout: ShardLayout) { replicaChanges = Array(repeating: 0, count: layout.count) }
 
-    var nextLook: Instant? { announcements.values.map { min($0.nextSend, $0.deadline) }.min() }
+    var nextCheck: Instant? { announcements.values.map { min($0.nextSend, $0.deadline) }.min() }
 
     mutating func note(_ batch: Batch, inventoryDigest: UInt64) {
         let name = InventoryHash.of(batch.id.name.utf8, seed: UInt64(batch.id.generation))

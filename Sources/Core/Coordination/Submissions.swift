@@ -17,7 +17,7 @@ struct PendingSubmission: Sendable {
     var ownParts = 0
     var admission = Admission()
     var deadline: Instant
-    var nextLook: Instant
+    var nextCheck: Instant
     /// Whether the deadline was moved because a primary stopped answering.
     var isExtended = false
     /// How often the next retransmission may still be postponed because other answers keep arriving.
@@ -80,8 +80,8 @@ struct Submissions: Sendable {
     var isEmpty: Bool { byRequest.isEmpty && admitted.isEmpty }
 
     /// When somebody is asked again, or has waited for copies for long enough.
-    var nextLook: Instant? {
-        [byRequest.values.map(\.nextLook).min(), admitted.map(\.deadline).min()].compactMap(\.self).min()
+    var nextCheck: Instant? {
+        [byRequest.values.map(\.nextCheck).min(), admitted.map(\.deadline).min()].compactMap(\.self).min()
     }
 
     /// Whether somebody is to be told when the copies are there.

@@ -174,7 +174,7 @@ extension Membership {
     }
 
     /// Called when members have gone: a node that is alone looks for its cluster again.
-    mutating func lookForCluster(at now: Instant) {
+    mutating func searchForCluster(at now: Instant) {
         guard table.presentCount == 1, !seeds.all.isEmpty, seeds.nextTry == nil, seeds.pending.isEmpty,
             !isLeaving
         else { return }

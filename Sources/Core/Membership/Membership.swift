@@ -174,7 +174,7 @@ package struct Membership: Sendable {
         }
         if let due = seeds.nextTry, now >= due { trySeeds(at: now, into: &effects) }
         advanceChallenges(at: now, into: &effects)
-        lookForCluster(at: now)
+        searchForCluster(at: now)
         remember(at: now, into: &effects)
         if now >= nextForgetting { forget(at: now, into: &effects) }
         if let end = leaveBy, now >= end || hasSaidFarewell { finishLeaving(into: &effects) }

@@ -54,7 +54,7 @@ package struct DirectoryWalk {
     }
 
     /// What a walk would find of one file; nil for a directory.
-    package static func look(at path: [UInt8]) -> FoundSource? {
+    package static func source(at path: [UInt8]) -> FoundSource? {
         var result: FoundSource?
         withoutActuallyEscaping({ (found: FoundSource) in
             result = found
@@ -97,7 +97,7 @@ package struct DirectoryWalk {
         }
         guard full.count <= Self.pathByteLimit else { return fail("the path is too long") }
         if SideFile.kind(RawPath.name(of: name)) != nil { return skip(LeftOut.sideFile) }
-        guard let own = FileFacts.look(at: name, in: directory, followLinks: false) else {
+        guard let own = FileFacts.examine(at: name, in: directory, followLinks: false) else {
             return fail(code: errno)
         }
         if own.kind == .directory {
@@ -110,7 +110,7 @@ package struct DirectoryWalk {
         }
         var facts = own
         if own.kind == .symbolicLink {
-            guard let target = FileFacts.look(at: name, in: directory, followLinks: true) else {
+            guard let target = FileFacts.examine(at: name, in: directory, followLinks: true) else {
                 let code = errno
                 let reason = code == ENOENT ? "a broken symbolic link" : FileSystem.reason(code)
                 return ImageFormat.hasExtension(name) ? fail(reason, persists: code == EACCES) : skip(reason)

@@ -27,7 +27,7 @@ struct FileFacts {
     }
 
     /// Looks at `name` below an open directory (or at a whole path). Nil with errno set when it cannot be looked at.
-    static func look(at name: [UInt8], in directory: CInt = AT_FDCWD, followLinks: Bool) -> FileFacts? {
+    static func examine(at name: [UInt8], in directory: CInt = AT_FDCWD, followLinks: Bool) -> FileFacts? {
         var status = stat()
         let result = CPath.with(name) {
             fstatat(directory, $0, &status, followLinks ? 0 : AT_SYMLINK_NOFOLLOW)

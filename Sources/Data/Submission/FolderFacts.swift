@@ -27,7 +27,7 @@ package enum FolderFacts {
 
     /// The folder at `path`, or the one that contains the file there; nil when this process cannot read it.
     package static func identity(around path: [UInt8]) -> FolderIdentity? {
-        let isFolder = FileFacts.look(at: path, followLinks: true)?.kind == .directory
+        let isFolder = FileFacts.examine(at: path, followLinks: true)?.kind == .directory
         return try? identity(of: isFolder ? path : RawPath.folder(of: path))
     }
 

@@ -23,7 +23,7 @@ package struct WatchedFile: Hashable, Sendable {
 
 /// How a watch of a folder goes.
 package struct FolderWatchState: Hashable, Sendable {
-    package var looks = 0
+    package var scanCount = 0
     package var unsettled = 0
     /// What keeps it from working; empty when nothing does.
     package var error = ""
@@ -70,7 +70,7 @@ package final class FolderWatch: @unchecked Sendable {
     private var current: Set<Int>?
     private var unsettled: [[UInt8]: Unsettled] = [:]
     private var ready: [WatchedFile] = []
-    private var nextLook: Int64 = 0
+    private var nextScan: Int64 = 0
     private var nextSettling = Int64.max
     /// After a look that took long, no other one before.
     private var restsUntil: Int64 = 0
@@ -113,7 +113,7 @@ package final class FolderWatch: @unchecked Sendable {
     /// Watches until `stop`.
     package func run() {
         while !isStopped {
-            if Self.now() >= nextLook { look() }
+            if Self.now() >= nextScan { scan() }
             wait()
             takeEvents()
             settle()
@@ -132,7 +132,7 @@ package final class FolderWatch: @unchecked Sendable {
 
     /// Waits for events, for the next look, or for the stop.
     private func wait() {
-        let left = max(0, min(nextLook, nextSettling) - Self.now())
+        let left = max(0, min(nextScan, nextSettling) - Self.now())
         // Rounded up: a wait that ends too early would be repeated at once.
         let milliseconds = CInt(clamping: (left + 999_999) / 1_000_000)
         var polled = [pollfd(fd: wakeUp, events: Int16(POLLIN), revents: 0)]
@@ -142,16 +142,16 @@ package final class FolderWatch: @unchecked Sendable {
 
     // MARK: Looks
 
-    private func look() {
+    private func scan() {
         let start = Self.now()
-        nextLook = start + interval
+        nextScan = start + interval
         let folder: FolderIdentity
         do throws(SubmissionError) {
             folder = try FolderFacts.identity(of: root)
         } catch {
             state.error = error.message
             events = nil
-            nextLook = start + min(interval, Self.retryNanoseconds)
+            nextScan = start + min(interval, Self.retryNanoseconds)
             return tell()
         }
         if folder != state.folder { events = nil }
@@ -172,9 +172,9 @@ package final class FolderWatch: @unchecked Sendable {
         current = nil
         flush()
         guard isWhole else { return }
-        state.looks += 1
+        state.scanCount += 1
         restsUntil = Self.now() + (Self.now() - start) * Self.restFactor
-        nextLook = max(nextLook, restsUntil)
+        nextScan = max(nextScan, restsUntil)
         tell()
     }
 
@@ -275,11 +275,11 @@ package final class FolderWatch: @unchecked Sendable {
         guard let events else { return }
         for event in events.take() {
             switch event {
-            case .file(let path): if let found = DirectoryWalk.look(at: path) { note(found, isClosed: true) }
+            case .file(let path): if let found = DirectoryWalk.source(at: path) { note(found, isClosed: true) }
             case .folder(let path): _ = walk(path)
             case .disorder:
                 self.events = nil
-                nextLook = max(Self.now(), restsUntil)
+                nextScan = max(Self.now(), restsUntil)
                 return
             }
             if ready.count >= Limits.submissionChunkCount { flush() }
@@ -291,7 +291,7 @@ package final class FolderWatch: @unchecked Sendable {
         let now = Self.now()
         guard now >= nextSettling else { return }
         for (path, entry) in unsettled where now >= entry.due {
-            guard case .file(let path, let fingerprint)? = DirectoryWalk.look(at: path) else {
+            guard case .file(let path, let fingerprint)? = DirectoryWalk.source(at: path) else {
                 unsettled[path] = nil
                 continue
             }
@@ -308,7 +308,7 @@ package final class FolderWatch: @unchecked Sendable {
             ready.removeFirst(files.count)
             guard let target else { return stop() }
             guard target.take(files) else {
-                nextLook = min(nextLook, Self.now() + min(interval, Self.retryNanoseconds))
+                nextScan = min(nextScan, Self.now() + min(interval, Self.retryNanoseconds))
                 continue
             }
             for file in files where remembered.count < Limits.watchRememberedCount {

@@ -56,7 +56,8 @@ struct ManifestPlace {
         return !named.contains(0)
             && ([named] + WrittenName.otherForms(of: named)).contains {
                 let path: [UInt8] = RawPath.absolute($0, base: folder)
-                return path.count <= DirectoryWalk.pathByteLimit && FileFacts.look(at: path, followLinks: true) != nil
+                return path.count <= DirectoryWalk.pathByteLimit
+                    && FileFacts.examine(at: path, followLinks: true) != nil
             }
     }
 }

@@ -148,7 +148,7 @@ extension SourceFeed {
         try requireNames(beginning)
         guard !beginning.contains(0x0A), beginning.contains(0x0D) else { return 0x0A }
         // One name with a CR in it, and no line end.
-        let isName = isAll && FileFacts.look(at: RawPath.absolute(beginning, base: base), followLinks: true) != nil
+        let isName = isAll && FileFacts.examine(at: RawPath.absolute(beginning, base: base), followLinks: true) != nil
         return isName ? 0x0A : 0x0D
     }
 
@@ -169,6 +169,6 @@ extension SourceFeed {
         guard !line.isEmpty, line.count <= Limits.sourceByteCount,
             let table = try? TableDialect(of: line, name: ""), table.columns.count > 1
         else { return false }
-        return FileFacts.look(at: RawPath.absolute(line, base: base), followLinks: true) == nil
+        return FileFacts.examine(at: RawPath.absolute(line, base: base), followLinks: true) == nil
     }
 }

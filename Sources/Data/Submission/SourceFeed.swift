@@ -161,13 +161,13 @@ package struct SourceFeed: Sendable {
         let named = isTextForm ? SourceReference(text: String(decoding: given, as: UTF8.self)).bytes : given
         if named.contains(0) { return fail(given, .sourceMissing, "a name cannot contain a NUL byte") }
         var path = RawPath.absolute(named, base: base)
-        var found = path.count > DirectoryWalk.pathByteLimit ? nil : FileFacts.look(at: path, followLinks: true)
+        var found = path.count > DirectoryWalk.pathByteLimit ? nil : FileFacts.examine(at: path, followLinks: true)
         let failure = path.count > DirectoryWalk.pathByteLimit ? ENAMETOOLONG : errno
         if found == nil, let listed {
             for form in WrittenName.otherForms(of: named, wholeLine: listed.wholeLine) {
                 let other = RawPath.absolute(form, base: base)
                 guard other.count <= DirectoryWalk.pathByteLimit else { continue }
-                found = FileFacts.look(at: other, followLinks: true)
+                found = FileFacts.examine(at: other, followLinks: true)
                 if found == nil { continue }
                 path = other
                 break

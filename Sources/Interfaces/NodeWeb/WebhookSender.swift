@@ -33,12 +33,12 @@ struct WebhookSender: Sendable {
     func run() async {
         var reader = WebhookReader()
         // The time until a takeover counts from the end of a batch, which only a look at the batch reveals.
-        var (looks, deliveries) = (Duties<String>(.webhook), Duties<String>(.webhook))
+        var (polls, deliveries) = (Duties<String>(.webhook), Duties<String>(.webhook))
         var rotation: Int = 0
         while (try? await Task.sleep(for: Self.interval)) != nil {
             guard let due = try? await reader.due(webhooks) else { continue }
             let ids = Set(due.map(\.id))
-            looks.keep(where: ids.contains)
+            polls.keep(where: ids.contains)
             deliveries.keep(where: ids.contains)
             let now: Instant = webhooks.now
             let ready: [(hook: DueWebhook, rank: Int)] = due.compactMap { hook in
@@ -46,7 +46,7 @@ struct WebhookSender: Sendable {
                 let hasEnded: Bool = deliveries.age(of: hook.id, at: now) > .zero
                 let isTurn: Bool =
                     hasEnded
-                    ? deliveries.isTurn(hook.id, rank: rank, at: now) : looks.isTurn(hook.id, rank: rank, at: now)
+                    ? deliveries.isTurn(hook.id, rank: rank, at: now) : polls.isTurn(hook.id, rank: rank, at: now)
                 return isTurn ? (hook, rank) : nil
             }
             rotation = ready.isEmpty ? 0 : (rotation + Self.concurrency) % ready.count
@@ -55,7 +55,7 @@ struct WebhookSender: Sendable {
                 (try? await turn.concurrentMap(limit: Self.concurrency) { await finalState(of: $0.hook) }) ?? []
             var sent: [(hook: DueWebhook, state: BatchState, age: Duration)] = []
             for ((hook, rank), state) in zip(turn, states) {
-                looks.succeed(hook.id)
+                polls.succeed(hook.id)
                 guard let state else {
                     deliveries.succeed(hook.id)
                     continue

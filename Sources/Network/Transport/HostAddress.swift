@@ -55,10 +55,12 @@ package struct HostAddress: Hashable, Sendable, CustomStringConvertible {
             throw wrong("a host name may contain letters, digits, dots and hyphens only")
         }
         // What looks like an IPv4 address has to be one: a resolver would take "10.1" for 10.0.0.1.
-        let looksNumeric = name.utf8.allSatisfy {
+        let hasOnlyDigitsAndDots = name.utf8.allSatisfy {
             UInt8(ascii: "0")...UInt8(ascii: "9") ~= $0 || $0 == UInt8(ascii: ".")
         }
-        if looksNumeric && Self.numeric(String(name)) == nil { throw wrong("\"\(name)\" is not an IPv4 address") }
+        if hasOnlyDigitsAndDots && Self.numeric(String(name)) == nil {
+            throw wrong("\"\(name)\" is not an IPv4 address")
+        }
         host = String(name)
         port = parts.count == 1 ? defaultPort : try parsePort(parts[1])
     }

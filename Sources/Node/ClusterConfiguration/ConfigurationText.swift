@@ -87,8 +87,10 @@ package enum AddressText {
             }
         }
         // A resolver would take "10.1" for 10.0.0.1.
-        let looksNumeric = host.utf8.allSatisfy { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) || $0 == 0x2E }
-        return !host.isEmpty && isName && (!looksNumeric || isNumeric(String(host), AF_INET))
+        let hasOnlyDigitsAndDots = host.utf8.allSatisfy {
+            (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) || $0 == 0x2E
+        }
+        return !host.isEmpty && isName && (!hasOnlyDigitsAndDots || isNumeric(String(host), AF_INET))
     }
 
     private static func isNumeric(_ host: String, _ family: CInt) -> Bool {

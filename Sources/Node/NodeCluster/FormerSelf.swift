@@ -47,7 +47,7 @@ struct FormerSelf: Sendable {
         let end = ContinuousClock.now + Self.patience
         var answer = Answer.isUnknown
         while true {
-            let (found, hasAnswer) = await look(endpoints)
+            let (found, hasAnswer) = await probe(endpoints)
             if let found {
                 if await isThere(found) { return .runs(found) }
                 answer = .runs(found)
@@ -63,7 +63,7 @@ struct FormerSelf: Sendable {
     func close() async { await clients.close() }
 
     /// Where it is according to the first who answers.
-    private func look(_ endpoints: [Endpoint]) async -> (found: Endpoint?, hasAnswer: Bool) {
+    private func probe(_ endpoints: [Endpoint]) async -> (found: Endpoint?, hasAnswer: Bool) {
         await withTaskGroup(of: (Endpoint?, Bool).self) { group in
             for endpoint in endpoints.prefix(Self.askedCount) {
                 group.addTask {

@@ -127,7 +127,7 @@ package final class Departure: Sendable {
         package let wish: DrainWish
     }
 
-    /// Begins a drain, or changes the one that is under way. `look` has to follow when the core knows of it.
+    /// Begins a drain, or changes the one that is under way. `check` has to follow when the core knows of it.
     ///
     /// - Parameters:
     ///   - remaining: nodes that stay; with none the caller asks for the end.
@@ -190,7 +190,7 @@ package final class Departure: Sendable {
             if state.stage == .draining, state.end == nil { state.core = core }
             return state.stage != .serving
         }
-        if isUnderWay { look() }
+        if isUnderWay { check() }
     }
 
     /// Takes how far the files of a drain are. Returns whether its spooling is over.
@@ -205,7 +205,7 @@ package final class Departure: Sendable {
             if isLast, spooling.filesLeft == 0 { state.isSpooled = true }
             return state.isSpooled
         }
-        look()
+        check()
         return isOver
     }
 
@@ -216,23 +216,23 @@ package final class Departure: Sendable {
             state.loneSince = remaining == 0 ? .now : nil
             return state.stage == .draining
         }
-        if isNews { look(after: Self.lonelyTime) }
+        if isNews { check(after: Self.lonelyTime) }
     }
 
     /// Looks at once, and once more when the deadline has come.
-    package func lookAtDeadline() {
-        look()
-        if let seconds = remainingSeconds { look(after: .seconds(seconds)) }
+    package func checkAtDeadline() {
+        check()
+        if let seconds = remainingSeconds { check(after: .seconds(seconds)) }
     }
 
-    private func look(after wait: Duration) {
+    private func check(after wait: Duration) {
         // A little later: what is due then must not be a moment ahead.
         let time = DispatchTime.now() + .nanoseconds(Int(clamping: (wait + .milliseconds(1)).nanoseconds))
-        DispatchQueue.global().asyncAfter(deadline: time) { [self] in look() }
+        DispatchQueue.global().asyncAfter(deadline: time) { [self] in check() }
     }
 
     /// Ends the drain when it can end, or has to.
-    private func look() {
+    private func check() {
         let left: Duration? = state.withLock { state in
             guard state.stage == .draining, state.end == nil, let wish = state.wish, let deadline = state.deadline
             else { return nil }

@@ -83,7 +83,7 @@ final class Engine {
         return parts.joined(separator: ",")
     }
 
-    /// Reads `image`, which is consumed: a page, or with a `look` perhaps a copy of it.
+    /// Reads `image`, which is consumed: a page, or with a `pass` perhaps a copy of it.
     ///
     /// - Parameters:
     ///   - number: of the page in its file, from 1.
@@ -91,12 +91,12 @@ final class Engine {
     /// - Throws: `timeout`, `outOfMemory`, `engineError`. The engine is not to be used again after that.
     func read(
         _ image: OpaquePointer?, of page: borrowing DecodedPage, number: Int, profile: Profile, remaining: Duration,
-        look: ocr_look? = nil, resolution: Int? = nil
+        pass: ocr_look? = nil, resolution: Int? = nil
     ) throws(Failure) -> PageReading {
         let reading = PageReading()
         withRequest(for: page, number: number, profile: profile, remaining: remaining, resolution: resolution) {
-            if var look {
-                ocr_engine_recognise(handle, image, $0, &look, &reading.page)
+            if var pass {
+                ocr_engine_recognise(handle, image, $0, &pass, &reading.page)
             } else {
                 ocr_engine_recognise(handle, image, $0, nil, &reading.page)
             }
@@ -109,12 +109,13 @@ final class Engine {
     ///
     /// - Returns: the clockwise quarter turns, 0 or 2, after which they are upright; nil where there is nothing legible.
     /// - Throws: as `read`.
-    func sampleTables(_ survey: PageSurvey, of page: borrowing DecodedPage, _ looks: PageLooks) throws(Failure) -> Int?
+    func sampleTables(_ survey: PageSurvey, of page: borrowing DecodedPage, _ context: PageContext) throws(Failure)
+        -> Int?
     {
         var turns: Int32 = 0
         let status: ocr_status = withRequest(
-            for: page, number: looks.number, profile: looks.profile, remaining: looks.remaining
-        ) { ocr_survey_sample_tables(survey.handle, handle, $0, looks.hasFrakturModel, &turns) }
+            for: page, number: context.number, profile: context.profile, remaining: context.remaining
+        ) { ocr_survey_sample_tables(survey.handle, handle, $0, context.hasFrakturModel, &turns) }
         try Self.check(status, page, message: "Tesseract gave up on a cell of a table")
         return turns < 0 ? nil : Int(turns)
     }
@@ -122,10 +123,10 @@ final class Engine {
     /// Reads the tables of a page into its survey.
     ///
     /// - Throws: as `read`.
-    func readTables(_ survey: PageSurvey, of page: borrowing DecodedPage, _ looks: PageLooks) throws(Failure) {
+    func readTables(_ survey: PageSurvey, of page: borrowing DecodedPage, _ context: PageContext) throws(Failure) {
         let status: ocr_status = withRequest(
-            for: page, number: looks.number, profile: looks.profile, remaining: looks.remaining
-        ) { ocr_survey_read_tables(survey.handle, handle, $0, looks.hasFrakturModel) }
+            for: page, number: context.number, profile: context.profile, remaining: context.remaining
+        ) { ocr_survey_read_tables(survey.handle, handle, $0, context.hasFrakturModel) }
         try Self.check(status, page, message: "Tesseract gave up on a row of a table")
     }
 
@@ -134,10 +135,10 @@ final class Engine {
     /// - Throws: as `read`.
     func reread(
         _ column: ocr_column, of survey: PageSurvey, in reading: PageReading, of page: borrowing DecodedPage,
-        _ looks: PageLooks
+        _ context: PageContext
     ) throws(Failure) {
         let status: ocr_status = withRequest(
-            for: page, number: looks.number, profile: looks.profile, remaining: looks.remaining
+            for: page, number: context.number, profile: context.profile, remaining: context.remaining
         ) { ocr_page_reread_column(&reading.page, handle, $0, survey.handle, column) }
         try Self.check(status, page, message: "Tesseract gave up on a line of a column")
     }
@@ -146,11 +147,11 @@ final class Engine {
     ///
     /// - Throws: as `read`. After `timeout` the reading has the steps that were finished.
     func complete(
-        _ reading: PageReading, of page: borrowing DecodedPage, _ wish: ocr_completion, _ looks: PageLooks
+        _ reading: PageReading, of page: borrowing DecodedPage, _ wish: ocr_completion, _ context: PageContext
     ) throws(Failure) {
         var wish: ocr_completion = wish
         let status: ocr_status = withRequest(
-            for: page, number: looks.number, profile: looks.profile, remaining: looks.remaining
+            for: page, number: context.number, profile: context.profile, remaining: context.remaining
         ) { ocr_page_complete(&reading.page, handle, $0, &wish) }
         try Self.check(status, page, message: reading.message)
     }

@@ -182,7 +182,7 @@ package enum ModelDirectory {
     }
 
     /// Whether every component in a model's table of contents starts inside the file. An interrupted download fails this.
-    package static func looksWhole(_ language: String, in directory: String) -> Bool {
+    package static func isComplete(_ language: String, in directory: String) -> Bool {
         withComponents(of: language, in: directory) { _, _ in true } ?? false
     }
 

@@ -6,7 +6,7 @@ import ClusterModel
 /// A loaded model `osd`. What it says of a page does not depend on the pages before.
 final class OrientationDetector {
     /// How a page looks to the detector.
-    struct Look: Hashable {
+    struct Detection: Hashable {
         /// Clockwise, 0...3, until the page is upright.
         var quarterTurns: Int
         /// How much better that fits than any other way to hold the page.
@@ -39,7 +39,7 @@ final class OrientationDetector {
     ///
     /// - Parameter letterLimit: how many letters it classifies at most, each in four rotations.
     /// - Throws: `engineError`.
-    func look(at image: OpaquePointer?, letterLimit: Int) throws(Failure) -> Look? {
+    func detect(at image: OpaquePointer?, letterLimit: Int) throws(Failure) -> Detection? {
         var orientation = ocr_orientation()
         guard let image, ocr_detector_look(handle, image, Int32(letterLimit), &orientation) else {
             throw Failure(.engineError, "Tesseract could not detect the page's orientation")
@@ -48,7 +48,7 @@ final class OrientationDetector {
         let script = withUnsafeBytes(of: &orientation.script) {
             String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self)
         }
-        return Look(
+        return Detection(
             quarterTurns: Int(orientation.quarter_turns), confidence: Self.rounded(orientation.confidence),
             script: script, scriptConfidence: Self.rounded(orientation.script_confidence))
     }

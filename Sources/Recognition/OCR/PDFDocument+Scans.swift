@@ -20,22 +20,23 @@ extension PDFDocument {
     /// The scan that a page consists of, as the decoder of its format reads it; nil where only poppler can.
     ///
     /// - Throws: `undecodable` if too much of it is lost, `outOfMemory`.
-    func scan(ofPage number: Int, _ look: pdf_look, limits: RecognitionLimits) throws(Failure) -> DecodedPage? {
+    func scan(ofPage number: Int, _ pageInfo: pdf_look, limits: RecognitionLimits) throws(Failure) -> DecodedPage? {
         guard let picture = picture(0, ofPage: number, limits) else { return nil }
         do throws(Failure) {
             var page = try decode(picture, limits: limits)
-            let inches = max(Double(page.width) / look.row_dpi, Double(page.height) / look.column_dpi)
+            let inches = max(Double(page.width) / pageInfo.row_dpi, Double(page.height) / pageInfo.column_dpi)
             // Also false where nothing is known.
             if inches <= Self.longestSheetInches {
-                page.setResolution(across: look.row_dpi, down: look.column_dpi)
+                page.setResolution(across: pageInfo.row_dpi, down: pageInfo.column_dpi)
                 try page.makeSquare(limits: limits)
                 Self.enlargeFilm(&page, inches: inches)
             } else {
                 page.setResolution(across: 0, down: 0)
             }
             let area = PageBox(
-                left: look.image_left, top: look.image_top, right: look.image_right, bottom: look.image_bottom)
-            try page.place(in: area, quarterTurns: Int(look.quarter_turns))
+                left: pageInfo.image_left, top: pageInfo.image_top, right: pageInfo.image_right,
+                bottom: pageInfo.image_bottom)
+            try page.place(in: area, quarterTurns: Int(pageInfo.quarter_turns))
             return page
         } catch {
             // poppler scales down what is too large.
@@ -50,14 +51,14 @@ extension PDFDocument {
     /// - Throws: `undecodable` if that is more than the tolerated part of the page; `unsupportedFormat` if text cannot be
     ///   drawn on this machine.
     func damage(
-        ofPage number: Int, _ look: pdf_look, complaint: String?, limits: RecognitionLimits
+        ofPage number: Int, _ pageInfo: pdf_look, complaint: String?, limits: RecognitionLimits
     ) throws(Failure) -> String? {
         var remarks: [String] = []
-        var lostShare = look.missing_share
-        if look.missing_count > 0 {
+        var lostShare = pageInfo.missing_share
+        if pageInfo.missing_count > 0 {
             let said = complaint.map { " (\($0))" } ?? ""
             remarks.append(
-                (look.missing_count == 1 ? "an image is" : "\(look.missing_count) images are")
+                (pageInfo.missing_count == 1 ? "an image is" : "\(pageInfo.missing_count) images are")
                     + " missing in the file\(said)")
         }
         if let complaint, !textKinds(ofPage: number).isDisjoint(with: .painted) {
@@ -70,7 +71,7 @@ extension PDFDocument {
                 remarks.append("text cannot be drawn (\(complaint)); install fonts-urw-base35")
             }
         }
-        for index in 0..<min(Int(look.image_count), Self.examinedImageCount) {
+        for index in 0..<min(Int(pageInfo.image_count), Self.examinedImageCount) {
             var share = 0.0
             var isSuspect = false
             var isJPEG = false

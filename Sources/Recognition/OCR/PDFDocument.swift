@@ -89,32 +89,32 @@ final class PDFDocument {
     }
 
     /// What is on a page, counted from 1.
-    func look(atPage number: Int) -> pdf_look {
-        var look = pdf_look()
-        look.user_unit = 1
+    func pageInfo(atPage number: Int) -> pdf_look {
+        var pageInfo = pdf_look()
+        pageInfo.user_unit = 1
         // A page that cannot be followed is rendered as if it had neither a scan nor text.
-        if let contents { _ = pdf_contents_look(contents, Int32(number - 1), &look) }
-        return look
+        if let contents { _ = pdf_contents_look(contents, Int32(number - 1), &pageInfo) }
+        return pageInfo
     }
 
     /// Checks that a page, counted from 1, can be had within the limits.
     ///
     /// - Throws: `undecodable` if there is no such page, `tooManyPixels`.
     func check(page number: Int, limits: RecognitionLimits) throws(Failure) {
-        _ = try rendering(ofPage: number, look(atPage: number), limits: limits)
+        _ = try rendering(ofPage: number, pageInfo(atPage: number), limits: limits)
     }
 
     /// - Throws: `undecodable` if there is no such page, `tooManyPixels`.
-    func rendering(ofPage number: Int, _ look: pdf_look, limits: RecognitionLimits) throws(Failure) -> Rendering {
+    func rendering(ofPage number: Int, _ pageInfo: pdf_look, limits: RecognitionLimits) throws(Failure) -> Rendering {
         var units = (width: 0.0, height: 0.0)
         guard pdf_page_size(handle, renderedIndex(ofPage: number), &units.width, &units.height) else {
             throw Failure(.undecodable, "PDF: page \(number) of \(pageCount) cannot be found")
         }
         let inches = (
-            width: units.width * look.user_unit / Self.pointsPerInch,
-            height: units.height * look.user_unit / Self.pointsPerInch
+            width: units.width * pageInfo.user_unit / Self.pointsPerInch,
+            height: units.height * pageInfo.user_unit / Self.pointsPerInch
         )
-        let wanted = resolution.map(Double.init) ?? Self.resolution(for: look)
+        let wanted = resolution.map(Double.init) ?? Self.resolution(for: pageInfo)
         let used = resolution == nil ? Self.lowered(wanted, inches, limits) : wanted
         let width = Self.pixels(inches.width, used)
         let height = Self.pixels(inches.height, used)
@@ -125,15 +125,15 @@ final class PDFDocument {
             throw Failure(error.code, "\(error.detail); rendered at \(Int(used.rounded())) dpi")
         }
         return Rendering(
-            width: width, height: height, resolution: used, unitResolution: used * look.user_unit, inches: inches)
+            width: width, height: height, resolution: used, unitResolution: used * pageInfo.user_unit, inches: inches)
     }
 
     /// The resolution of the scans that make up most of a page; of any other page the usual one.
-    private static func resolution(for look: pdf_look) -> Double {
+    private static func resolution(for pageInfo: pdf_look) -> Double {
         let standard = Double(standardResolution)
-        guard look.image_share >= 0.5, look.dpi > 0 else { return standard }
+        guard pageInfo.image_share >= 0.5, pageInfo.dpi > 0 else { return standard }
         // Text beside a coarse scan is not to become as coarse.
-        return look.has_other && look.dpi.rounded() < standard / 2 ? standard : look.dpi
+        return pageInfo.has_other && pageInfo.dpi.rounded() < standard / 2 ? standard : pageInfo.dpi
     }
 
     /// A resolution at which a page keeps to the limits, if there is one that is worth reading; else the one that was wanted.
@@ -156,13 +156,13 @@ final class PDFDocument {
     ///
     /// - Throws: `outOfMemory`, `undecodable`, `tooManyPixels`.
     func render(page number: Int, limits: RecognitionLimits) throws(Failure) -> DecodedPage {
-        let look = look(atPage: number)
-        if resolution == nil, look.is_one_image, let scan = try scan(ofPage: number, look, limits: limits) {
+        let pageInfo = pageInfo(atPage: number)
+        if resolution == nil, pageInfo.is_one_image, let scan = try scan(ofPage: number, pageInfo, limits: limits) {
             return scan
         }
-        let rendering = try rendering(ofPage: number, look, limits: limits)
+        let rendering = try rendering(ofPage: number, pageInfo, limits: limits)
         var page = try draw(page: number, rendering)
-        page.damage = try damage(ofPage: number, look, complaint: Self.complaint, limits: limits)
+        page.damage = try damage(ofPage: number, pageInfo, complaint: Self.complaint, limits: limits)
         return page
     }
 
@@ -201,7 +201,7 @@ final class PDFDocument {
     ///
     /// - Throws: `outOfMemory`, `undecodable`, `tooManyPixels`.
     func picture(ofPage number: Int, limits: RecognitionLimits) throws(Failure) -> (OpaquePointer, Rendering) {
-        let rendering: Rendering = try rendering(ofPage: number, look(atPage: number), limits: limits)
+        let rendering: Rendering = try rendering(ofPage: number, pageInfo(atPage: number), limits: limits)
         let region: pdf_region = rendering.region
         try ImageDecoder.reserve(4 * Self.neededByteCount(width: rendering.width, height: rendering.height))
         var pixels: UnsafeMutablePointer<UInt32>?

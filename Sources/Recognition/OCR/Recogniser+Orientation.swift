@@ -74,27 +74,28 @@ extension Recogniser {
     /// - Parameter candidates: the languages among which the script will choose; empty where it is only reported.
     /// - Throws: as `prepare`.
     func turnUpright(_ page: inout DecodedPage, _ sample: PageSample, choosingAmong candidates: [String])
-        throws(Failure) -> OrientationDetector.Look
+        throws(Failure) -> OrientationDetector.Detection
     {
         if let legible = try legibleRotation(of: page, sample) {
-            let look = try look(of: legible, on: page, sample, isDecisive: !candidates.isEmpty)
+            let detection = try detection(of: legible, on: page, sample, isDecisive: !candidates.isEmpty)
             try page.turn(quarterTurns: legible.quarterTurns)
-            return look
+            return detection
         }
-        var look = try detect(in: page.image)
-        let reader = candidates.isEmpty ? sample.reader : Self.choices(candidates, look)[0][0]
+        var detection = try detect(in: page.image)
+        let reader = candidates.isEmpty ? sample.reader : Self.choices(candidates, detection)[0][0]
         let turns = try fallbackRotation(
             of: page,
-            PageSample(body: sample.body, reader: reader, directory: sample.directory, deadline: sample.deadline), look)
+            PageSample(body: sample.body, reader: reader, directory: sample.directory, deadline: sample.deadline),
+            detection)
         try page.turn(quarterTurns: turns)
-        if turns != look?.quarterTurns ?? 0 {
+        if turns != detection?.quarterTurns ?? 0 {
             // Letters that were held wrongly tell little of their script.
-            look = try detect(in: page.image)
-            if look?.quarterTurns != 0 { look?.confidence = 0 }
+            detection = try detect(in: page.image)
+            if detection?.quarterTurns != 0 { detection?.confidence = 0 }
         }
-        return OrientationDetector.Look(
-            quarterTurns: turns, confidence: look?.confidence ?? 0, script: look?.script,
-            scriptConfidence: look?.scriptConfidence ?? 0)
+        return OrientationDetector.Detection(
+            quarterTurns: turns, confidence: detection?.confidence ?? 0, script: detection?.script,
+            scriptConfidence: detection?.scriptConfidence ?? 0)
     }
 
     /// Reads the first `count` sample lines that are horizontal after `quarterTurns`, unless they have been read.
@@ -163,15 +164,17 @@ extension Recogniser {
 
     /// The detector's answer if it is certain and agrees with the body's axis; else the rotation that reads best, if any does.
     private func fallbackRotation(
-        of page: borrowing DecodedPage, _ sample: PageSample, _ look: OrientationDetector.Look?
+        of page: borrowing DecodedPage, _ sample: PageSample, _ detection: OrientationDetector.Detection?
     ) throws(Failure) -> Int {
         let mayHaveColumns: Bool =
             !Self.scripts(of: sample.reader).isDisjoint(with: Self.columnScripts)
-            || look?.script.map(Self.columnScripts.contains) == true
-                && look?.confidence ?? 0 >= OrientationBounds.certainDetection
+            || detection?.script.map(Self.columnScripts.contains) == true
+                && detection?.confidence ?? 0 >= OrientationBounds.certainDetection
         let possible: [Int] = sample.body.hasClearAxis && !mayHaveColumns ? sample.body.levelTurns : [0, 1, 2, 3]
-        if let look, look.confidence >= OrientationBounds.certainDetection, possible.contains(look.quarterTurns) {
-            return look.quarterTurns
+        if let detection, detection.confidence >= OrientationBounds.certainDetection,
+            possible.contains(detection.quarterTurns)
+        {
+            return detection.quarterTurns
         }
         var letters = [Double](repeating: 0, count: 4)
         for turns in possible {
@@ -182,23 +185,23 @@ extension Recogniser {
     }
 
     /// Lines that a Latin model reads well are Latin; of other lines the detector tells the script.
-    private func look(of legible: Legible, on page: borrowing DecodedPage, _ sample: PageSample, isDecisive: Bool)
-        throws(Failure) -> OrientationDetector.Look
+    private func detection(of legible: Legible, on page: borrowing DecodedPage, _ sample: PageSample, isDecisive: Bool)
+        throws(Failure) -> OrientationDetector.Detection
     {
         let confidence = OrientationDetector.rounded(Float(10 * legible.lead / OrientationBounds.certainLead))
-        var look = OrientationDetector.Look(
+        var detection = OrientationDetector.Detection(
             quarterTurns: legible.quarterTurns, confidence: confidence, script: "Latin", scriptConfidence: confidence)
         let reading = legible.reading
         if Self.scripts(of: sample.reader) == ["Latin"],
             reading.letters >= OrientationBounds.latinShare * reading.characters,
             !isDecisive || reading.knownLetters >= OrientationBounds.knownShare * reading.characters
         {
-            return look
+            return detection
         }
         let fewest = isDecisive ? OrientationBounds.decisiveLineCount : OrientationBounds.reportedLineCount
         let letterLimit: Int =
             isDecisive ? OrientationBounds.decisiveLetterCount : OrientationBounds.reportedLetterCount
-        var detected: OrientationDetector.Look?
+        var detected: OrientationDetector.Detection?
         // Short lines have too few letters for the detector.
         for count in [fewest, 4 * fewest] where detected == nil {
             guard let excerpt = sample.body.excerpt(of: page, quarterTurns: legible.quarterTurns, lineCount: count)
@@ -206,8 +209,8 @@ extension Recogniser {
             defer { withExtendedLifetime(excerpt) {} }
             detected = try detect(in: excerpt.image, letterLimit: letterLimit)
         }
-        (look.script, look.scriptConfidence) = (detected?.script, detected?.scriptConfidence ?? 0)
-        return look
+        (detection.script, detection.scriptConfidence) = (detected?.script, detected?.scriptConfidence ?? 0)
+        return detection
     }
 
     private static func scripts(of specification: String) -> Set<String> {
@@ -215,11 +218,11 @@ extension Recogniser {
     }
 
     private func detect(in image: OpaquePointer?, letterLimit: Int = OrientationBounds.decisiveLetterCount)
-        throws(Failure) -> OrientationDetector.Look?
+        throws(Failure) -> OrientationDetector.Detection?
     {
         let detector = try orientationDetector()
         do {
-            return try detector.look(at: image, letterLimit: letterLimit)
+            return try detector.detect(at: image, letterLimit: letterLimit)
         } catch {
             forgetDetector()
             throw error

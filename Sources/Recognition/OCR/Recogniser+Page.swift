@@ -127,13 +127,13 @@ extension Recogniser {
     }
 
     private func read(_ page: inout DecodedPage, with engine: Engine, _ job: PageJob, keepsLayout: Bool) throws(Failure)
-        -> LookedPage
+        -> RecognisedPage
     {
         guard job.profile.quality == .plain, !job.profile.shrinks, !keepsLayout else {
-            let looks = PageLooks(
+            let context = PageContext(
                 number: job.number, language: engine.language, directory: job.directory, profile: job.profile,
                 limits: job.limits, deadline: job.deadline)
-            return try recognise(&page, looks)
+            return try recognise(&page, context)
         }
         let image: OpaquePointer? = page.take()
         let remaining: Duration = ProcessorClock.now.duration(to: job.deadline)

@@ -47,20 +47,20 @@ extension Recogniser {
         if isAutomatic, candidates.isEmpty {
             throw Failure(.languageUnavailable, "no language is installed in \(directory)")
         }
-        var look: OrientationDetector.Look?
+        var detection: OrientationDetector.Detection?
         var body: PageBody?
         if isAutomatic || profile.rotatesPages {
             let reader = isAutomatic ? Self.choices(candidates, nil)[0][0] : language
             let sample = PageSample(body: try PageBody(page), reader: reader, directory: directory, deadline: deadline)
-            look = try turnUpright(&page, sample, choosingAmong: candidates)
-            if look?.quarterTurns == 0 { body = sample.body }
-            findings.script = look?.script
-            findings.scriptConfidence = look?.scriptConfidence ?? 0
-            findings.orientationConfidence = look?.confidence ?? 0
+            detection = try turnUpright(&page, sample, choosingAmong: candidates)
+            if detection?.quarterTurns == 0 { body = sample.body }
+            findings.script = detection?.script
+            findings.scriptConfidence = detection?.scriptConfidence ?? 0
+            findings.orientationConfidence = detection?.confidence ?? 0
         }
         if profile.deskews { findings.skewDegrees = try deskew(&page) }
         guard isAutomatic else { return PreparedPage(language: language, findings: findings) }
-        let choices = Self.choices(candidates, look)
+        let choices = Self.choices(candidates, detection)
         var found = choices[0][0]
         if choices.count > 1 || choices[0].count > 1 {
             let level: PageBody = if let body, findings.skewDegrees == 0 { body } else { try PageBody(page) }
@@ -97,14 +97,14 @@ extension Recogniser {
     // MARK: Language
 
     /// The candidates of each script that the page may be in, the likeliest first. None is empty.
-    static func choices(_ candidates: [String], _ look: OrientationDetector.Look?) -> [[String]] {
-        let script = look?.script ?? "Latin"
+    static func choices(_ candidates: [String], _ detection: OrientationDetector.Detection?) -> [[String]] {
+        let script = detection?.script ?? "Latin"
         func written(in script: String) -> [String] {
             candidates.filter { LanguageCandidates.script(of: $0) == script }
         }
         var choices = [written(in: script)]
         // Where the detector errs, it takes Latin for something else.
-        let isCertain = (look?.scriptConfidence ?? 0) >= Bounds.certainScript
+        let isCertain = (detection?.scriptConfidence ?? 0) >= Bounds.certainScript
         if script != "Latin", !isCertain || choices[0].isEmpty { choices.append(written(in: "Latin")) }
         choices.removeAll(where: \.isEmpty)
         return choices.isEmpty ? [candidates] : choices

@@ -66,7 +66,7 @@ final class ReaderProcess {
     }
 
     /// How often its memory is looked at.
-    private static let look = Duration.milliseconds(500)
+    private static let pollInterval = Duration.milliseconds(500)
 
     private let pid: pid_t
     private let socket: CInt
@@ -146,7 +146,7 @@ final class ReaderProcess {
                 pollfd(fd: errorsAreOpen ? errors : -1, events: Int16(POLLIN), revents: 0),
                 pollfd(fd: wake, events: Int16(POLLIN), revents: 0),
             ]
-            let patience = min(deadline - now, Self.look.nanoseconds)
+            let patience = min(deadline - now, Self.pollInterval.nanoseconds)
             guard poll(&waits, 3, CInt(clamping: patience / 1_000_000 + 1)) > 0 else { continue }
             if waits[1].revents != 0 { readErrors() }
             if waits[2].revents != 0 {

@@ -7,7 +7,7 @@ import Glibc
 /// Watches one page on one worker.
 struct PageClock {
     /// When to look again, in monotonic nanoseconds: nothing can have run out before.
-    private(set) var nextLook: Int64 = 0
+    private(set) var nextCheck: Int64 = 0
 
     private let pid: pid_t
     private let limit: Int64
@@ -36,10 +36,10 @@ struct PageClock {
         wallLimit = max(limit, configuration.wallDeadline.nanoseconds)
         start = Moment(of: pid)
         stretch = start
-        nextLook = next(at: start)
+        nextCheck = next(at: start)
     }
 
-    /// Why the page is to be ended; nil while it may go on, until `nextLook`.
+    /// Why the page is to be ended; nil while it may go on, until `nextCheck`.
     ///
     /// - Parameter place: "page 3".
     mutating func verdict(on place: String) -> Failure? {
@@ -61,7 +61,7 @@ struct PageClock {
             }
             stretch = now
         }
-        nextLook = next(at: now)
+        nextCheck = next(at: now)
         return nil
     }
 

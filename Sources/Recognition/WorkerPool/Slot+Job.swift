@@ -95,7 +95,7 @@ extension Slot {
                 return .givenBack
             }
             let stop = stopDeadline
-            switch worker.wait(until: min(clock.nextLook, stop ?? .max), wake: wake) {
+            switch worker.wait(until: min(clock.nextCheck, stop ?? .max), wake: wake) {
             case .frame(.page(let number)):
                 // Rising and bounded: a worker cannot prolong its life without end.
                 guard number > page, number <= lastPage else {

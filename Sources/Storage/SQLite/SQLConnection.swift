@@ -101,7 +101,7 @@ extension SQLConnection {
         let end = UnsafeMutablePointer<ContinuousClock.Instant>.allocate(capacity: 1)
         end.initialize(to: deadline)
         sqlite3_progress_handler(
-            handle, Self.operationsBetweenLooks,
+            handle, Self.operationsBetweenChecks,
             { context in
                 guard let end = context?.assumingMemoryBound(to: ContinuousClock.Instant.self) else { return 0 }
                 return .now < end.pointee ? 0 : 1
@@ -114,7 +114,7 @@ extension SQLConnection {
     }
 
     /// Of SQLite's virtual machine; a page of the full-text index takes a few.
-    private static let operationsBetweenLooks: Int32 = 100
+    private static let operationsBetweenChecks: Int32 = 100
 
     /// Writes the number of pages in the write-ahead log to an address after every commit; nil ends that.
     package func countWALPages(into address: UnsafeMutablePointer<Int32>?) {

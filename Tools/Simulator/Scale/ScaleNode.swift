@@ -59,13 +59,13 @@ final class ScaleNode {
     static func index(_ id: NodeID) -> Int { Int(id.bits.low) }
 
     /// Looks at the core where it is: a read through the property would copy all of it.
-    func look<Value>(_ body: (inout Coordinator) -> Value) -> Value { body(&coordinator) }
+    func withCoordinator<Value>(_ body: (inout Coordinator) -> Value) -> Value { body(&coordinator) }
 
     /// What the node says of itself now, at most once for each moment.
     func metrics(at now: Instant) -> LoadMetrics {
         guard loadTime != now else { return load }
         loadTime = now
-        load = look { core in
+        load = withCoordinator { core in
             LoadMetrics(
                 workers: UInt32(core.configuration.slotCount), busy: UInt32(core.busySlots),
                 backlog: UInt64(core.unstarted),

@@ -10,7 +10,7 @@ extension ScaleWorld {
     func reviewHealth(of node: ScaleNode) {
         guard plan.passesOver else { return }
         let signs = VitalSigns(
-            runningStep: node.isStepping ? node.stepNumber : nil, links: node.look { $0.snapshot.links })
+            runningStep: node.isStepping ? node.stepNumber : nil, links: node.withCoordinator { $0.snapshot.links })
         let wasPassedOver = node.health.verdict.isPassedOver
         let views = node.views
         guard let verdict = node.health.review(signs, members: views, at: now) else { return }

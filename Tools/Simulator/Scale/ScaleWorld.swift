@@ -214,7 +214,7 @@ package final class ScaleWorld {
         for effect in effects { try carryOut(effect, of: node) }
         guard !node.isGone, !node.isStepping else { return }
         guard node.inbox.isEmpty else { return try step(node) }
-        guard let deadline = node.look({ $0.nextDeadline }) else { return }
+        guard let deadline = node.withCoordinator({ $0.nextDeadline }) else { return }
         let time = max(deadline, now + .microseconds(1))
         if let timer = node.timer, timer <= time, timer > now { return }
         node.timer = time

@@ -19,9 +19,9 @@ final class OverviewFeed: Service {
         var followers: [UInt64: AsyncStream<ByteBuffer>.Continuation] = [:]
         var nextFollower: UInt64 = 0
         var history: RateHistory
-        var lookedAt: ContinuousClock.Instant?
+        var polledAt: ContinuousClock.Instant?
         /// The one that is under way for pages that have come.
-        var look: Task<Result<ByteBuffer, OperationError>, Never>?
+        var poll: Task<Result<ByteBuffer, OperationError>, Never>?
         var newest: (document: Document, json: ByteBuffer)?
         var toldAt: ContinuousClock.Instant?
         var keptAt: ContinuousClock.Instant
@@ -55,7 +55,7 @@ final class OverviewFeed: Service {
         // Ends with the server, in the middle of a pause as well.
         try? await cancelWhenGracefulShutdown { [self] in
             while !Task.isCancelled {
-                if isDue(at: .now) { _ = try? await look() }
+                if isDue(at: .now) { _ = try? await poll() }
                 await keepWhenDue(at: .now)
                 try await Task.sleep(for: interval)
             }
@@ -70,7 +70,7 @@ final class OverviewFeed: Service {
 
     private func isDue(at now: ContinuousClock.Instant) -> Bool {
         state.withLock { state in
-            !state.followers.isEmpty || state.lookedAt.map { now - $0 >= Self.quietInterval } ?? true
+            !state.followers.isEmpty || state.polledAt.map { now - $0 >= Self.quietInterval } ?? true
         }
     }
 
@@ -85,31 +85,31 @@ final class OverviewFeed: Service {
 
     /// The overview as JSON, an interval old at most: however many pages come at once, the cluster is asked once.
     func recent() async throws(OperationError) -> ByteBuffer {
-        let look = state.withLock { state in
-            if let look = state.look { return look }
-            let look = Task { [self] in await lookWhenDue() }
-            state.look = look
-            return look
+        let poll = state.withLock { state in
+            if let poll = state.poll { return poll }
+            let poll = Task { [self] in await pollWhenDue() }
+            state.poll = poll
+            return poll
         }
-        return try await look.value.get()
+        return try await poll.value.get()
     }
 
-    private func lookWhenDue() async -> Result<ByteBuffer, OperationError> {
-        defer { state.withLock { $0.look = nil } }
+    private func pollWhenDue() async -> Result<ByteBuffer, OperationError> {
+        defer { state.withLock { $0.poll = nil } }
         let now = ContinuousClock.now
         let known = state.withLock { state in
-            state.lookedAt.flatMap { now - $0 < interval ? state.newest?.json : nil }
+            state.polledAt.flatMap { now - $0 < interval ? state.newest?.json : nil }
         }
         if let known { return .success(known) }
-        do throws(OperationError) { return .success(try await look()) } catch { return .failure(error) }
+        do throws(OperationError) { return .success(try await poll()) } catch { return .failure(error) }
     }
 
     /// Asks now, tells the followers what is new, and returns it as JSON.
-    func look() async throws(OperationError) -> ByteBuffer {
+    func poll() async throws(OperationError) -> ByteBuffer {
         let overview = try await answers.overview()
         let now = ContinuousClock.now
         let (document, known) = state.withLock { state in
-            state.lookedAt = now
+            state.polledAt = now
             if overview.work.unknownShards == 0 {
                 state.history.note(
                     done: overview.work.jobs.done, pages: overview.work.pages, at: Int64(Date().timeIntervalSince1970))

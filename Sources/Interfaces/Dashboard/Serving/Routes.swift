@@ -80,7 +80,7 @@ struct Routes: Sendable {
             Self.get("/api/session") {
                 try Self.json(Session(pageToken: rules.pageToken, mayChange: $0.role == .operating))
             },
-            Self.get("/api/overview") { _ in Self.response("application/json", try await feed.look()) },
+            Self.get("/api/overview") { _ in Self.response("application/json", try await feed.poll()) },
             Self.get("/api/events") { _ in try await events() },
             Self.get("/api/batch", [name]) { try Self.json(await answers.batch($0.text("name") ?? "")) },
             Self.get("/api/node", [name]) { try Self.json(await answers.node($0.text("name") ?? "")) },
@@ -140,7 +140,7 @@ struct Routes: Sendable {
         }
         let answer: ChangeAnswer = try await answers.change(Change(json: Array(body.readableBytesView)))
         // Who has changed something wants to see it.
-        _ = try? await feed.look()
+        _ = try? await feed.poll()
         return try Self.json(answer)
     }
 

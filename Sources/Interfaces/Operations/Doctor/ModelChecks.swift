@@ -15,7 +15,7 @@ enum ModelChecks {
         var findings: [Finding] = []
         let configured = LanguageSpecification.names(in: language) ?? []
         func passes(_ name: String, in directory: String, _ test: ModelTest) -> Bool {
-            guard configured.contains(name) || !ModelDirectory.looksWhole(name, in: directory) else { return true }
+            guard configured.contains(name) || !ModelDirectory.isComplete(name, in: directory) else { return true }
             guard case .failed(let failure) = test.run(workers) else { return true }
             let set: Profile.ModelSet = directory == workers.tessdata ? .fast : .best
             findings.append(

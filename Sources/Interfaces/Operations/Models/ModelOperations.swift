@@ -274,7 +274,7 @@ private struct ModelInstaller: Sendable {
     }
 
     private func test(_ language: String, of set: Profile.ModelSet, in directory: String) throws(Failure) {
-        guard ModelDirectory.looksWhole(language, in: directory) else {
+        guard ModelDirectory.isComplete(language, in: directory) else {
             throw Failure(.languageUnavailable, "it is truncated, or not a Tesseract model")
         }
         // The orientation model reads no text.

@@ -7,8 +7,8 @@ import Wire
 
 extension OperationContext {
     /// How long the first look is waited for; a large folder takes longer, and goes on without the command.
-    private static let firstLookPatience = Duration.seconds(10)
-    private static let lookInterval = Duration.milliseconds(100)
+    private static let firstScanTimeout = Duration.seconds(10)
+    private static let pollInterval = Duration.milliseconds(100)
 
     /// Starts watches and reports them after their first scan. Then submits standard input until its end, if it is a source.
     ///
@@ -30,7 +30,7 @@ extension OperationContext {
         return try await withNode { [start] admin in
             var header = start.header
             if !start.sources.isEmpty {
-                let watches = try await Self.firstLook(of: try await admin.startWatches(start).watches, admin)
+                let watches = try await Self.firstScan(of: try await admin.startWatches(start).watches, admin)
                 header.batch = watches.first?.batch ?? header.batch
                 report(.watching(watches))
                 if watches.contains(where: { $0.progress.knownCount > 0 }) {
@@ -45,7 +45,7 @@ extension OperationContext {
     }
 
     /// The watches after the first complete look of each, or when that takes long or fails.
-    private static func firstLook(
+    private static func firstScan(
         of started: [Ocr_V1_WatchDetail], _ admin: AdminClient
     ) async throws -> [Ocr_V1_WatchDetail] {
         guard let batch = started.first?.batch else { return started }
@@ -53,11 +53,11 @@ extension OperationContext {
         var list = Ocr_V1_WatchesRequest()
         list.batch = batch
         var latest = started
-        let end = ContinuousClock.now + firstLookPatience
+        let end = ContinuousClock.now + firstScanTimeout
         while latest.contains(where: { !$0.hasProgress || ($0.progress.looks == 0 && $0.progress.error.isEmpty) }),
             ContinuousClock.now < end
         {
-            try await Task.sleep(for: lookInterval)
+            try await Task.sleep(for: pollInterval)
             latest = try await admin.watches(list).watches.filter { ids.contains($0.id) }
         }
         return latest

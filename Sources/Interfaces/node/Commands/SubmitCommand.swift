@@ -144,10 +144,10 @@ package struct SubmitCommand: AsyncParsableCommand {
                 + "\(HumanText.count(known)) already submitted")
         for watch in watches {
             let node = watch.hasRunner ? " on \(HumanText.printable(watch.runner))" : ""
-            let isLooking = watch.progress.looks == 0 ? "; its first scan is still in progress" : ""
+            let scanNote = watch.progress.looks == 0 ? "; its first scan is still in progress" : ""
             Output.resultLine(
                 "watch \(watch.id.prefix(8)) of \(HumanText.printable(SourceText.text(watch.source))) runs\(node)"
-                    + isLooking)
+                    + scanNote)
             for text in WatchText.texts(watch) { Output.message("note: \(HumanText.printable(text))") }
         }
     }

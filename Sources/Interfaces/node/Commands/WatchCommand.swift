@@ -103,13 +103,13 @@ enum WatchText {
         var remarks: [String] = []
         for watch in watches {
             let progress = watch.hasProgress ? watch.progress : nil
-            let look = progress.flatMap { $0.hasLastLookSecondsAgo ? $0.lastLookSecondsAgo : nil }
+            let secondsSinceScan = progress.flatMap { $0.hasLastLookSecondsAgo ? $0.lastLookSecondsAgo : nil }
             table.add([
                 String(watch.id.prefix(8)), HumanText.printable(watch.batch), state(watch),
                 watch.hasRunner ? HumanText.printable(watch.runner) : "-",
                 HumanText.count(progress.map { $0.newCount + $0.changedCount }),
                 HumanText.count(progress?.knownCount), HumanText.count(progress?.unsettled),
-                look.map { "\(HumanText.duration($0)) ago" } ?? "-",
+                secondsSinceScan.map { "\(HumanText.duration($0)) ago" } ?? "-",
                 HumanText.printable(SourceText.text(watch.source)),
             ])
             for text in texts(watch) { remarks.append("\(watch.id.prefix(8)): \(HumanText.printable(text))") }

@@ -145,10 +145,10 @@ package final class CredentialChain: CredentialProvider {
         } catch {
             return .failure(error)
         }
-        let looked = sources.map(\.name).joined(separator: ", ")
+        let tried = sources.map(\.name).joined(separator: ", ")
         return .failure(
             CredentialError(
-                "no credentials were found; tried: \(looked). Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, "
+                "no credentials were found; tried: \(tried). Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, "
                     + "select a profile with AWS_PROFILE, or attach an IAM role to the machine"))
     }
 }

@@ -124,7 +124,7 @@ package final class ResultReuse: @unchecked Sendable {
             profileDigest: ProfileDigest.digest(of: assignment.profile, language: specification.language),
             engine: EngineName(libraries: surroundings.engine, quality: assignment.profile.quality).recogniser,
             models: models)
-        look(for: content, assignment, cancellation: cancellation)
+        lookUp(for: content, assignment, cancellation: cancellation)
     }
 
     var preparation: SourcePrefetcher.Preparation {
@@ -132,7 +132,7 @@ package final class ResultReuse: @unchecked Sendable {
     }
 
     /// The second half of `prepare`.
-    package func look(for content: ContentKey, _ assignment: Assignment, cancellation: SourceCancellation) {
+    package func lookUp(for content: ContentKey, _ assignment: Assignment, cancellation: SourceCancellation) {
         let known = locked { recent.result(content) != nil || underWay.contains(content) }
         // What is here, or will be when the slot comes, is not asked for elsewhere.
         let found = known ? nil : find(content, for: assignment.key, cancellation)

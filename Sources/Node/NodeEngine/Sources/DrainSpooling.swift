@@ -12,5 +12,5 @@ package protocol DrainSpooling: Sendable {
     ) async throws -> SpoolingProgress
 
     /// Which files no other node has or can read, as far as that is known by the deadline; copies nothing.
-    func look(within deadline: Duration) async throws -> SpoolingProgress
+    func check(within deadline: Duration) async throws -> SpoolingProgress
 }

@@ -186,7 +186,7 @@ private struct NodeSpooling: DrainSpooling {
 
     private static let pageCount = 256
 
-    func look(within deadline: Duration) async throws -> SpoolingProgress {
+    func check(within deadline: Duration) async throws -> SpoolingProgress {
         try await run(within: deadline, copies: false) { _ in }
     }
 

@@ -224,7 +224,7 @@ extension AdminService {
             progress.resultsLeft = UInt64(proof.results)
             silent = proof.silent
             // Without an answer nobody can say that he reads a file.
-            if let files = try await drainControl.spooling?.look(within: Self.fileLookTime) {
+            if let files = try await drainControl.spooling?.check(within: Self.fileCheckTimeout) {
                 progress.filesLeft = UInt64(files.filesLeft)
                 progress.files = files.examples.map { Data($0.bytes) }
             }
@@ -249,15 +249,15 @@ extension AdminService {
         return progress
     }
 
-    private static let fileLookTime = Duration.seconds(10)
+    private static let fileCheckTimeout = Duration.seconds(10)
     /// Looks at where the copies are, and the time between them: what is on its way arrives meanwhile.
-    private static let proofLookCount = 5
+    private static let proofCheckCount = 5
     private static let proofPause = Duration.milliseconds(250)
 
     /// What exists only here, and not just for a moment.
     private func lastingProof() async throws -> CopyProof.Outcome {
         var lasting = try await proof()
-        for _ in 1..<Self.proofLookCount {
+        for _ in 1..<Self.proofCheckCount {
             // Beyond the records that are named there are too many to be on their way.
             guard !lasting.stamps.isEmpty, lasting.stamps.count == lasting.jobs + lasting.results,
                 !lasting.answered.isEmpty

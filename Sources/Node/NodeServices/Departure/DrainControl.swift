@@ -93,7 +93,7 @@ package final class DrainControl: Sendable {
             if begun.wish.mode == .leave { standing.note(isDraining: true) }
             if let spooling { Task { await spool(spooling, begun.number, within: deadline) } }
         }
-        departure.lookAtDeadline()
+        departure.checkAtDeadline()
     }
 
     /// Calls the drain off. Returns false when none is under way, or the process is ending already.

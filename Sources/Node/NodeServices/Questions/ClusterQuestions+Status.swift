@@ -157,8 +157,8 @@ extension ClusterQuestions {
     }
 
     /// The shortest and the longest pause between two looks at a ledger that nobody shares.
-    private static let ownLook = WaitPace.shortest
-    private static let longestLook = WaitPace.longestInSmallCluster
+    private static let localPollInterval = WaitPace.shortest
+    private static let longestPollInterval = WaitPace.longestInSmallCluster
 
     /// How long a loss must show before `wait` gives up: a node that has the jobs may not have reported them yet, and a repair
     /// needs a moment to start.
@@ -189,10 +189,10 @@ extension ClusterQuestions {
             wasFinished = isFinished
             if progress.finished, let obstacle = await finishing() {
                 (progress.finished, progress.obstacle) = (false, obstacle)
-                try await Task.sleep(for: Self.longestLook)
+                try await Task.sleep(for: Self.longestPollInterval)
             }
             stalledSince = progress.stalled ? stalledSince ?? .now : nil
-            let patience = progress.completeness.missing > 0 ? Self.lossPatience : Self.ownLook
+            let patience = progress.completeness.missing > 0 ? Self.lossPatience : Self.localPollInterval
             progress.stalled = stalledSince.map { ContinuousClock.now - $0 >= patience } ?? false
             let hasEnded = progress.finished || progress.stalled
             let isDue = lastWrite.map { ContinuousClock.now - $0 >= .milliseconds(200) } ?? true
@@ -205,13 +205,13 @@ extension ClusterQuestions {
             let pause = WaitPace.pause(
                 nodeCount: survey.members.count { $0.status != .left }, waited: .now - begin,
                 remaining: progress.hasEtaSeconds ? .seconds(min(progress.etaSeconds, 86_400)) : nil)
-            try await Task.sleep(for: isFinished ? Self.ownLook : pause)
+            try await Task.sleep(for: isFinished ? Self.localPollInterval : pause)
             // A node alone has no news while nothing begins or ends.
             let idle = ContinuousClock.now
             while !isShared, progress.pending + progress.running > 0, OwnWork(loop.snapshot) == seen,
-                ContinuousClock.now - idle < Self.longestLook
+                ContinuousClock.now - idle < Self.longestPollInterval
             {
-                try await Task.sleep(for: Self.ownLook)
+                try await Task.sleep(for: Self.localPollInterval)
             }
         }
     }

@@ -36,7 +36,7 @@ package final class SinkWriter: Sendable {
         var flushEnd: AsyncStream<Void>.Continuation?
     }
 
-    private static let lookInterval = Duration.milliseconds(250)
+    private static let pollInterval = Duration.milliseconds(250)
     /// Looking takes time with what is unsunk: it gets a twentieth of it at most.
     static let restFactor = 20
     /// How long the workers for PDFs stay after the last delivery.
@@ -79,8 +79,8 @@ package final class SinkWriter: Sendable {
         let task = Task { [self] in
             while !Task.isCancelled {
                 let begin = ContinuousClock.now
-                let hasSeenAny: Bool = await look(pdfWriter)
-                let rest = max(Self.lookInterval, (.now - begin) * Self.restFactor)
+                let hasSeenAny: Bool = await poll(pdfWriter)
+                let rest = max(Self.pollInterval, (.now - begin) * Self.restFactor)
                 do { try await Task.sleep(for: rest) } catch { return }
                 guard !hasSeenAny else { continue }
                 await loop.waiters.wait(atMost: Self.workerLife) { $0.undeliveredCount > 0 }
@@ -151,7 +151,7 @@ package final class SinkWriter: Sendable {
     package var problems: [BatchID: String] { state.withLock { $0.planner.problemsByBatch } }
 
     /// Starts the orders that are due. Returns whether anything is unsunk.
-    private func look(_ pdfWriter: SinkPDFWriter) async -> Bool {
+    private func poll(_ pdfWriter: SinkPDFWriter) async -> Bool {
         guard let snapshot = loop.snapshot else { return false }
         var waiting: [UndeliveredBatch] = []
         if snapshot.undeliveredCount > 0, loop.failing == nil {

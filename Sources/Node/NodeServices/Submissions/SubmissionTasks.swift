@@ -120,8 +120,8 @@ final class SubmissionTasks: Sendable {
     /// Nil while no audit is planned.
     var timeToAudit: Duration? { state.withLock { $0.nextAudit }.map { max(.zero, $0 - .now) } }
 
-    /// Whether `look` has something to do, or will have soon.
-    func needsLook(_ snapshot: CoordinatorSnapshot) -> Bool {
+    /// Whether `poll` has something to do, or will have soon.
+    func needsPoll(_ snapshot: CoordinatorSnapshot) -> Bool {
         state.withLock { state in
             state.digest != snapshot.inventoryDigest || state.serving != snapshot.servingNodes
                 || state.isWaiting || state.audit != nil || state.nextAudit.map { $0 <= .now } == true
@@ -129,7 +129,7 @@ final class SubmissionTasks: Sendable {
     }
 
     /// Does what is due. Reads nothing while the inventories and the members stay the same.
-    func look(_ snapshot: CoordinatorSnapshot, _ admissions: Admissions) {
+    func poll(_ snapshot: CoordinatorSnapshot, _ admissions: Admissions) {
         let now = ContinuousClock.now
         let isDue = state.withLock { state in
             let hasChanged = state.serving != snapshot.servingNodes

@@ -48,7 +48,7 @@ struct StorePrefix: PrefixLister {
 }
 
 /// When the next complete look is due.
-struct LookPacing: Sendable {
+struct ScanScheduler: Sendable {
     private static let restFactor = 10
     private static let growthLimit = 120
     let interval: Duration
@@ -58,7 +58,7 @@ struct LookPacing: Sendable {
     init(interval: Duration) { self.interval = interval }
 
     /// The pause after a complete look that took so long.
-    mutating func pause(afterLook duration: Duration, pages: Int, foundNew: Bool) -> Duration {
+    mutating func pause(afterScan duration: Duration, pages: Int, foundNew: Bool) -> Duration {
         // A listing of one page costs as much as a look at its end.
         growth = foundNew || pages <= 1 ? 1 : min(growth * 2, Self.growthLimit)
         return max(interval * growth, duration * Self.restFactor)
@@ -93,7 +93,7 @@ final class PrefixRunner: WatchRunner {
     }
 
     func start() {
-        var started = [Task { await runLooks() }]
+        var started = [Task { await runScans() }]
         if let queue { started.append(Task { await take(from: queue) }) }
         tasks.withLock { $0 = started }
     }
@@ -104,41 +104,41 @@ final class PrefixRunner: WatchRunner {
 
     // MARK: Looks
 
-    private func runLooks() async {
+    private func runScans() async {
         let interval = Duration.seconds(Int(watch.intervalSeconds))
-        var pacing = LookPacing(interval: interval)
+        var pacing = ScanScheduler(interval: interval)
         var blocks = KnownBlocks()
         var lastKey: [UInt8]?
-        var nextLook = ContinuousClock.now
+        var nextCheck = ContinuousClock.now
         while !Task.isCancelled {
             var pause = interval
             do throws(StoreError) {
                 let start = ContinuousClock.now
-                if start >= nextLook {
-                    let look = try await look(&blocks)
-                    lastKey = look.lastKey
-                    nextLook =
+                if start >= nextCheck {
+                    let scan = try await scan(&blocks)
+                    lastKey = scan.lastKey
+                    nextCheck =
                         .now
                         + pacing.pause(
-                            afterLook: .now - start, pages: look.pages, foundNew: look.foundNew)
+                            afterScan: .now - start, pages: scan.pages, foundNew: scan.foundNew)
                     // What could not be submitted is tried again soon.
-                    if !look.isSafe { nextLook = .now + min(interval, Self.retryPause) }
+                    if !scan.isSafe { nextCheck = .now + min(interval, Self.retryPause) }
                 } else if let key = lastKey {
-                    lastKey = try await lookAtEnd(behind: key)
+                    lastKey = try await scanTail(behind: key)
                 }
                 state.withLock { $0.error = "" }
             } catch {
                 if error.kind == .cancelled { return }
                 state.withLock { $0.error = error.text }
                 pause = max(Self.retryPause, interval)
-                nextLook = .now
+                nextCheck = .now
             }
-            pause = min(pause, max(.zero, nextLook - .now))
+            pause = min(pause, max(.zero, nextCheck - .now))
             do { try await sleep(max(pause, .milliseconds(10))) } catch { return }
         }
     }
 
-    private struct Look {
+    private struct ScanResult {
         var pages = 0
         var lastKey: [UInt8]?
         var foundNew = false
@@ -146,8 +146,8 @@ final class PrefixRunner: WatchRunner {
     }
 
     /// Lists all keys, and submits those of blocks that are not known to be safe.
-    private func look(_ blocks: inout KnownBlocks) async throws(StoreError) -> Look {
-        var look = Look()
+    private func scan(_ blocks: inout KnownBlocks) async throws(StoreError) -> ScanResult {
+        var scan = ScanResult()
         var token: String?
         blocks.begin()
         repeat {
@@ -156,37 +156,37 @@ final class PrefixRunner: WatchRunner {
                 throw StoreError(.unusable, "the listing of \(watch.source.text) repeats itself")
             }
             token = page.continuationToken
-            look.pages += 1
+            scan.pages += 1
             for object in page.objects {
-                look.lastKey = object.key
+                scan.lastKey = object.key
                 guard let entry = entry(object) else { continue }
-                if let block = blocks.add(entry) { await hand(over: block, &blocks, &look) }
+                if let block = blocks.add(entry) { await hand(over: block, &blocks, &scan) }
             }
         } while token != nil && !Task.isCancelled
         if Task.isCancelled { throw StoreError(.cancelled, "given up") }
-        if let block = blocks.end() { await hand(over: block, &blocks, &look) }
+        if let block = blocks.end() { await hand(over: block, &blocks, &scan) }
         blocks.finish()
         state.withLock { state in
-            state.looks += 1
-            state.lastLook = .now
+            state.scanCount += 1
+            state.lastScan = .now
         }
-        return look
+        return scan
     }
 
-    private func hand(over block: [KnownBlocks.Entry], _ blocks: inout KnownBlocks, _ look: inout Look) async {
+    private func hand(over block: [KnownBlocks.Entry], _ blocks: inout KnownBlocks, _ scan: inout ScanResult) async {
         var isSafe = true
         var rest = block[...]
         while !rest.isEmpty {
             let outcome = await submitted(Array(rest.prefix(Limits.submissionChunkCount)))
             rest = rest.dropFirst(Limits.submissionChunkCount)
-            if outcome.new + outcome.changed > 0 { look.foundNew = true }
+            if outcome.new + outcome.changed > 0 { scan.foundNew = true }
             if !outcome.isSafe { isSafe = false }
         }
-        if isSafe { blocks.note(safe: block) } else { look.isSafe = false }
+        if isSafe { blocks.note(safe: block) } else { scan.isSafe = false }
     }
 
     /// Looks behind a key; returns the last one that is there now and safe.
-    private func lookAtEnd(behind key: [UInt8]) async throws(StoreError) -> [UInt8] {
+    private func scanTail(behind key: [UInt8]) async throws(StoreError) -> [UInt8] {
         var last = key
         while true {
             let page = try await lister.page(token: nil, startAfter: last)

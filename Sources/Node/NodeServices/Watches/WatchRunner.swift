@@ -16,8 +16,8 @@ protocol WatchRunner: Sendable {
 
 /// How a watch goes since this node took it up.
 struct WatchMetrics: Sendable {
-    var looks = 0
-    var lastLook: ContinuousClock.Instant?
+    var scanCount = 0
+    var lastScan: ContinuousClock.Instant?
     var new = 0
     var changed = 0
     var known = 0
@@ -42,8 +42,8 @@ struct WatchMetrics: Sendable {
     func message(_ id: WatchID) -> Ocr_V1_WatchProgress {
         var message = Ocr_V1_WatchProgress()
         message.id = id.description
-        message.looks = UInt64(looks)
-        if let lastLook { message.lastLookSecondsAgo = max(0, (ContinuousClock.now - lastLook).inSeconds) }
+        message.looks = UInt64(scanCount)
+        if let lastScan { message.lastLookSecondsAgo = max(0, (ContinuousClock.now - lastScan).inSeconds) }
         message.newCount = UInt64(new)
         message.changedCount = UInt64(changed)
         message.knownCount = UInt64(known)
@@ -126,15 +126,15 @@ final class FolderRunner: WatchRunner, FolderWatchTarget {
     }
 
     func note(_ news: FolderWatchState) {
-        let hasLooked = state.withLock { state in
-            let hasLooked = news.looks > state.looks
-            if hasLooked { state.lastLook = .now }
-            state.looks = news.looks
+        let hasScanned = state.withLock { state in
+            let hasScanned = news.scanCount > state.scanCount
+            if hasScanned { state.lastScan = .now }
+            state.scanCount = news.scanCount
             state.unsettled = news.unsettled
             state.note = news.note
             state.error = news.error.isEmpty ? "" : "\(watch.source.text) \(news.error)"
-            return hasLooked
+            return hasScanned
         }
-        if hasLooked, let folder = news.folder { onFolder(folder) }
+        if hasScanned, let folder = news.folder { onFolder(folder) }
     }
 }

@@ -34,7 +34,7 @@ package final class WatchSupervisor: Sendable {
         var isStopped = false
     }
 
-    private static let lookInterval = Duration.milliseconds(200)
+    private static let pollInterval = Duration.milliseconds(200)
     /// Listings and repairs, which move between nodes as watches do.
     let tasks: SubmissionTasks
     private let node: NodeID
@@ -59,11 +59,11 @@ package final class WatchSupervisor: Sendable {
         tasks.start(admissions)
         await runUntilShutdown { [self] in
             while !Task.isCancelled {
-                look(admissions)
-                do { try await Task.sleep(for: Self.lookInterval) } catch { return }
+                poll(admissions)
+                do { try await Task.sleep(for: Self.pollInterval) } catch { return }
                 guard state.withLock({ $0.running.isEmpty && $0.failures.isEmpty }) else { continue }
                 await loop.waiters.wait(atMost: tasks.timeToAudit) { [tasks] snapshot in
-                    snapshot.watches.contains(where: \.isRunning) || tasks.needsLook(snapshot)
+                    snapshot.watches.contains(where: \.isRunning) || tasks.needsPoll(snapshot)
                 }
             }
         }
@@ -89,9 +89,9 @@ package final class WatchSupervisor: Sendable {
 
     // MARK: Looking
 
-    private func look(_ admissions: Admissions) {
+    private func poll(_ admissions: Admissions) {
         guard let snapshot = loop.snapshot else { return }
-        tasks.look(snapshot, admissions)
+        tasks.poll(snapshot, admissions)
         let watches = Dictionary(uniqueKeysWithValues: snapshot.watches.map { ($0.id, $0) })
         stopOthers(watches, snapshot.servingNodes)
         var orphaned: Set<WatchID> = []

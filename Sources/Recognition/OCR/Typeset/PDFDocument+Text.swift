@@ -18,7 +18,7 @@ struct TextKinds: OptionSet {
 
 extension PDFDocument {
     /// Of a page, counted from 1.
-    func textKinds(ofPage number: Int) -> TextKinds { TextKinds(rawValue: look(atPage: number).text_kinds) }
+    func textKinds(ofPage number: Int) -> TextKinds { TextKinds(rawValue: pageInfo(atPage: number).text_kinds) }
 
     /// The words of some kinds on a page, whether they are seen or not. poppler does not tell kinds apart, so it is given a
     /// copy without the others.

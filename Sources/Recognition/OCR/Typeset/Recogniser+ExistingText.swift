@@ -91,13 +91,13 @@ extension Recogniser {
         ofPage number: Int, in document: PDFDocument, _ page: borrowing DecodedPage, _ job: PageJob,
         used: (Engine) -> Void
     ) throws(Failure) -> ExistingText? {
-        let look: pdf_look = document.look(atPage: number)
-        let kinds = TextKinds(rawValue: look.text_kinds)
+        let pageInfo: pdf_look = document.pageInfo(atPage: number)
+        let kinds = TextKinds(rawValue: pageInfo.text_kinds)
         let keeps: Bool = job.profile.existingText == .keep
         guard !kinds.isDisjoint(with: keeps ? [.painted, .hidden] : .painted),
-            let rendering = try? document.rendering(ofPage: number, look, limits: job.limits)
+            let rendering = try? document.rendering(ofPage: number, pageInfo, limits: job.limits)
         else { return nil }
-        var text = ExistingText(rendering: rendering, isScan: look.image_share >= 0.5)
+        var text = ExistingText(rendering: rendering, isScan: pageInfo.image_share >= 0.5)
         do throws(Failure) {
             if !kinds.isDisjoint(with: .painted) {
                 try check(&text, ofPage: number, in: document, page, job, used: used)

@@ -10,10 +10,10 @@ import ClusterModel
 import PageLayout
 
 /// The reading of a page that counts, what was done for it, and the survey of the page as it lies now.
-typealias LookedPage = (reading: PageReading, care: PageCare, remark: String?, survey: PageSurvey?)
+typealias RecognisedPage = (reading: PageReading, care: PageCare, remark: String?, survey: PageSurvey?)
 
 /// One way to look at a page.
-private struct Look {
+private struct RecognitionPass {
     /// The survey whose flattened page is read; nil: the page as it was scanned.
     var survey: PageSurvey?
     /// Whether the survey's tables stand in for their part of the page.
@@ -28,7 +28,7 @@ private struct Look {
 /// The best reading so far, and how it came about.
 private struct BestReading {
     var reading: PageReading
-    var look: Look
+    var pass: RecognitionPass
     /// Of the page as it lies now.
     var survey: PageSurvey
     /// How often the page has been read.
@@ -78,57 +78,59 @@ extension Recogniser {
     /// Recognises a page as `Profile.quality` and `Profile.shrinks` ask for it.
     ///
     /// - Throws: as `Engine.read`, where not even the first reading succeeds or the line model fails.
-    func recognise(_ page: inout DecodedPage, _ looks: PageLooks) throws(Failure) -> LookedPage {
-        guard looks.profile.quality != .plain else {
-            let look: Look = shrunk(Look(), page, looks)
-            let care = PageCare(scale: look.scale ?? 1, readings: 1, droppedLines: 0)
-            return (try read(page, look, looks), care, nil, nil)
+    func recognise(_ page: inout DecodedPage, _ context: PageContext) throws(Failure) -> RecognisedPage {
+        guard context.profile.quality != .plain else {
+            let pass: RecognitionPass = shrunk(RecognitionPass(), page, context)
+            let care = PageCare(scale: pass.scale ?? 1, readings: 1, droppedLines: 0)
+            return (try read(page, pass, context), care, nil, nil)
         }
-        var best: BestReading = try firstReading(&page, looks, seeksColumns: true)
+        var best: BestReading = try firstReading(&page, context, seeksColumns: true)
         if let regions = best.survey.regions, regions.areFields(by: best.survey.layout(of: try best.reading.lines())) {
-            best = try firstReading(&page, looks, seeksColumns: false)
+            best = try firstReading(&page, context, seeksColumns: false)
             best.count += 1
         }
         var omission: Failure?
-        do throws(Failure) { try lookAgain(&page, looks, best: &best) } catch { omission = error }
-        do throws(Failure) { try rereadCrossedColumns(best, page, looks) } catch { omission = omission ?? error }
-        do throws(Failure) { try complete(best, page, looks) } catch {
+        do throws(Failure) { try runFurtherPasses(&page, context, best: &best) } catch { omission = error }
+        do throws(Failure) { try rereadCrossedColumns(best, page, context) } catch { omission = omission ?? error }
+        do throws(Failure) { try complete(best, page, context) } catch {
             guard error.code == .timeout else { throw error }
             omission = omission ?? error
         }
-        try best.reading.arrange(by: best.survey, of: page, number: looks.number, profile: looks.profile)
+        try best.reading.arrange(by: best.survey, of: page, number: context.number, profile: context.profile)
         let care = PageCare(
-            scale: best.look.scale ?? 1, readings: best.count, droppedLines: Int(best.reading.page.dropped_line_count))
+            scale: best.pass.scale ?? 1, readings: best.count, droppedLines: Int(best.reading.page.dropped_line_count))
         return (
             best.reading, care,
             omission.map {
-                "page \(looks.number): some steps of --quality \(looks.profile.quality.rawValue) were skipped: \($0.text)"
+                "page \(context.number): some steps of --quality \(context.profile.quality.rawValue) were skipped: \($0.text)"
             }, best.survey
         )
     }
 
-    private func firstReading(_ page: inout DecodedPage, _ looks: PageLooks, seeksColumns: Bool) throws(Failure)
+    private func firstReading(_ page: inout DecodedPage, _ context: PageContext, seeksColumns: Bool) throws(Failure)
         -> BestReading
     {
-        let survey: PageSurvey = try self.survey(&page, looks, seeksColumns: seeksColumns)
-        let look: Look = shrunk(Look(survey: survey, usesTables: survey.facts.table_count > 0), page, looks)
-        return BestReading(reading: try read(page, look, looks), look: look, survey: survey)
+        let survey: PageSurvey = try self.survey(&page, context, seeksColumns: seeksColumns)
+        let pass: RecognitionPass = shrunk(
+            RecognitionPass(survey: survey, usesTables: survey.facts.table_count > 0), page, context)
+        return BestReading(reading: try read(page, pass, context), pass: pass, survey: survey)
     }
 
     /// Flattens a page, finds its columns, and reads its tables in whichever way they lie, which may turn it.
-    private func survey(_ page: inout DecodedPage, _ looks: PageLooks, seeksColumns: Bool) throws(Failure) -> PageSurvey
+    private func survey(_ page: inout DecodedPage, _ context: PageContext, seeksColumns: Bool) throws(Failure)
+        -> PageSurvey
     {
-        let (survey, turns): (PageSurvey, Int) = try withEngine(looks) { engine throws(Failure) in
-            let own = try PageSurvey(page, seeksColumns: seeksColumns && engine.seeksColumns(looks.profile))
-            guard Rules.tableModes.contains(engine.mode(of: looks.profile)) else { return (own, 0) }
+        let (survey, turns): (PageSurvey, Int) = try withEngine(context) { engine throws(Failure) in
+            let own = try PageSurvey(page, seeksColumns: seeksColumns && engine.seeksColumns(context.profile))
+            guard Rules.tableModes.contains(engine.mode(of: context.profile)) else { return (own, 0) }
             let levelling: Int = own.facts.is_sideways ? 1 : 0
             let level: PageSurvey = levelling == 0 ? own : try own.turned(quarterTurns: levelling)
             own.hasColumnsWhenTurned = levelling != 0 && level.regions != nil
-            guard level.proposesTables, let more = try engine.sampleTables(level, of: page, looks) else {
+            guard level.proposesTables, let more = try engine.sampleTables(level, of: page, context) else {
                 return (own, 0)
             }
             let upright: PageSurvey = more == 0 ? level : try own.turned(quarterTurns: levelling + more)
-            try engine.readTables(upright, of: page, looks)
+            try engine.readTables(upright, of: page, context)
             return upright.facts.table_count > 0 ? (upright, levelling + more) : (own, 0)
         }
         try page.turn(quarterTurns: turns)
@@ -136,7 +138,7 @@ extension Recogniser {
     }
 
     /// Reads the columns alone whose lines have run on across a gutter.
-    private func rereadCrossedColumns(_ best: BestReading, _ page: borrowing DecodedPage, _ looks: PageLooks)
+    private func rereadCrossedColumns(_ best: BestReading, _ page: borrowing DecodedPage, _ context: PageContext)
         throws(Failure)
     {
         guard let regions = best.survey.regions else { return }
@@ -145,56 +147,65 @@ extension Recogniser {
             let column = ocr_column(
                 region: Int32(region),
                 body: ocr_area(left: body.left, top: body.top, right: body.right, bottom: body.bottom),
-                is_fraktur: looks.hasFrakturModel)
-            try withEngine(looks) { engine throws(Failure) in
-                try engine.reread(column, of: best.survey, in: best.reading, of: page, looks)
+                is_fraktur: context.hasFrakturModel)
+            try withEngine(context) { engine throws(Failure) in
+                try engine.reread(column, of: best.survey, in: best.reading, of: page, context)
             }
         }
     }
 
     /// Looks at a doubtful page in other ways: as it was scanned, upright, enlarged, and with local thresholds.
-    private func lookAgain(_ page: inout DecodedPage, _ looks: PageLooks, best: inout BestReading) throws(Failure) {
+    private func runFurtherPasses(_ page: inout DecodedPage, _ context: PageContext, best: inout BestReading)
+        throws(Failure)
+    {
         let facts: ocr_survey_facts = best.survey.facts
         let certainTables: Double = facts.has_dense_table ? Rules.certainDenseTables : Rules.certainTables
         if facts.table_count > 0, facts.table_confidence < certainTables {
-            try tryLook(page, shrunk(Look(survey: best.survey), page, looks), looks, best: &best)
+            try tryPass(page, shrunk(RecognitionPass(survey: best.survey), page, context), context, best: &best)
         }
-        if best.look.usesTables, facts.table_share >= Rules.tablePage { return }
-        if facts.has_light_letters { try tryLook(page, shrunk(Look(scale: 1), page, looks), looks, best: &best) }
-        let mayTurn: Bool = !best.look.usesTables && !looks.profile.rotatesPages
+        if best.pass.usesTables, facts.table_share >= Rules.tablePage { return }
+        if facts.has_light_letters {
+            try tryPass(page, shrunk(RecognitionPass(scale: 1), page, context), context, best: &best)
+        }
+        let mayTurn: Bool = !best.pass.usesTables && !context.profile.rotatesPages
         // Tesseract reads a page that lies on its left side, but its columns are only found upright.
         let hasTurnedColumns: Bool = mayTurn && best.survey.hasColumnsWhenTurned
-        if hasTurnedColumns { try tryUpright(&page, looks, margin: Rules.columnMargin, best: &best) }
+        if hasTurnedColumns { try tryUpright(&page, context, margin: Rules.columnMargin, best: &best) }
         let isUnread: Bool = best.reading.page.has_ink
         guard best.reading.page.is_doubtful || isUnread else { return }
         if best.confidence < Rules.turned || facts.is_sideways, mayTurn, !hasTurnedColumns {
-            try tryUpright(&page, looks, best: &best)
+            try tryUpright(&page, context, best: &best)
         }
         let letters = Int(ocr_image_letter_height(best.survey.image(withoutTables: false)))
-        var look: Look = best.look
-        if (1...Rules.smallLetters).contains(letters), canEnlarge(page, looks.limits) {
-            look.scale = Rules.enlargement
-            look.resolution = resolution(look, letters, looks.profile)
-            try tryLook(page, look, looks, best: &best)
+        var pass: RecognitionPass = best.pass
+        if (1...Rules.smallLetters).contains(letters), canEnlarge(page, context.limits) {
+            pass.scale = Rules.enlargement
+            pass.resolution = resolution(pass, letters, context.profile)
+            try tryPass(page, pass, context, best: &best)
         }
         // Thresholds only decide where Tesseract finds lines, and these have shown clear columns with nothing left over.
         if best.survey.regions != nil, !best.reading.page.has_ink { return }
         let isTwoValued = page.image.map { ocr_image_is_two_valued($0) } ?? false
-        guard best.confidence < Rules.certain, look.scale != nil || !isTwoValued else { return }
-        look.hasLocalThresholds = true
-        look.resolution = resolution(look, letters, looks.profile)
-        try tryLook(page, look, looks, margin: Rules.margin, best: &best)
+        guard best.confidence < Rules.certain, pass.scale != nil || !isTwoValued else { return }
+        pass.hasLocalThresholds = true
+        pass.resolution = resolution(pass, letters, context.profile)
+        try tryPass(page, pass, context, margin: Rules.margin, best: &best)
     }
 
     /// Turns a page that lies the wrong way, and turns it back where it reads no better then.
-    private func tryUpright(_ page: inout DecodedPage, _ looks: PageLooks, margin: Double = 1, best: inout BestReading)
+    private func tryUpright(
+        _ page: inout DecodedPage, _ context: PageContext, margin: Double = 1, best: inout BestReading
+    )
         throws(Failure)
     {
-        let turns: Int = try turnUpright(&page, reader: looks.language, in: looks.directory, deadline: looks.deadline)
+        let turns: Int = try turnUpright(
+            &page, reader: context.language, in: context.directory, deadline: context.deadline)
         guard turns != 0 else { return }
         do throws(Failure) {
             let survey: PageSurvey = try best.survey.turned(quarterTurns: turns)
-            if try tryLook(page, shrunk(Look(survey: survey), page, looks), looks, margin: margin, best: &best) {
+            if try tryPass(
+                page, shrunk(RecognitionPass(survey: survey), page, context), context, margin: margin, best: &best)
+            {
                 best.survey = survey
                 return
             }
@@ -207,57 +218,59 @@ extension Recogniser {
 
     /// Reads a page in another way, and keeps that where it is better. Returns whether it was kept.
     @discardableResult
-    private func tryLook(
-        _ page: borrowing DecodedPage, _ look: Look, _ looks: PageLooks, margin: Double = 1, best: inout BestReading
+    private func tryPass(
+        _ page: borrowing DecodedPage, _ pass: RecognitionPass, _ context: PageContext, margin: Double = 1,
+        best: inout BestReading
     ) throws(Failure) -> Bool {
         best.count += 1
-        let reading = try read(page, look, looks)
+        let reading = try read(page, pass, context)
         guard best.isBeaten(by: reading, margin: margin) else { return false }
-        (best.reading, best.look) = (reading, look)
+        (best.reading, best.pass) = (reading, pass)
         return true
     }
 
     private func read(
-        _ page: borrowing DecodedPage, _ look: Look, _ looks: PageLooks
+        _ page: borrowing DecodedPage, _ pass: RecognitionPass, _ context: PageContext
     ) throws(Failure) -> PageReading {
-        guard looks.remaining > .zero else { throw Failure(.timeout, "no time is left to read the page again") }
-        let isCareful = looks.profile.quality != .plain
+        guard context.remaining > .zero else { throw Failure(.timeout, "no time is left to read the page again") }
+        let isCareful = context.profile.quality != .plain
         var wish = ocr_look()
-        wish.has_local_thresholds = look.hasLocalThresholds
-        wish.is_fraktur = isCareful && looks.hasFrakturModel
+        wish.has_local_thresholds = pass.hasLocalThresholds
+        wish.is_fraktur = isCareful && context.hasFrakturModel
         wish.certain_confidence = isCareful ? Float(Rules.certain) : 0
-        wish.tables = look.usesTables ? look.survey?.handle : nil
+        wish.tables = pass.usesTables ? pass.survey?.handle : nil
         wish.page = page.image
-        let source: OpaquePointer? = look.survey?.image(withoutTables: look.usesTables) ?? page.image
-        return try withEngine(looks) { engine throws(Failure) in
+        let source: OpaquePointer? = pass.survey?.image(withoutTables: pass.usesTables) ?? page.image
+        return try withEngine(context) { engine throws(Failure) in
             let image = source.flatMap { source in
-                look.scale.map { ocr_image_prepared(source, $0) } ?? ocr_image_shared(source)
+                pass.scale.map { ocr_image_prepared(source, $0) } ?? ocr_image_shared(source)
             }
             guard let image else { throw Failure(.outOfMemory, "no memory for a copy of the page") }
             return try engine.read(
-                image, of: page, number: looks.number, profile: looks.profile, remaining: looks.remaining, look: wish,
-                resolution: look.resolution)
+                image, of: page, number: context.number, profile: context.profile, remaining: context.remaining,
+                pass: wish,
+                resolution: pass.resolution)
         }
     }
 
     /// Adds the lines that the best reading has missed, and at `best` rereads its doubtful words.
-    private func complete(_ best: BestReading, _ page: borrowing DecodedPage, _ looks: PageLooks) throws(Failure) {
+    private func complete(_ best: BestReading, _ page: borrowing DecodedPage, _ context: PageContext) throws(Failure) {
         let model: OpaquePointer? =
-            looks.profile.quality == .best && looks.suitsLineModel ? try lineModel().handle : nil
-        try withEngine(looks) { engine throws(Failure) in
+            context.profile.quality == .best && context.suitsLineModel ? try lineModel().handle : nil
+        try withEngine(context) { engine throws(Failure) in
             let wish = ocr_completion(
                 survey: best.survey.handle, line_model: model,
-                seeks_lines: Rules.pageModes.contains(engine.mode(of: looks.profile)),
-                is_fraktur: looks.hasFrakturModel, keeps_accents: looks.keepsAccents)
-            try engine.complete(best.reading, of: page, wish, looks)
+                seeks_lines: Rules.pageModes.contains(engine.mode(of: context.profile)),
+                is_fraktur: context.hasFrakturModel, keeps_accents: context.keepsAccents)
+            try engine.complete(best.reading, of: page, wish, context)
         }
     }
 
     /// A handle that was interrupted is not trusted again.
-    private func withEngine<Value>(_ looks: PageLooks, _ body: (Engine) throws(Failure) -> Value) throws(Failure)
+    private func withEngine<Value>(_ context: PageContext, _ body: (Engine) throws(Failure) -> Value) throws(Failure)
         -> Value
     {
-        let engine: Engine = try self.engine(for: looks.language, in: looks.directory)
+        let engine: Engine = try self.engine(for: context.language, in: context.directory)
         do {
             return try body(engine)
         } catch {
@@ -267,19 +280,21 @@ extension Recogniser {
     }
 
     /// A look at a smaller size, where the job allows it and the letters are large.
-    private func shrunk(_ look: Look, _ page: borrowing DecodedPage, _ looks: PageLooks) -> Look {
-        guard looks.mayShrink, let image = page.image else { return look }
+    private func shrunk(_ pass: RecognitionPass, _ page: borrowing DecodedPage, _ context: PageContext)
+        -> RecognitionPass
+    {
+        guard context.mayShrink, let image = page.image else { return pass }
         let letters = Int(ocr_image_letter_height(image))
-        guard letters >= Rules.largeLetters else { return look }
-        var look: Look = look
-        look.scale = Rules.reducedLetters / Float(letters)
-        look.resolution = resolution(look, letters, looks.profile)
-        return look
+        guard letters >= Rules.largeLetters else { return pass }
+        var pass: RecognitionPass = pass
+        pass.scale = Rules.reducedLetters / Float(letters)
+        pass.resolution = resolution(pass, letters, context.profile)
+        return pass
     }
 
     /// What a copy of the page is said to have, from the size of its letters; the job's own resolution comes first.
-    private func resolution(_ look: Look, _ letters: Int, _ profile: Profile) -> Int {
-        let scale = look.scale ?? 1
+    private func resolution(_ pass: RecognitionPass, _ letters: Int, _ profile: Profile) -> Int {
+        let scale = pass.scale ?? 1
         if let dpi = profile.dpi {
             let credible = ImageDecoder.credibleResolutions
             return min(max(Int((Float(dpi) * scale).rounded()), credible.lowerBound), credible.upperBound)

@@ -3,7 +3,7 @@
 import ClusterModel
 
 /// One page, and how it is to be looked at.
-struct PageLooks {
+struct PageContext {
     /// In its file, from 1.
     let number: Int
     /// Of the models, never automatic.

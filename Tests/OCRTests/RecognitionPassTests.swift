@@ -8,7 +8,7 @@ import Testing
 
 /// Pages that are read with care: `Profile.quality` and `Profile.shrinks`.
 @Suite("A page that is looked at again", .serialized, .computes)
-struct LookTests {
+struct RecognitionPassTests {
     let recogniser: Recogniser
 
     init() throws {
@@ -104,11 +104,11 @@ struct LookTests {
             try image.withUnsafeBytes { (bytes: UnsafeRawBufferPointer) in
                 let page = try ImageDecoder(bytes, pages: .all, limits: RecognitionLimits()).decode(page: 1)
                 var outputs = OutputCollector(profile.outputs)
-                var look = ocr_look()
-                (look.page, look.certain_confidence) = (page.image, certain)
+                var pass = ocr_look()
+                (pass.page, pass.certain_confidence) = (page.image, certain)
                 let reading = try engine.read(
                     ocr_image_prepared(page.image, 2), of: page, number: 1, profile: profile, remaining: .seconds(60),
-                    look: look, resolution: 600)
+                    pass: pass, resolution: 600)
                 try outputs.take(PageOutputs(reading.page))
                 return (
                     Int(reading.page.dropped_line_count), Int(reading.page.word_count), try outputs.finish { _ in [] }
