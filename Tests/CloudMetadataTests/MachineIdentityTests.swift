@@ -70,8 +70,8 @@ import Testing
     @Test func `without a firmware's directory there is no cloud, and nowhere to listen`() {
         let machine = MachineIdentity(directory: "/nonexistent/dmi", hypervisor: "/nonexistent/uuid")
         #expect(machine.recognition == nil)
-        #expect(CloudPlace.find(named: nil, endpoint: nil, machine: machine) == nil)
-        #expect(CloudPlace.find(named: nil, endpoint: "http://127.0.0.1:1", machine: machine) == nil)
+        #expect(MetadataEndpoint.find(named: nil, endpoint: nil, machine: machine) == nil)
+        #expect(MetadataEndpoint.find(named: nil, endpoint: "http://127.0.0.1:1", machine: machine) == nil)
     }
 
     @Test func `the standard address is asked on a recognised cloud only, a configured one always goes before it`()
@@ -80,14 +80,14 @@ import Testing
         let folder = try Folder(["sys_vendor": "Amazon EC2\n"])
         let machine = MachineIdentity(directory: folder.path)
         #expect(
-            CloudPlace.find(named: nil, endpoint: nil, machine: machine)
-                == CloudPlace(
+            MetadataEndpoint.find(named: nil, endpoint: nil, machine: machine)
+                == MetadataEndpoint(
                     cloud: .ec2, endpoint: "http://169.254.169.254", evidence: "sys_vendor \"Amazon EC2\""))
         #expect(
-            CloudPlace.find(named: nil, endpoint: "http://127.0.0.1:1", machine: machine)?.endpoint
+            MetadataEndpoint.find(named: nil, endpoint: "http://127.0.0.1:1", machine: machine)?.endpoint
                 == "http://127.0.0.1:1")
         #expect(
-            CloudPlace.find(named: .gcp, endpoint: "http://127.0.0.1:1", machine: machine)
-                == CloudPlace(cloud: .gcp, endpoint: "http://127.0.0.1:1", evidence: "configuration"))
+            MetadataEndpoint.find(named: .gcp, endpoint: "http://127.0.0.1:1", machine: machine)
+                == MetadataEndpoint(cloud: .gcp, endpoint: "http://127.0.0.1:1", evidence: "configuration"))
     }
 }

@@ -8,15 +8,15 @@ import TestHarness
 import Testing
 
 @Suite(.waits) struct MetadataServiceTests {
-    private static func place(_ cloud: Cloud, _ fake: FakeService) -> CloudPlace {
-        CloudPlace(cloud: cloud, endpoint: fake.endpoint, evidence: "test")
+    private static func endpoint(_ cloud: Cloud, _ fake: FakeService) -> MetadataEndpoint {
+        MetadataEndpoint(cloud: cloud, endpoint: fake.endpoint, evidence: "test")
     }
 
     @Test func `EC2 is asked with a session token that is fetched once`() async throws {
         let metadata = FakeMetadata(.ec2)
         let fake = try await FakeService(metadata.answer)
         metadata.set("/latest/meta-data/autoscaling/target-lifecycle-state", "InService")
-        let service = MetadataService(Self.place(.ec2, fake))
+        let service = MetadataService(Self.endpoint(.ec2, fake))
         for _ in 0..<3 {
             #expect(try await service.ask(.lifecycleState).text == "InService")
             #expect(try await service.ask(.spotAction).status == 404)
@@ -30,7 +30,7 @@ import Testing
         let metadata = FakeMetadata(.ec2)
         let fake = try await FakeService(metadata.answer)
         metadata.set("/latest/meta-data/spot/instance-action", "x")
-        let service = MetadataService(Self.place(.ec2, fake))
+        let service = MetadataService(Self.endpoint(.ec2, fake))
         #expect(try await service.ask(.spotAction).status == 200)
         metadata.expireTokens()
         #expect(try await service.ask(.spotAction).status == 200)
@@ -64,7 +64,7 @@ import Testing
         let fake = try await FakeService(metadata.answer)
         let question = MetadataQuestion.allCases.first { $0.cloud == cloud } ?? .preempted
         metadata.set(String(question.path.prefix { $0 != "?" }), "FALSE")
-        let answer = try await MetadataService(Self.place(cloud, fake)).ask(question)
+        let answer = try await MetadataService(Self.endpoint(cloud, fake)).ask(question)
         #expect(answer == MetadataAnswer(status: 200, "FALSE"))
         #expect(fake.requests.map(\.target) == [question.path])
     }
@@ -72,7 +72,7 @@ import Testing
     @Test(arguments: [FakeAnswer.Manner.silent, .dripping, .closed])
     func `a service that does not answer in time is an error that names it`(manner: FakeAnswer.Manner) async throws {
         let fake = try await FakeService { _ in FakeAnswer(200, manner: manner) }
-        let service = MetadataService(Self.place(.gcp, fake), patience: .milliseconds(300))
+        let service = MetadataService(Self.endpoint(.gcp, fake), patience: .milliseconds(300))
         let error = await #expect(throws: MetadataError.self) { try await service.ask(.preempted) }
         #expect(error?.text.hasPrefix("\(fake.endpoint)/computeMetadata/v1/instance/preempted: ") == true)
     }
@@ -80,7 +80,7 @@ import Testing
     @Test func `an answer without end is not read to its end`() async throws {
         let text = String(repeating: "x", count: MetadataLimits.answerByteCount + 1)
         let fake = try await FakeService { _ in FakeAnswer(200, text) }
-        let service = MetadataService(Self.place(.gcp, fake))
+        let service = MetadataService(Self.endpoint(.gcp, fake))
         let error = await #expect(throws: MetadataError.self) { try await service.ask(.preempted) }
         #expect(error?.text.contains("more than 262144 bytes") == true)
     }
@@ -89,14 +89,14 @@ import Testing
         let other = try await FakeService { _ in FakeAnswer(200, "TRUE") }
         let target = other.endpoint
         let fake = try await FakeService { _ in FakeAnswer(302, headers: ["Location": target]) }
-        #expect(try await MetadataService(Self.place(.gcp, fake)).ask(.preempted).status == 302)
+        #expect(try await MetadataService(Self.endpoint(.gcp, fake)).ask(.preempted).status == 302)
         #expect(other.requests.isEmpty)
     }
 
     @Test(arguments: [FakeAnswer(403), FakeAnswer(200, ""), FakeAnswer(200, "a\u{1}b"), FakeAnswer(200, "a b")])
     func `without a token nothing else is asked, and the error says so`(answer: FakeAnswer) async throws {
         let fake = try await FakeService { _ in answer }
-        let service = MetadataService(Self.place(.ec2, fake))
+        let service = MetadataService(Self.endpoint(.ec2, fake))
         let error = await #expect(throws: MetadataError.self) { try await service.ask(.spotAction) }
         #expect(error?.text.contains("/latest/api/token") == true)
         #expect(fake.requests.map(\.path) == ["/latest/api/token"])
@@ -108,7 +108,7 @@ import Testing
         metadata.fail(FakeAnswer(503))
         let (changes, continuation) = AsyncStream.makeStream(of: NoticeChange.self)
         let watch = NoticeWatch(
-            Self.place(.ec2, fake), interval: .milliseconds(10), patience: .seconds(20), seed: 1)
+            Self.endpoint(.ec2, fake), interval: .milliseconds(10), patience: .seconds(20), seed: 1)
         let running = Task { await watch.run { continuation.yield($0) } }
         var iterator = changes.makeAsyncIterator()
         let first = await iterator.next()

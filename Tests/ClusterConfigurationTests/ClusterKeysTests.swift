@@ -161,11 +161,11 @@ import Testing
         for _ in 0..<5_000 {
             var bytes = Array(seed.utf8)
             for _ in 0..<Int.random(in: 1...4, using: &generator) {
-                let place = Int.random(in: 0..<bytes.count, using: &generator)
+                let position = Int.random(in: 0..<bytes.count, using: &generator)
                 if Bool.random(using: &generator) {
-                    bytes.remove(at: place)
+                    bytes.remove(at: position)
                 } else {
-                    bytes.insert(marks[Int.random(in: 0..<marks.count, using: &generator)], at: place)
+                    bytes.insert(marks[Int.random(in: 0..<marks.count, using: &generator)], at: position)
                 }
             }
             do {

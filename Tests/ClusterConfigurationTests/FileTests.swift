@@ -113,11 +113,11 @@ import Testing
         for _ in 0..<2_000 {
             var bytes = Array(seed.utf8)
             for _ in 0..<Int.random(in: 1...4, using: &generator) {
-                let place = Int.random(in: 0..<bytes.count, using: &generator)
+                let position = Int.random(in: 0..<bytes.count, using: &generator)
                 switch Int.random(in: 0..<3, using: &generator) {
-                case 0: bytes.remove(at: place)
-                case 1: bytes.insert(marks[Int.random(in: 0..<marks.count, using: &generator)], at: place)
-                default: bytes[place] = UInt8.random(in: 0...255, using: &generator)
+                case 0: bytes.remove(at: position)
+                case 1: bytes.insert(marks[Int.random(in: 0..<marks.count, using: &generator)], at: position)
+                default: bytes[position] = UInt8.random(in: 0...255, using: &generator)
                 }
             }
             do {

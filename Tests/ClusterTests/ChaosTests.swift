@@ -104,7 +104,9 @@ struct ChaosTests {
 
     @Test func `the jobs of a crashed machine run elsewhere`() async throws {
         // A page that takes seconds, so that it is seen running.
-        let pages = [LabImages.Page(path: Places.fixtures + "/formats/eng_broadsheet_g4.tif", language: "eng+deu+fra")]
+        let pages = [
+            LabImages.Page(path: TestPaths.fixtures + "/formats/eng_broadsheet_g4.tif", language: "eng+deu+fra")
+        ]
         // Each has a slot to spare, so that what the victim ran has a place to go.
         let cluster = try await LabCluster(nodes: 3, configuration: LabRun.configuration + "[work]\nreuse = \"off\"\n")
         { $0.workers = 2 }

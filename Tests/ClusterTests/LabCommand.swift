@@ -79,7 +79,7 @@ extension LabNode {
     /// Starts `node ARGUMENTS` at this node's data directory.
     func begin(_ arguments: [String], within seconds: Int = 120, output: String? = nil) throws -> LabCommand {
         try LabCommand(
-            Places.binary, arguments + ["--data-dir", dataDirectory], in: lab, within: seconds, output: output)
+            TestPaths.binary, arguments + ["--data-dir", dataDirectory], in: lab, within: seconds, output: output)
     }
 
     /// Runs `node ARGUMENTS` at this node's data directory.

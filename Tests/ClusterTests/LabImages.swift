@@ -56,7 +56,7 @@ struct LabImages {
 
     /// Pages of the corpus that take so much CPU at most, in the manifest's order.
     static func corpus(maximumSeconds: Double) throws -> [Page] {
-        let corpus = Places.corpus
+        let corpus = TestPaths.corpus
         var rows = Self.rows(try String(contentsOfFile: corpus + "/manifest.csv", encoding: .utf8))
         let header = rows.removeFirst()
         let (path, language) = try (
@@ -148,7 +148,7 @@ final class LabRun {
         try await node.expect(0, "status", "--json", output: status)
         let checker = try LabCommand(
             "/usr/bin/env",
-            ["python3", Places.checker, "--copies", "--submitted"] + submissions + ["--export"] + exports
+            ["python3", TestPaths.checker, "--copies", "--submitted"] + submissions + ["--export"] + exports
                 + ["--expected", expected, "--sources", list, "--status", status],
             in: lab, within: 600)
         let verdict = try await checker.end()

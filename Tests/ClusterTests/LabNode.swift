@@ -51,14 +51,14 @@ final class LabNode {
             _ = FileManager.default.createFile(atPath: path, contents: nil)
         }
         if !FileManager.default.fileExists(atPath: key) {
-            try NetworkLab.shell("'\(Places.binary)' keygen '\(key)'")
+            try NetworkLab.shell("'\(TestPaths.binary)' keygen '\(key)'")
         }
         // The threads on which tests run have all signals blocked, and a child would inherit that: `env` undoes it.
         let started = Process()
         started.executableURL = URL(fileURLWithPath: "/usr/bin/env")
         started.arguments =
             ["--default-signal", "ip", "netns", "exec", lab.namespace(number), "bash", "-c", Self.script]
-            + ["\(hiddenDirectories.count)"] + hiddenDirectories + [Places.binary]
+            + ["\(hiddenDirectories.count)"] + hiddenDirectories + [TestPaths.binary]
             + (seeds.isEmpty ? ["start"] : ["join"] + seeds.map { "\(lab.address($0)):7400" })
             + ["--listen", "\(lab.address(number)):7400", "--key", key, "--name", name]
             + ["--data-dir", dataDirectory, "--config", configuration, "--workers", "\(workers)"]
@@ -141,7 +141,7 @@ final class LabNode {
     }
 }
 
-enum Places {
+enum TestPaths {
     private static let repository = Checkout.root
     static let binary = Checkout.node
 

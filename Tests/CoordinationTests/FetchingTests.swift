@@ -74,7 +74,7 @@ import Testing
         #expect(world.running.map(\.assignment.key) == [World.key(200)])
         #expect(world.fetching.count { $0.specification.source.text.hasPrefix("http://other") } == 4)
         let waits = world.coordinator.snapshot.waits
-        #expect(waits.map(\.need) == [.place(.host("http://silent"))] && (waits.first?.count ?? 0) > 20)
+        #expect(waits.map(\.need) == [.origin(.host("http://silent"))] && (waits.first?.count ?? 0) > 20)
     }
 
     @Test func `jobs that were not tried are shown with the reason of their place`() throws {
@@ -82,8 +82,8 @@ import Testing
         try world.step(.submit(world.request(), (0..<30).map { Self.submission($0, "http://down/\($0)") }))
         try world.step(.fetched(world.fetching.removeFirst(), Failure(.sourceUnreachable, "refused")))
         try world.step(.submit(world.request(), [Self.submission(30, "http://other/30")]))
-        let places = FailingPlaces(world.coordinator.snapshot.waits, at: world.coordinator.configuration.node)
-        let reasons = try [0, 29, 30].map { try world.record($0).flatMap { places.explaining($0).reason?.detail } }
+        let origins = FailingOrigins(world.coordinator.snapshot.waits, at: world.coordinator.configuration.node)
+        let reasons = try [0, 29, 30].map { try world.record($0).flatMap { origins.explaining($0).reason?.detail } }
         #expect(reasons == ["refused", "waits behind another job: refused", nil])
     }
 

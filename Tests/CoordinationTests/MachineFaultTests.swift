@@ -57,7 +57,7 @@ import Testing
         }
         #expect(tries < 15)
         let waits = world.coordinator.snapshot.waits
-        #expect(waits.map(\.need) == [.place(.host("/scans"))] && (waits.first?.count ?? 0) >= 99)
+        #expect(waits.map(\.need) == [.origin(.host("/scans"))] && (waits.first?.count ?? 0) >= 99)
         for _ in 0..<40 {
             while !world.running.isEmpty { try world.end() }
             try world.advance(.seconds(1))

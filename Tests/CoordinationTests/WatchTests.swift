@@ -36,15 +36,15 @@ struct WatchTests {
     func folderWithoutOrigin() {
         let watch = Self.watch()
         let others = Array(Self.nodes.dropFirst())
-        var places: Set<Int> = []
+        var ranks: Set<Int> = []
         for node in others {
-            guard case .mayTakeOver(let place) = WatchPlacement.role(of: node, in: watch, serving: others) else {
+            guard case .mayTakeOver(let rank) = WatchPlacement.role(of: node, in: watch, serving: others) else {
                 Issue.record("\(node) has nothing to do")
                 continue
             }
-            places.insert(place)
+            ranks.insert(rank)
         }
-        #expect(places == [0, 1, 2, 3])
+        #expect(ranks == [0, 1, 2, 3])
         #expect(WatchPlacement.role(of: watch.origin, in: watch, serving: others) == .stands)
         #expect(WatchPlacement.runner(of: watch, serving: others) == nil)
     }

@@ -9,7 +9,7 @@ import Testing
 @testable import ImageSources
 
 @Suite(.waits) struct PrefetchTests {
-    private let place: Place
+    private let folder: TestDirectory
     private let network = FakeNetwork()
     private let clock = Clock()
 
@@ -27,11 +27,11 @@ import Testing
         }
     }
 
-    init() throws { place = try Place() }
+    init() throws { folder = try TestDirectory() }
 
     /// A job whose file only node 1 has.
     private func job(_ number: UInt64, _ count: Int) throws -> Assignment {
-        let path = try place.write("\(number)", pattern(count, seed: UInt8(truncatingIfNeeded: number)))
+        let path = try folder.write("\(number)", pattern(count, seed: UInt8(truncatingIfNeeded: number)))
         return assignment(
             number,
             specification(
@@ -348,7 +348,7 @@ import Testing
         prefetcher.start(threadCount: 2)
         defer { prefetcher.stop() }
         let jobs = try (0..<20).map { number in
-            assignment(number, specification(try place.write("\(number)", [1, 2]), origin: nil))
+            assignment(number, specification(try folder.write("\(number)", [1, 2]), origin: nil))
         }
         for job in jobs { prefetcher.expect(job) }
         try prefetcher.settle { _ in prefetcher.prefetchingCount == 3 }

@@ -10,15 +10,15 @@ import Testing
 @testable import ImageSources
 
 @Suite(.computes) struct ResolverTests {
-    private let place: Place
+    private let folder: TestDirectory
     private let network = FakeNetwork()
 
-    init() throws { place = try Place() }
+    init() throws { folder = try TestDirectory() }
 
     /// A job of a file that the origin (node 1) has; the path that other nodes see is another file, or none.
     private func remoteJob(_ count: Int = 5_000) throws -> (path: String, JobSpecification) {
-        let path = try place.write("image", pattern(count))
-        return (path, specification(path, origin: nodeID(1), fingerprint: try Place.fingerprint(path)))
+        let path = try folder.write("image", pattern(count))
+        return (path, specification(path, origin: nodeID(1), fingerprint: try TestDirectory.fingerprint(path)))
     }
 
     /// Makes the directory of a job look like another machine's: not the origin's.
@@ -30,7 +30,7 @@ import Testing
 
     @Test(arguments: [nil, 2] as [UInt64?])
     func `a file that was submitted here, or without an origin, is read here`(origin: UInt64?) throws {
-        let path = try place.write("image", pattern(300))
+        let path = try folder.write("image", pattern(300))
         let node = FakeNode(2, in: network)
         // As it is now, whatever it was at submission.
         let old = SourceFingerprint(byteCount: 1, modifiedNanoseconds: 1)
@@ -38,7 +38,7 @@ import Testing
         #expect(source.way == .local)
         #expect(bytes(source) == pattern(300))
         #expect(network.reads.isEmpty)
-        let missing = specification(place.root + "/none", origin: origin.map(nodeID))
+        let missing = specification(folder.root + "/none", origin: origin.map(nodeID))
         #expect(node.open(1, missing).failure?.code == .sourceMissing)
     }
 
@@ -77,7 +77,9 @@ import Testing
         let node = FakeNode(2, in: network)
         try unshare(node, job)
         network.change { state in
-            state.atRead = { _ in _ = truncate(path, off_t(((try? Place.fingerprint(path).byteCount) ?? 0) + 1_000)) }
+            state.atRead = { _ in
+                _ = truncate(path, off_t(((try? TestDirectory.fingerprint(path).byteCount) ?? 0) + 1_000))
+            }
         }
         #expect(node.open(1, job).failure?.code == .sourceChanged)
         #expect(network.fetches.count == 3)
@@ -155,7 +157,7 @@ import Testing
     // MARK: Spooled copies
 
     private func spool(_ name: String, holding copies: [(UInt64, SourceFingerprint?, [UInt8])] = []) throws -> Spool {
-        let spool = try Spool(dataDirectory: place.directory(name), limits: .bytes(1 << 20))
+        let spool = try Spool(dataDirectory: folder.directory(name), limits: .bytes(1 << 20))
         for (number, fingerprint, bytes) in copies {
             try spool.put(number, fingerprint, bytes)
         }

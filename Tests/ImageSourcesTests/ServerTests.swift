@@ -9,10 +9,10 @@ import Testing
 @testable import ImageSources
 
 @Suite(.computes) struct ServerTests {
-    private let place: Place
+    private let folder: TestDirectory
     private let network = FakeNetwork()
 
-    init() throws { place = try Place() }
+    init() throws { folder = try TestDirectory() }
 
     private func server(
         origins: Set<JobKey> = [], known: [JobKey: JobSpecification] = [:], spool: Spool? = nil,
@@ -44,7 +44,7 @@ import Testing
     }
 
     @Test func `the source of a job that was submitted here is given in chunks`() throws {
-        let path = try place.write("a", pattern(5_000))
+        let path = try folder.write("a", pattern(5_000))
         let served = try server(origins: [jobKey(1)]).open(request(path)).get()
         #expect(served.description.byteCount == 5_000)
         #expect(served.description.digest == nil)
@@ -52,7 +52,7 @@ import Testing
     }
 
     @Test func `a file that is no job's is not given, whoever knows its name`() throws {
-        let path = try place.write("a", pattern(10))
+        let path = try folder.write("a", pattern(10))
         #expect(throws: SourceServer.Refusal.notHere("it has no such job")) {
             try server(origins: [jobKey(2)]).open(request(path)).get()
         }
@@ -66,13 +66,13 @@ import Testing
 
     @Test func `pipes, directories, devices, empty and huge files are refused with their reason`() throws {
         let server = server(origins: [jobKey(1)])
-        try #require(mkfifo(place.root + "/pipe", 0o600) == 0)
-        let huge = try place.write("huge", [1])
+        try #require(mkfifo(folder.root + "/pipe", 0o600) == 0)
+        let huge = try folder.write("huge", [1])
         try #require(truncate(huge, 1 << 40) == 0)
         for (path, code) in [
-            (place.root + "/pipe", Failure.Code.notARegularFile), (place.root, .notARegularFile),
-            ("/dev/zero", .notARegularFile), (try place.write("empty", []), .emptyFile), (huge, .tooManyBytes),
-            (place.root + "/none", .sourceMissing),
+            (folder.root + "/pipe", Failure.Code.notARegularFile), (folder.root, .notARegularFile),
+            ("/dev/zero", .notARegularFile), (try folder.write("empty", []), .emptyFile), (huge, .tooManyBytes),
+            (folder.root + "/none", .sourceMissing),
         ] {
             guard case .failure(.failed(let failure)) = server.open(request(path)) else {
                 Issue.record("\(path) was given")
@@ -85,24 +85,24 @@ import Testing
     @Test(arguments: [100, 20_000, 5_000]) func `a file that changes while it is sent is not taken for whole`(
         size: Int
     ) throws {
-        let path = try place.write("a", pattern(5_000))
+        let path = try folder.write("a", pattern(5_000))
         let served = try server(origins: [jobKey(1)]).open(request(path)).get()
         #expect(try served.next(limit: 50).get()?.count == 50)
         try #require(truncate(path, off_t(size)) == 0)
         // Written anew with the same size: the time tells.
-        if size == 5_000 { try Place.setTime(path, nanoseconds: 1_000_000_000) }
+        if size == 5_000 { try TestDirectory.setTime(path, nanoseconds: 1_000_000_000) }
         #expect(all(served).failure?.code == .sourceChanged)
     }
 
     @Test func `a digest comes without bytes`() throws {
-        let path = try place.write("a", Array("abc".utf8))
+        let path = try folder.write("a", Array("abc".utf8))
         let served = try server(origins: [jobKey(1)]).open(request(path, isDigestOnly: true)).get()
         #expect(served.description.digest?.bytes.prefix(4) == [0xBA, 0x78, 0x16, 0xBF])
     }
 
     @Test func `a node that is not the origin gives a path only where it is proven to be shared`() throws {
-        let path = try place.write("a", pattern(10))
-        let job = specification(path, origin: nodeID(9), fingerprint: try Place.fingerprint(path))
+        let path = try folder.write("a", pattern(10))
+        let job = specification(path, origin: nodeID(9), fingerprint: try TestDirectory.fingerprint(path))
         let directories = SharedDirectories()
         let server = server(known: [jobKey(1): job], directories: directories)
         let file = try FileSource.openFile(job.source, maximumBytes: 100).get()
@@ -113,14 +113,14 @@ import Testing
         #expect(try all(server.open(request(path)).get()).get() == pattern(10))
         // Not another one of that directory, and not a changed one.
         #expect(throws: SourceServer.Refusal.self) {
-            try server.open(request(try place.write("b", pattern(10)))).get()
+            try server.open(request(try folder.write("b", pattern(10)))).get()
         }
-        try Place.setTime(path, nanoseconds: 5)
+        try TestDirectory.setTime(path, nanoseconds: 5)
         #expect(throws: SourceServer.Refusal.self) { try server.open(request(path)).get() }
     }
 
     @Test func `a ledger that cannot be read gives nothing away`() throws {
-        let path = try place.write("a", pattern(10))
+        let path = try folder.write("a", pattern(10))
         struct Broken: Error {}
         let resolver = FakeNode(1, in: network).resolver
         let server = SourceServer(

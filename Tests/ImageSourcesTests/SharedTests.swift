@@ -9,14 +9,14 @@ import Testing
 @testable import ImageSources
 
 @Suite(.computes) struct SharedTests {
-    private let place: Place
+    private let folder: TestDirectory
     private let network = FakeNetwork()
 
-    init() throws { place = try Place() }
+    init() throws { folder = try TestDirectory() }
 
     private func job(_ name: String, _ count: Int = 500) throws -> JobSpecification {
-        let path = try place.write(name, pattern(count))
-        return specification(path, origin: nodeID(1), fingerprint: try Place.fingerprint(path))
+        let path = try folder.write(name, pattern(count))
+        return specification(path, origin: nodeID(1), fingerprint: try TestDirectory.fingerprint(path))
     }
 
     private func nodes() -> FakeNode {
@@ -34,7 +34,7 @@ import Testing
         }
         #expect(network.reads.map(\.isDigestOnly) == [true, true, true])
         // Another directory has its own proof.
-        _ = try place.directory("sub")
+        _ = try folder.directory("sub")
         #expect(try node.open(6, try job("sub/6")).get().way == .shared)
         #expect(network.reads.count == 4)
     }
@@ -45,7 +45,7 @@ import Testing
         network.change { state in state.broken = [nodeID(1): "dead"] }
         #expect(try node.open(4, try job("4")).get().way == .shared)
         // What was not proven is not.
-        _ = try place.directory("sub")
+        _ = try folder.directory("sub")
         #expect(node.open(5, try job("sub/5")).failure?.code == .sourceUnreachable)
     }
 
@@ -106,7 +106,7 @@ import Testing
 
     @Test func `the standing of a directory only falls from shared to not shared`() throws {
         let directories = SharedDirectories(limit: 10)
-        let file = try FileSource.openFile(SourceReference(path: try place.write("a", [1])), maximumBytes: 9).get()
+        let file = try FileSource.openFile(SourceReference(path: try folder.write("a", [1])), maximumBytes: 9).get()
         func directory(_ name: String) -> SharedDirectories.Directory {
             SharedDirectories.Directory(
                 of: SourceReference(path: "/\(name)/x"), facts: file.facts, other: nodeID(1))

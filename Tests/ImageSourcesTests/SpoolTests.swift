@@ -9,17 +9,17 @@ import Testing
 @testable import ImageSources
 
 @Suite(.computes) struct SpoolTests {
-    private let place: Place
+    private let folder: TestDirectory
     private let fingerprint = SourceFingerprint(byteCount: 100, modifiedNanoseconds: -5)
 
-    init() throws { place = try Place() }
+    init() throws { folder = try TestDirectory() }
 
     private func spool(_ limit: Int = 10_000) throws -> Spool {
-        try Spool(dataDirectory: place.root, limits: .bytes(limit))
+        try Spool(dataDirectory: folder.root, limits: .bytes(limit))
     }
 
     private var files: [String] {
-        ((try? FileManager.default.contentsOfDirectory(atPath: place.root + "/spool")) ?? []).sorted()
+        ((try? FileManager.default.contentsOfDirectory(atPath: folder.root + "/spool")) ?? []).sorted()
     }
 
     @Test func `a copy is there after the commit, and after a restart`() throws {
@@ -39,8 +39,8 @@ import Testing
                     == [SpooledCopy(key: jobKey(1), fingerprint: fingerprint, byteCount: 700)])
         }
         var facts = stat()
-        #expect(stat(place.root + "/spool/" + files[0], &facts) == 0 && facts.st_mode & 0o777 == 0o600)
-        #expect(stat(place.root + "/spool", &facts) == 0 && facts.st_mode & 0o777 == 0o700)
+        #expect(stat(folder.root + "/spool/" + files[0], &facts) == 0 && facts.st_mode & 0o777 == 0o600)
+        #expect(stat(folder.root + "/spool", &facts) == 0 && facts.st_mode & 0o777 == 0o700)
     }
 
     @Test func `a copy of another state of the file is another copy`() throws {
@@ -76,8 +76,8 @@ import Testing
         let names = [
             "notes.txt", "\(jobKey(1))x", "\(jobKey(1))-1", "\(jobKey(1))-1-x", "\(jobKey(1).description.uppercased())",
         ]
-        for name in names { try place.write("spool/" + name, [1]) }
-        try #require(mkdir(place.root + "/spool/\(jobKey(5))", 0o700) == 0)
+        for name in names { try folder.write("spool/" + name, [1]) }
+        try #require(mkdir(folder.root + "/spool/\(jobKey(5))", 0o700) == 0)
         #expect(try spool().usage == (0, 0))
         #expect(files.count == 6)
     }
@@ -127,12 +127,12 @@ import Testing
     @Test func `a part of the disk stays free`() throws {
         var limits = SpoolLimits(byteCount: 1 << 40)
         limits.freePart = 1
-        let spool = try Spool(dataDirectory: place.root, limits: limits)
+        let spool = try Spool(dataDirectory: folder.root, limits: limits)
         #expect(throws: SpoolRefusal.self) { try spool.begin(jobKey(1), nil, byteCount: 1) }
         var bytes = SpoolLimits(byteCount: 1 << 40)
         bytes.freePart = 0
         bytes.freeBytes = 1 << 60
-        #expect(try Spool(dataDirectory: place.root, limits: bytes).refusal(of: 1)?.kind == .full)
+        #expect(try Spool(dataDirectory: folder.root, limits: bytes).refusal(of: 1)?.kind == .full)
         #expect(SpoolLimits(byteCount: 1).freePart == 0.05)
         #expect(SpoolLimits(byteCount: 1).freeBytes == 1 << 30)
         #expect(files.isEmpty)
@@ -171,7 +171,7 @@ import Testing
     @Test func `a copy that was deleted by hand is not there, and can be removed`() throws {
         let spool = try spool()
         try spool.put(1, nil, [1])
-        unlink(place.root + "/spool/" + files[0])
+        unlink(folder.root + "/spool/" + files[0])
         #expect(spool.open(jobKey(1), nil) == nil)
         #expect(try spool.remove(jobKey(1), nil))
         #expect(spool.usage == (0, 0))
@@ -179,7 +179,7 @@ import Testing
 
     @Test(.systemTier, .enabled(if: geteuid() == 0, "mounting needs root"))
     func `a full disk refuses and leaves nothing`() throws {
-        let disk = try place.directory("disk")
+        let disk = try folder.directory("disk")
         try #require(mount("tmpfs", disk, "tmpfs", 0, "size=1048576") == 0)
         defer { umount2(disk, CInt(MNT_DETACH)) }
         let spool = try Spool(dataDirectory: disk, limits: .bytes(1 << 30))

@@ -10,19 +10,19 @@ import Testing
 @testable import ImageSources
 
 @Suite(.computes) struct SpoolTransferTests {
-    private let place: Place
+    private let folder: TestDirectory
     private let network = FakeNetwork()
 
-    init() throws { place = try Place() }
+    init() throws { folder = try TestDirectory() }
 
     private func spool(_ name: String, _ limit: Int = 1 << 20) throws -> Spool {
-        try Spool(dataDirectory: place.directory(name), limits: .bytes(limit))
+        try Spool(dataDirectory: folder.directory(name), limits: .bytes(limit))
     }
 
     /// Pending jobs of node 1, whose files only it has: other nodes see another time there.
     private func jobs(_ count: UInt64, bytes: Int = 100) throws -> [SpoolCandidate] {
         try (0..<count).map { number in
-            let path = try place.write("f\(number)", pattern(bytes, seed: UInt8(truncatingIfNeeded: number)))
+            let path = try folder.write("f\(number)", pattern(bytes, seed: UInt8(truncatingIfNeeded: number)))
             return SpoolCandidate(
                 key: jobKey(number),
                 specification: specification(
@@ -97,7 +97,7 @@ import Testing
         var jobs = try jobs(5)
         for number in jobs.indices {
             var shared = jobs[number].specification
-            shared.fingerprint = try Place.fingerprint(shared.source.text)
+            shared.fingerprint = try TestDirectory.fingerprint(shared.source.text)
             jobs[number] = SpoolCandidate(key: jobs[number].key, specification: shared)
         }
         let report = try send(jobs, to: [nodeID(2)])
@@ -126,7 +126,7 @@ import Testing
             #expect(report.examples[0].why.hasPrefix("source-changed"))
         }
         #expect(kept.usage == (0, 0))
-        #expect(try FileManager.default.contentsOfDirectory(atPath: place.root + "/n2/spool").isEmpty)
+        #expect(try FileManager.default.contentsOfDirectory(atPath: folder.root + "/n2/spool").isEmpty)
     }
 
     @Test func `copies that this node keeps for others go on to the next`() throws {

@@ -18,8 +18,8 @@ import Testing
     }
 
     @Test func `an empty mount point is blamed once several files are missing`() throws {
-        let place = try Place()
-        let mount = place.root + "/mount"
+        let folder = try TestDirectory()
+        let mount = folder.root + "/mount"
         try FileManager.default.createDirectory(atPath: mount, withIntermediateDirectories: true)
         let found = failures(below: mount + "/box")
         #expect(found.first?.code == .sourceMissing && found.last?.code == .sourceUnreachable)
@@ -28,8 +28,8 @@ import Testing
     }
 
     @Test func `files that were deleted among others stay missing`() throws {
-        let place = try Place()
-        _ = try place.write("other.png", [1])
-        #expect(failures(below: place.root).map(\.code) == Array(repeating: .sourceMissing, count: 8))
+        let folder = try TestDirectory()
+        _ = try folder.write("other.png", [1])
+        #expect(failures(below: folder.root).map(\.code) == Array(repeating: .sourceMissing, count: 8))
     }
 }

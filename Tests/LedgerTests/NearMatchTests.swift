@@ -59,8 +59,10 @@ struct NearMatchTests {
     @Test("says so if a word has more near words than it searches for")
     func nearLimit() throws {
         let letters: [Character] = Array("abcegjkpqtxyz")
-        let variants: [String] = (0..<3).flatMap { place in
-            letters.flatMap { one in letters.map { "\("mmmm".prefix(place))\(one)\($0)\("mmmmmm".dropFirst(place))" } }
+        let variants: [String] = (0..<3).flatMap { position in
+            letters.flatMap { one in
+                letters.map { "\("mmmm".prefix(position))\(one)\($0)\("mmmmmm".dropFirst(position))" }
+            }
         }
         let (_, index) = try index(of: [variants.joined(separator: " "), "mmmmmmmm"])
         #expect(try index.search("mmmmmmmm~", batch: nil, limit: 10).gaps == [])

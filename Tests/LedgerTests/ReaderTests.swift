@@ -123,14 +123,14 @@ struct ReaderTests {
     }
 
     @Test("goes on behind a place, which need not be a job's")
-    func exportBehindAPlace() throws {
+    func exportAfterPosition() throws {
         let ledger = try filled()
         let reader = try LedgerReader(directory: directory.path)
         let batch = Workload.batchIDs[0]
         let expected = try ledger.records(batch: batch, outcome: nil, afterSequence: 0, limit: 10_000)
             .map { ExportPosition($0.record) }.sorted()
-        func delivered(after place: ExportPosition) throws -> [ExportPosition] {
-            let order = try reader.makeExportOrder(batch, after: place)
+        func delivered(after position: ExportPosition) throws -> [ExportPosition] {
+            let order = try reader.makeExportOrder(batch, after: position)
             let jobs = try order.next(limit: 10_000).map { ExportPosition($0.record) }
             #expect(order.count == jobs.count)
             return jobs

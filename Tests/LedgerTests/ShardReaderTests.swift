@@ -138,7 +138,7 @@ struct ShardReaderTests {
         let live = try ledger.batches().filter { !$0.isRemoved }.map(\.id)
         let done = try live.flatMap {
             try ledger.records(batch: $0, outcome: .done, afterSequence: 0, limit: 10_000)
-                .map { SamplePlace($0.record.key) }
+                .map { SampleRank($0.record.key) }
         }.sorted()
         #expect(done.count > 20)
         for part in parts + [.all(layout)] {
@@ -147,7 +147,7 @@ struct ShardReaderTests {
             var found: [JobKey] = []
             while true {
                 let page = try reader.sampledKeys(
-                    of: live, shards: part, after: found.last.map { SamplePlace($0) }, limit: 3)
+                    of: live, shards: part, after: found.last.map { SampleRank($0) }, limit: 3)
                 found += page
                 if page.count < 3 { break }
             }

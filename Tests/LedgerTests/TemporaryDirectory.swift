@@ -5,8 +5,8 @@ final class TemporaryDirectory {
     let path: String
 
     init() {
-        let place = getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp"
-        var template = Array("\(place)/ledger-test-XXXXXX".utf8CString)
+        let temporaryRoot = getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp"
+        var template = Array("\(temporaryRoot)/ledger-test-XXXXXX".utf8CString)
         path = template.withUnsafeMutableBufferPointer { buffer in
             guard let base = buffer.baseAddress, let made = mkdtemp(base) else { return "/nonexistent" }
             return String(cString: made)

@@ -126,8 +126,8 @@ struct Driver {
 
     mutating func schedule(_ input: MembershipInput, after wait: Duration) {
         let time = now + wait
-        let place = post.firstIndex { $0.at > time } ?? post.endIndex
-        post.insert((time, input), at: place)
+        let position = post.firstIndex { $0.at > time } ?? post.endIndex
+        post.insert((time, input), at: position)
     }
 
     /// Lets time pass; the core runs exactly when it wants to.

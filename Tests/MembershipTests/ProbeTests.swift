@@ -177,7 +177,7 @@ import Testing
 
     /// "A newly joining member is inserted in the list at a position that is chosen uniformly at random."
     @Test func `a newcomer gets a place that is uniformly random`() {
-        var places = [Int](repeating: 0, count: 5)
+        var positions = [Int](repeating: 0, count: 5)
         for seed in 0..<2_000 {
             var order = ProbeOrder()
             var generator = SeededGenerator(seed: UInt64(seed))
@@ -185,11 +185,11 @@ import Testing
             order.insert(Make.id(9), using: &generator)
             // A position of 0 leaves the inserted order as it is for the first round but for its shuffle at the start;
             // how many of the round come before the newcomer is its place.
-            var place = 0
-            while let id = order.next(using: &generator), id != Make.id(9) { place += 1 }
-            places[place] += 1
+            var position = 0
+            while let id = order.next(using: &generator), id != Make.id(9) { position += 1 }
+            positions[position] += 1
         }
-        for count in places { #expect(abs(count - 400) < 80, "\(places)") }
+        for count in positions { #expect(abs(count - 400) < 80, "\(positions)") }
     }
 
     @Test func `nobody is left out or met twice in a round that others join and leave`() {

@@ -20,7 +20,7 @@ import Testing
 
     /// A TIFF whose pages are narrow strips.
     private func write(pages: Int, to path: String) throws {
-        let original = try Data(contentsOf: URL(fileURLWithPath: Places.repository + "/Samples/eng_two_pages.tif"))
+        let original = try Data(contentsOf: URL(fileURLWithPath: TestPaths.repository + "/Samples/eng_two_pages.tif"))
         let bytes = TIFFRepeater.file(from: Array(original), pageCount: pages, height: 30)
         try Data(bytes).write(to: URL(fileURLWithPath: path))
     }

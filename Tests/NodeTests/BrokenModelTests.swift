@@ -7,10 +7,11 @@ import Testing
 @Suite(.waits)
 struct BrokenModelTests {
     @Test func `a truncated model is named, and its jobs run once it is replaced`() async throws {
-        let places: [String] = [
+        let locations: [String] = [
             ProcessInfo.processInfo.environment["TESSDATA_PREFIX"] ?? "", "/usr/share/tesseract-ocr/5/tessdata",
         ]
-        let installed = try #require(places.first { FileManager.default.fileExists(atPath: $0 + "/eng.traineddata") })
+        let installed = try #require(
+            locations.first { FileManager.default.fileExists(atPath: $0 + "/eng.traineddata") })
         let whole = try Data(contentsOf: URL(filePath: installed + "/eng.traineddata"))
         let folder = NSTemporaryDirectory() + "models-" + UUID().uuidString
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
@@ -24,7 +25,7 @@ struct BrokenModelTests {
         let node = try RunningNode(
             workers: 1, configuration: "[ocr]\ntessdata = \"\(folder)\"\n[work]\nmax_attempts = 1\n",
             flags: ["--http", "\(port)"])
-        let page = Places.repository + "/Tests/Fixtures/corpus/images/eng_slip.png"
+        let page = TestPaths.repository + "/Tests/Fixtures/corpus/images/eng_slip.png"
         #expect(node.command("submit", page, "--batch", "b").exitCode == 0)
         try node.wait("status names the file") {
             node.command("status", "--json").output.contains("cannot use the model")

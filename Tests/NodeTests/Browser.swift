@@ -29,8 +29,8 @@ final class Browser {
 
     /// Throws where there is no Chromium: pages that nobody has opened are not tested.
     init() throws {
-        let places = ["/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/lib/chromium/chromium"]
-        guard let program = places.first(where: { access($0, X_OK) == 0 }) else {
+        let locations = ["/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/lib/chromium/chromium"]
+        guard let program = locations.first(where: { access($0, X_OK) == 0 }) else {
             throw BrowserFailure(
                 description: "Chromium is not installed. `scripts/install-packages.sh test-system` installs it, "
                     + "or: apt-get install chromium")
@@ -95,11 +95,11 @@ final class Browser {
 
     /// Moves the pointer to the middle of the first element that a selector finds.
     func point(at selector: String) throws {
-        let place = try #require(
+        let location = try #require(
             try value(
                 "(e => { const r = e.getBoundingClientRect(); return [r.x + r.width / 2, r.y + r.height / 2] })"
                     + "(document.querySelector(\(Self.quoted(selector))))") as? [Double])
-        _ = try call("Input.dispatchMouseEvent", ["type": "mouseMoved", "x": place[0], "y": place[1]])
+        _ = try call("Input.dispatchMouseEvent", ["type": "mouseMoved", "x": location[0], "y": location[1]])
     }
 
     /// - Parameter key: a letter, or the name of another key: "ArrowRight".

@@ -6,7 +6,7 @@ import Testing
 
 @Suite(.serialized, .waits, .systemTier)
 struct BrowserSearchTests {
-    private static let sample: String = Places.repository + "/Samples/eng_letter.png"
+    private static let sample: String = TestPaths.repository + "/Samples/eng_letter.png"
     private static let hasThumbnail: String = """
         ((image) => Math.max(image?.naturalWidth, image?.naturalHeight) === 240)(document.querySelector(".thumbnail img"))
         """

@@ -8,7 +8,7 @@ import Testing
 
 @Suite(.serialized, .waits, .systemTier)
 struct BrowserTests {
-    private static let samples = Places.repository + "/Samples"
+    private static let samples = TestPaths.repository + "/Samples"
 
     private static func start() throws -> (node: RunningNode, browser: Browser, site: String) {
         let port = try LoopbackPort.free()
@@ -238,7 +238,7 @@ struct BrowserTests {
 
     /// A PNG of a page that lies on its side and 4° askew.
     private static func lyingSample(from browser: Browser) throws -> Data {
-        let onItsSide = Places.repository + "/Tests/Fixtures/images/eng_sideways.png"
+        let onItsSide = TestPaths.repository + "/Tests/Fixtures/images/eng_sideways.png"
         let file = try Data(contentsOf: URL(fileURLWithPath: onItsSide)).base64EncodedString()
         let picture =
             try browser.value(
@@ -284,7 +284,7 @@ struct BrowserTests {
 
     @Test func `the review leads from page to page by a key, and a better text comes by itself`() throws {
         let (node, browser, site) = try Self.start()
-        let files = [Places.repository + "/Tests/Fixtures/images/deu_sign.png", Self.samples + "/eng_letter.png"]
+        let files = [TestPaths.repository + "/Tests/Fixtures/images/deu_sign.png", Self.samples + "/eng_letter.png"]
         #expect(node.command(["submit"] + files + ["--batch", "b", "--language", "eng"]).exitCode == 0)
         #expect(node.command("wait").exitCode == 0)
         try browser.open(site + "/review?below=100")

@@ -14,11 +14,11 @@ import Wire
 @Suite(.computes) struct CommandLineTests {
     private static let directory = "/data"
 
-    private func place(
+    private func setup(
         _ arguments: [String], file: String = "", seeds: [String] = [], existing: Set<String> = []
-    ) throws -> ClusterPlace {
+    ) throws -> ClusterSetup {
         let configuration = try NodeConfiguration.parse(bytes: Array(file.utf8), path: "cluster.conf")
-        return try RunOptions.parse(arguments).place(configuration, seeds: seeds, directory: Self.directory) {
+        return try RunOptions.parse(arguments).setup(configuration, seeds: seeds, directory: Self.directory) {
             existing.contains($0)
         }
     }
@@ -27,7 +27,7 @@ import Wire
         _ arguments: [String], file: String = "", seeds: [String] = [], existing: Set<String> = []
     ) -> OperationError? {
         do {
-            _ = try place(arguments, file: file, seeds: seeds, existing: existing)
+            _ = try setup(arguments, file: file, seeds: seeds, existing: existing)
             return nil
         } catch {
             return error as? OperationError
@@ -55,16 +55,16 @@ import Wire
             """
         let existing: Set = ["/etc/one.key", "/etc/two.key"]
         #expect(
-            try place([], file: file, existing: existing)
-                == ClusterPlace(
+            try setup([], file: file, existing: existing)
+                == ClusterSetup(
                     seeds: ["10.0.0.1"], listen: "10.0.0.5:7400", advertise: "203.0.113.5:7400", zone: "a",
                     keyFile: "/etc/one.key"))
         let flags = [
             "--zone", "b", "--key", "/etc/two.key", "--listen", "[::]:7500", "--advertise", "198.51.100.1:7500",
         ]
         #expect(
-            try place(flags, file: file, seeds: ["scan-9"], existing: existing)
-                == ClusterPlace(
+            try setup(flags, file: file, seeds: ["scan-9"], existing: existing)
+                == ClusterSetup(
                     seeds: ["scan-9"], listen: "[::]:7500", advertise: "198.51.100.1:7500", zone: "b",
                     keyFile: "/etc/two.key"))
     }
@@ -73,22 +73,22 @@ import Wire
         let refused = refusal(["--listen", "0.0.0.0:7400"])
         #expect(refused?.kind.exitStatus == 78)
         #expect(refused?.hint.contains("node keygen /data/cluster.key") == true)
-        #expect(try place(["--listen", "0.0.0.0:7400"], existing: ["/data/cluster.key"]).keyFile == nil)
-        #expect(try place(["--listen", "0.0.0.0:7400"], existing: ["/data/cluster.keys"]).keyFile == nil)
+        #expect(try setup(["--listen", "0.0.0.0:7400"], existing: ["/data/cluster.key"]).keyFile == nil)
+        #expect(try setup(["--listen", "0.0.0.0:7400"], existing: ["/data/cluster.keys"]).keyFile == nil)
         for listen in ["127.0.0.1:7400", "127.8.8.8:1", "[::1]:7400", "localhost:0"] {
-            #expect(try place(["--listen", listen]).listen == listen)
+            #expect(try setup(["--listen", listen]).listen == listen)
         }
         for listen in ["[::]:7400", "10.0.0.1:7400", "scan-1:7400", "[fe80::1]:7400", "127.0.0.1.example:7400"] {
             #expect(refusal(["--listen", listen])?.kind.exitStatus == 78, "\(listen)")
         }
-        #expect(try place([]).listen == nil)
+        #expect(try setup([]).listen == nil)
     }
 
     @Test func `seeds need a key, except on loopback`() throws {
         #expect(refusal([], seeds: ["10.0.0.1"])?.kind.exitStatus == 78)
         #expect(refusal([], file: "cluster.seeds = [\"10.0.0.1\"]")?.kind.exitStatus == 78)
-        #expect(try place(["--listen", "127.0.0.1:7401"], seeds: ["127.0.0.1"]).seeds == ["127.0.0.1"])
-        #expect(try place([], seeds: ["10.0.0.1"], existing: ["/data/cluster.key"]).listen == nil)
+        #expect(try setup(["--listen", "127.0.0.1:7401"], seeds: ["127.0.0.1"]).seeds == ["127.0.0.1"])
+        #expect(try setup([], seeds: ["10.0.0.1"], existing: ["/data/cluster.key"]).listen == nil)
     }
 
     @Test func `a key file that was named must be there`() {

@@ -27,7 +27,7 @@ private func manifest(_ path: String) throws -> [[String: String]] {
 struct CorpusTests {
     /// Pages of the corpus with their languages: all with OCR_LONG, else those that take little time.
     private static func pages() throws -> [(path: String, language: String)] {
-        try Places.corpora("corpus", "OCR_CORPUS").flatMap { corpus in
+        try TestPaths.corpora("corpus", "OCR_CORPUS").flatMap { corpus in
             // Generated pages are all quick and state no time.
             try manifest(corpus).filter { Tier.isLong || (Double($0["cpu_seconds"] ?? "0") ?? 99) <= 0.4 }
                 .map { (path: "\(corpus)/\($0["path"] ?? "")", language: $0["language"] ?? "") }
@@ -41,7 +41,7 @@ struct CorpusTests {
         try FileManager.default.createDirectory(atPath: output, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(atPath: output) }
         let loop = Process()
-        loop.executableURL = URL(fileURLWithPath: Places.binary).deletingLastPathComponent()
+        loop.executableURL = URL(fileURLWithPath: TestPaths.binary).deletingLastPathComponent()
             .appendingPathComponent("bare-loop")
         loop.arguments = ["--tessdata", "/usr/share/tesseract-ocr/5/tessdata", "--jobs", "2", "--output", output]
         let input = output + "/in"
@@ -76,13 +76,13 @@ struct CorpusTests {
         for page in pages { #expect(texts[page.path] == plain[page.path], "\(page.path)") }
     }
 
-    @Test(arguments: Places.corpora("hostile", "OCR_CORPUS_BAD"))
+    @Test(arguments: TestPaths.corpora("hostile", "OCR_CORPUS_BAD"))
     func `every hostile file ends as its manifest says, and the node goes on`(corpus: String) throws {
         let expected = try manifest(corpus)
         let node = try RunningNode(configuration: "[limits]\npage_timeout = \"20s\"\n[work]\nmax_attempts = 1\n")
         let submitted = node.command("submit", corpus + "/files", "--batch", "bad", "--json")
         #expect(submitted.exitCode == 0)
-        let good = Places.repository + "/Tests/Fixtures/images/deu_sign.png"
+        let good = TestPaths.repository + "/Tests/Fixtures/images/deu_sign.png"
         #expect(node.command("submit", good, "--batch", "good", "--language", "deu").exitCode == 0)
         #expect(node.command("wait", "--batch", "good").exitCode == 0)
         #expect(node.command("wait", "--batch", "bad").exitCode == 1)

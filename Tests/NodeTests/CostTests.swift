@@ -73,7 +73,7 @@ import Testing
         func work(_ node: RunningNode) -> [String: Any] {
             node.status()["work"] as? [String: Any] ?? [:]
         }
-        #expect(a.command("submit", Places.repository + "/Samples/eng_notice.webp", "--batch", "s").exitCode == 0)
+        #expect(a.command("submit", TestPaths.repository + "/Samples/eng_notice.webp", "--batch", "s").exitCode == 0)
         #expect(a.command("wait", "--timeout", "300s").exitCode == 0)
         try a.wait("a knows the price of both") { work(a)["cost_per_hour"] as? Double == 7_200 }
         let before = try #require(work(a)["cost_so_far"] as? Double)

@@ -8,7 +8,7 @@ import Testing
 struct DamagedPagesTests {
     @Test func `a job whose page is damaged says so in every list`() throws {
         let node = try RunningNode(workers: 1)
-        let images = Places.repository + "/Tests/Fixtures/formats"
+        let images = TestPaths.repository + "/Tests/Fixtures/formats"
         let damaged = images + "/eng_foot_damaged_g4.tif"
         #expect(node.command("submit", damaged, images + "/eng_harbour.jpg", "--batch", "d").exitCode == 0)
         #expect(node.command("wait", "--batch", "d").exitCode == 0, "\(node.log)")

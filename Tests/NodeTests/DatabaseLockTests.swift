@@ -6,7 +6,7 @@ import TestHarness
 import Testing
 
 @Suite(.waits) struct DatabaseLockTests {
-    private static let sample = Places.repository + "/Samples/eng_notice.webp"
+    private static let sample = TestPaths.repository + "/Samples/eng_notice.webp"
     private static let lockedFiles = ["ledger", "search", "confidence"].flatMap {
         ["\($0).sqlite", "\($0).sqlite-shm"]
     }

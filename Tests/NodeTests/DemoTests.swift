@@ -7,7 +7,7 @@ import Testing
 @Suite(.waits, .serialized) struct DemoTests {
     /// Runs the demo, and checks that it leaves no process behind.
     private func demo(in home: RunCommandTests.Home, _ variables: [String: String] = [:]) throws -> CommandResult {
-        let own = ["NODE_BIN": Places.binary, "DEMO_DIR": home.path, "SCANS": "", "MAKEFLAGS": ""]
+        let own = ["NODE_BIN": TestPaths.binary, "DEMO_DIR": home.path, "SCANS": "", "MAKEFLAGS": ""]
         let result = CommandResult.run(
             [], program: Checkout.root + "/scripts/demo.sh", environment: own.merging(variables) { $1 },
             files: home.path)
@@ -30,7 +30,7 @@ import Testing
     @Test(.systemTier) func `a node that has not joined is stopped too`() throws {
         let home = try RunCommandTests.Home(["unused.tif": "zxx_blank.tif"])
         let wrapper = home.path + "/node"
-        try "#!/bin/sh\n[ \"$1\" != join ] || exit 9\nexec '\(Places.binary)' \"$@\"\n".write(
+        try "#!/bin/sh\n[ \"$1\" != join ] || exit 9\nexec '\(TestPaths.binary)' \"$@\"\n".write(
             toFile: wrapper, atomically: true, encoding: .utf8)
         try FileManager.default.setAttributes([.posixPermissions: 0o755], ofItemAtPath: wrapper)
         #expect(try demo(in: home, ["NODE_BIN": wrapper]).exitCode == 9)

@@ -31,12 +31,12 @@ import WorkerPool
     }
 
     @Test func `a job that is read both ways has one result, and no difference`() throws {
-        let image = Places.repository + "/Samples/eng_letter.png"
-        let tessdata = try #require(Places.models)
+        let image = TestPaths.repository + "/Samples/eng_letter.png"
+        let tessdata = try #require(TestPaths.models)
         var spent: [Double] = []
         for interval: UInt64 in [0, 1] {
             var workers = WorkerPoolConfiguration(
-                executable: Places.binary, arguments: ["worker", Bits128(high: 0, low: 1).hex], slots: 1,
+                executable: TestPaths.binary, arguments: ["worker", Bits128(high: 0, low: 1).hex], slots: 1,
                 tessdata: tessdata)
             workers.niceness = 0
             workers.comparedJobInterval = interval
@@ -74,7 +74,7 @@ import WorkerPool
     @Test func `a page that was read differently is kept, and keeps the fast engine off after a restart`() throws {
         let node = try RunningNode()
         #expect(try Self.mode(of: node).hasPrefix("fast"))
-        let image = Places.repository + "/Tests/Fixtures/images/deu_sign.png"
+        let image = TestPaths.repository + "/Tests/Fixtures/images/deu_sign.png"
         let descriptor = open(image, O_RDONLY | O_CLOEXEC)
         defer { close(descriptor) }
         let assignment = Assignment(

@@ -11,12 +11,13 @@ import Testing
 private final class SyntheticCluster {
     let directory: String
     private var processes: [Process] = []
-    private static let binary = URL(fileURLWithPath: Places.binary).deletingLastPathComponent().path + "/bench-cluster"
+    private static let binary =
+        URL(fileURLWithPath: TestPaths.binary).deletingLastPathComponent().path + "/bench-cluster"
 
     init(jobs: Int, resultBytes: Int) throws {
         directory = NSTemporaryDirectory() + "export-test-" + String(UInt64.random(in: 0 ..< .max), radix: 36)
         try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
-        _ = try run(Places.binary, ["keygen", directory + "/key"])
+        _ = try run(TestPaths.binary, ["keygen", directory + "/key"])
         for number in 0..<3 {
             // Addresses that no other test listens at: any of 127/8 is loopback.
             let listen = "127.77.0.\(number + 1):7400"
@@ -72,7 +73,8 @@ private final class SyntheticCluster {
     }
 
     func command(_ number: Int, _ words: String...) -> CommandResult {
-        guard let process = try? start(Places.binary, words + ["--data-dir", data(number)], log: "command.log") else {
+        guard let process = try? start(TestPaths.binary, words + ["--data-dir", data(number)], log: "command.log")
+        else {
             return CommandResult(exitCode: -1, output: "", errors: "")
         }
         process.waitUntilExit()
@@ -83,8 +85,8 @@ private final class SyntheticCluster {
     /// - Parameter limit: of the bytes of a file; the kernel lets none get longer.
     func export(_ number: Int, _ name: String, _ options: [String], limit: Int? = nil) throws -> Process {
         let words = ["export", "--batch", "big", "-o", directory + "/" + name, "--data-dir", data(number)] + options
-        guard let limit else { return try start(Places.binary, words, log: name + ".log") }
-        return try start("/usr/bin/prlimit", ["--fsize=\(limit)", Places.binary] + words, log: name + ".log")
+        guard let limit else { return try start(TestPaths.binary, words, log: name + ".log") }
+        return try start("/usr/bin/prlimit", ["--fsize=\(limit)", TestPaths.binary] + words, log: name + ".log")
     }
 
     func log(_ name: String) -> String {

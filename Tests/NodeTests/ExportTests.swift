@@ -6,7 +6,7 @@ import Testing
 
 @Suite(.waits)
 struct ExportTests {
-    private static let images = Places.repository + "/Tests/Fixtures/images"
+    private static let images = TestPaths.repository + "/Tests/Fixtures/images"
 
     /// A node with a finished batch: an image, and a file that is none.
     private func node(_ environment: [String: String] = [:]) throws -> RunningNode {
@@ -14,7 +14,7 @@ struct ExportTests {
         let folder = node.directory + "/in"
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         try FileManager.default.copyItem(
-            atPath: Places.repository + "/Samples/zxx_blank.tif", toPath: folder + "/a.tif")
+            atPath: TestPaths.repository + "/Samples/zxx_blank.tif", toPath: folder + "/a.tif")
         try "no image".write(toFile: folder + "/b.png", atomically: true, encoding: .utf8)
         #expect(node.command("submit", folder, "--batch", "b").exitCode == 0)
         #expect(node.command("wait", "--batch", "b", "--timeout", "300s").exitCode == 1)
@@ -36,7 +36,7 @@ struct ExportTests {
             let shell = Process()
             shell.executableURL = URL(fileURLWithPath: "/bin/sh")
             shell.arguments = [
-                "-c", #"exec "$0" "$@" > "$OUT""#, Places.binary, "export", "--batch", "b", "--format", format, "-o",
+                "-c", #"exec "$0" "$@" > "$OUT""#, TestPaths.binary, "export", "--batch", "b", "--format", format, "-o",
                 "-",
                 "--data-dir", node.dataDirectory,
             ]
@@ -82,7 +82,7 @@ struct ExportTests {
         }
         for name in ["1", "2", "10"] {
             try FileManager.default.copyItem(
-                atPath: Places.repository + "/Samples/zxx_blank.tif", toPath: "\(folder)/\(name).tif")
+                atPath: TestPaths.repository + "/Samples/zxx_blank.tif", toPath: "\(folder)/\(name).tif")
         }
         #expect(node.command("submit", folder, "--batch", "b").exitCode == 0)
         #expect(node.command("submit", folder, "--batch", "s", "--sink", sink).exitCode == 0)

@@ -9,7 +9,7 @@ import Testing
 @Suite("An object store that fails", .waits)
 struct FaultyStoreTests {
     private static let image: [UInt8] = {
-        let path = Places.repository + "/Tests/Fixtures/images/eng_simple.gif"
+        let path = TestPaths.repository + "/Tests/Fixtures/images/eng_simple.gif"
         return Array(FileManager.default.contents(atPath: path) ?? Data())
     }()
 

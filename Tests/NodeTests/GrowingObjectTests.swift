@@ -28,13 +28,13 @@ import Testing
         #expect(FileManager.default.contents(atPath: target) == Data(part + part + [1, 2, 3]))
         #expect(moto.requests.count { $0.contains("partNumber=") } == 3)
 
-        let place = S3Location(bucket: "out", key: Array("left".utf8))
-        let left = GrowingObject(s3, place)
+        let location = S3Location(bucket: "out", key: Array("left".utf8))
+        let left = GrowingObject(s3, location)
         try await left.append(part)
-        #expect(try await s3.openUploads(place).count == 1)
+        #expect(try await s3.openUploads(location).count == 1)
         #expect(try await s3.openUploads(S3Location(bucket: "out", key: Array("lef".utf8))).isEmpty)
         try await left.abandon()
-        #expect(try await s3.openUploads(place).isEmpty)
+        #expect(try await s3.openUploads(location).isEmpty)
         #expect(!(try moto.aws("s3", "ls", "--recursive", "s3://out").contains("left")))
         try await client.shutDown()
     }

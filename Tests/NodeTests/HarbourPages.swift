@@ -3,7 +3,7 @@
 import Foundation
 
 enum HarbourPages {
-    static let image = Places.repository + "/Tests/Fixtures/formats/eng_harbour_small.png"
+    static let image = TestPaths.repository + "/Tests/Fixtures/formats/eng_harbour_small.png"
 
     /// Writes copies that differ in the resolution that they tell, from 300 dpi on: each is a page of its own.
     static func write(_ count: Int, to directory: String) throws -> [String] {

@@ -12,7 +12,7 @@ import Testing
         let folder = NSTemporaryDirectory() + "help-" + String(UInt64.random(in: 0 ..< .max), radix: 36)
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(atPath: folder) }
-        return CommandResult.run(command + ["--help"], program: Places.binary, files: folder).output
+        return CommandResult.run(command + ["--help"], program: TestPaths.binary, files: folder).output
     }
 
     @Test func `lists the commands in groups, with run, join, status and drain first`() throws {

@@ -14,7 +14,7 @@ struct JobListTests {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: false)
         let image = node.directory + "/blank.tif"
         try FileManager.default.copyItem(
-            atPath: Places.repository + "/Tests/Fixtures/images/zxx_blank.tif", toPath: image)
+            atPath: TestPaths.repository + "/Tests/Fixtures/images/zxx_blank.tif", toPath: image)
         let names = (10_000..<14_500).map { "\(folder)/\($0).tif" }
         for name in names { #expect(link(image, name) == 0) }
         #expect(node.command("submit", "--batch", "many", "-", input: names.joined(separator: "\n")).exitCode == 0)
@@ -26,7 +26,7 @@ struct JobListTests {
 
     @Test func `show finds a source in each of many batches, with the parts of a large file`() throws {
         let node = try RunningNode(workers: 1)
-        let image = Places.repository + "/Tests/Fixtures/images/zxx_blank.tif"
+        let image = TestPaths.repository + "/Tests/Fixtures/images/zxx_blank.tif"
         for number in 1...12 {
             #expect(node.command("submit", "--batch", "b\(number)", image).exitCode == 0)
         }

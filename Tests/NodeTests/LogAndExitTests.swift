@@ -24,7 +24,7 @@ struct LogAndExitTests {
     /// Makes the node log one line: a job fails.
     private func failJob(_ name: String, at node: RunningNode) throws {
         let image = try Data(
-            contentsOf: URL(fileURLWithPath: Places.repository + "/Tests/Fixtures/images/deu_sign.png"))
+            contentsOf: URL(fileURLWithPath: TestPaths.repository + "/Tests/Fixtures/images/deu_sign.png"))
         let path = node.directory + "/\(name).png"
         try image.prefix(60).write(to: URL(fileURLWithPath: path))
         try #require(node.command("submit", path, "--batch", name).exitCode == 0)

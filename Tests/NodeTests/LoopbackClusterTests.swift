@@ -32,7 +32,7 @@ final class RunningCluster {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         for page in 0..<count {
             let name = folder + "/page-" + (page < 10 ? "0" : "") + "\(page).tif"
-            try FileManager.default.copyItem(atPath: Places.repository + "/Samples/zxx_blank.tif", toPath: name)
+            try FileManager.default.copyItem(atPath: TestPaths.repository + "/Samples/zxx_blank.tif", toPath: name)
         }
         return folder
     }
@@ -40,7 +40,7 @@ final class RunningCluster {
     @discardableResult
     func makeKey(_ name: String) throws -> String {
         let process = Process()
-        process.executableURL = URL(fileURLWithPath: Places.binary)
+        process.executableURL = URL(fileURLWithPath: TestPaths.binary)
         process.arguments = ["keygen", directory + "/" + name]
         process.standardOutput = FileHandle.nullDevice
         try process.run()
@@ -98,7 +98,7 @@ struct LoopbackClusterTests {
             }
         }
         // Work of all nodes is in the sums of each.
-        let samples = Places.repository + "/Samples"
+        let samples = TestPaths.repository + "/Samples"
         #expect(
             cluster.nodes[1].command("submit", "--manifest", samples + "/manifest.csv", "--batch", "s").exitCode == 0)
         #expect(cluster.nodes[1].command("wait", "--batch", "s").exitCode == 0)

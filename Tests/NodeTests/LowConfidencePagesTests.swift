@@ -6,7 +6,7 @@ import Testing
 
 @Suite(.waits)
 struct LowConfidencePagesTests {
-    private static let samples = Places.repository + "/Samples"
+    private static let samples = TestPaths.repository + "/Samples"
 
     @Test func `poor pages are told by wait, status and export, and listed by jobs`() throws {
         let node = try RunningNode()

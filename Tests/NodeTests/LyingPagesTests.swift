@@ -6,8 +6,8 @@ import Testing
 
 @Suite(.waits)
 struct LyingPagesTests {
-    private static let onItsSide = Places.repository + "/Tests/Fixtures/images/eng_sideways.png"
-    private static let french = Places.repository + "/Samples/fra_typescript.jpg"
+    private static let onItsSide = TestPaths.repository + "/Tests/Fixtures/images/eng_sideways.png"
+    private static let french = TestPaths.repository + "/Samples/fra_typescript.jpg"
 
     private static func submit(_ node: RunningNode, _ batch: String, _ words: String...) {
         let submitted = node.command(["submit", "--batch", batch] + words)

@@ -19,7 +19,7 @@ final class MotoServer {
 
     private static func find(_ program: String) -> String? {
         let paths = (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":").map(String.init)
-        return ([Places.repository + "/.build/moto/bin"] + paths).map { "\($0)/\(program)" }
+        return ([TestPaths.repository + "/.build/moto/bin"] + paths).map { "\($0)/\(program)" }
             .first { access($0, X_OK) == 0 }
     }
 
@@ -75,8 +75,8 @@ final class MotoServer {
 
     /// Puts a file at "BUCKET/KEY", or a range of files ("FOLDER/[1-9].png") at "BUCKET/PREFIX/", readable for everybody: for a
     /// server that checks no signatures.
-    func put(_ file: String, _ place: String) throws {
-        let path = try #require(place.addingPercentEncoding(withAllowedCharacters: .urlPathAllowed))
+    func put(_ file: String, _ location: String) throws {
+        let path = try #require(location.addingPercentEncoding(withAllowedCharacters: .urlPathAllowed))
         try run("curl", ["-fsS", "-H", "x-amz-acl: public-read", "-H", "Expect:", "-T", file, address + "/" + path])
     }
 

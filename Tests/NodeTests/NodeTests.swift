@@ -7,7 +7,7 @@ import Testing
 
 @Suite(.waits)
 struct NodeTests {
-    private var samples: String { Places.repository + "/Samples" }
+    private var samples: String { TestPaths.repository + "/Samples" }
 
     @Test func `scans go in, text comes out, and the counts add up`() throws {
         let node = try RunningNode()
@@ -42,7 +42,7 @@ struct NodeTests {
         let folder = node.directory + "/scans"
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         let image = try #require(
-            FileManager.default.contents(atPath: Places.repository + "/Tests/Fixtures/images/deu_sign.png"))
+            FileManager.default.contents(atPath: TestPaths.repository + "/Tests/Fixtures/images/deu_sign.png"))
         let long = String(repeating: "l", count: 240) + ".png"
         let names: [[UInt8]] =
             [
@@ -201,7 +201,7 @@ struct NodeTests {
     @Test func `drain is refused on the last node, --restart stops it cleanly`() throws {
         let node = try RunningNode()
         _ = node.command(
-            "submit", Places.repository + "/Tests/Fixtures/images/deu_sign.png", "--batch", "d", "--language", "deu")
+            "submit", TestPaths.repository + "/Tests/Fixtures/images/deu_sign.png", "--batch", "d", "--language", "deu")
         #expect(node.command("wait").exitCode == 0)
         let refused = node.command("drain")
         #expect(refused.exitCode == 3)
@@ -230,7 +230,7 @@ struct NodeTests {
         let path = node.directory + "/cluster.key"
         func keygen() throws -> Int32 {
             let process = Process()
-            process.executableURL = URL(fileURLWithPath: Places.binary)
+            process.executableURL = URL(fileURLWithPath: TestPaths.binary)
             process.arguments = ["keygen", path]
             process.standardOutput = FileHandle.nullDevice
             process.standardError = FileHandle.nullDevice

@@ -9,7 +9,7 @@ import Testing
     "Images in an object store", .waits,
     .systemTier)
 struct ObjectStoreTests {
-    private static let images = Places.repository + "/Tests/Fixtures/images"
+    private static let images = TestPaths.repository + "/Tests/Fixtures/images"
 
     private func node(_ moto: MotoServer, workers: Int = 2, extra: String = "") throws -> RunningNode {
         try RunningNode(
@@ -35,7 +35,7 @@ struct ObjectStoreTests {
         let moto = try MotoServer(checksSignatures: true)
         try moto.aws("s3", "mb", "s3://scans")
         try moto.aws("s3", "cp", "--recursive", "--quiet", Self.images, "s3://scans/in/")
-        try moto.aws("s3", "cp", "--quiet", Places.repository + "/Tests/Fixtures/README.md", "s3://scans/in/")
+        try moto.aws("s3", "cp", "--quiet", TestPaths.repository + "/Tests/Fixtures/README.md", "s3://scans/in/")
         let node = try node(moto)
         // Without a slash: moto computes another signature than botocore does for a query with an encoded one.
         let result = submit(node, "--batch", "cloud", "s3://scans/in")
@@ -178,11 +178,11 @@ struct ObjectStoreTests {
          "files": [{"key": "inventory/data/1.csv.gz", "size": 100, "MD5checksum": "f11166069f1990abeb9c97ace9cdfabc"}]}
         """.write(toFile: manifest, atomically: true, encoding: .utf8)
         try moto.put(manifest, "scans/inventory/manifest.json")
-        for place in [manifest, "s3://scans/inventory/manifest.json"] {
-            let result = submit(node, "--batch", "inventory", "--manifest", place)
+        for location in [manifest, "s3://scans/inventory/manifest.json"] {
+            let result = submit(node, "--batch", "inventory", "--manifest", location)
             #expect(result.exitCode == 0, "\(result.errors)")
             #expect(
-                result.output.contains(place == manifest ? "2 submitted (2 new" : "2 already submitted"),
+                result.output.contains(location == manifest ? "2 submitted (2 new" : "2 already submitted"),
                 "\(result.output)")
             #expect(result.errors.contains("skipped s3://scans/readme.txt: not named like an image"))
         }

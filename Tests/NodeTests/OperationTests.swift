@@ -22,7 +22,7 @@ extension RunningNode {
 
 @Suite(.waits)
 struct OperationTests {
-    private static let scan = Places.repository + "/Tests/Fixtures/images/deu_sign.png"
+    private static let scan = TestPaths.repository + "/Tests/Fixtures/images/deu_sign.png"
 
     private func request(_ paths: [String], _ options: [String: String] = [:]) throws -> SubmitRequest {
         var request = SubmitRequest(

@@ -9,7 +9,7 @@ import Testing
 
 @Suite(.waits)
 struct OperatorTests {
-    private static let samples = Places.repository + "/Samples"
+    private static let samples = TestPaths.repository + "/Samples"
 
     private func work(_ node: RunningNode) -> [String: Any] {
         node.status()["work"] as? [String: Any] ?? [:]
@@ -146,7 +146,7 @@ struct OperatorTests {
 
     /// A model directory with some of the languages.
     private func models(_ names: [String], in directory: String) throws -> String {
-        let models = try #require(Places.models)
+        let models = try #require(TestPaths.models)
         let path = directory + "/models-" + names.joined()
         try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
         for name in names + ["osd"] {
@@ -253,7 +253,7 @@ struct OperatorTests {
         defer { try? FileManager.default.removeItem(atPath: directory) }
         process.executableURL = URL(fileURLWithPath: "/bin/sh")
         process.environment = TestEnvironment.inherited
-        process.arguments = ["-c", "ulimit -n 64; exec \"$0\" start --data-dir \"$1\"", Places.binary, directory]
+        process.arguments = ["-c", "ulimit -n 64; exec \"$0\" start --data-dir \"$1\"", TestPaths.binary, directory]
         let errors = Pipe()
         process.standardError = errors
         try process.run()

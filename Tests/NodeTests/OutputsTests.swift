@@ -5,7 +5,7 @@ import Testing
 /// Outputs through worker processes with their sandbox, the ledger, and what `node show` says of them.
 @Suite(.waits)
 struct OutputsTests {
-    private var samples: String { Places.repository + "/Samples" }
+    private var samples: String { TestPaths.repository + "/Samples" }
 
     private func sizes(_ shown: CommandResult) -> [String: Int] {
         var sizes: [String: Int] = [:]

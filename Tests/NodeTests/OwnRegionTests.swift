@@ -30,7 +30,7 @@ import Testing
     }
 
     /// Where the first request for an object would go.
-    private func place(_ stores: RemoteStores) async throws -> String {
+    private func location(_ stores: RemoteStores) async throws -> String {
         let object = S3Location(bucket: "scans", key: Array("1.png".utf8))
         return try await S3Request(stores.s3, object, query: [], name: "").request(from: 0, validator: nil).endpoint
     }
@@ -43,7 +43,7 @@ import Testing
         let service = try await FakeService(metadata.answer)
         let stores = try stores(service)
         #expect(service.requests.isEmpty)
-        for _ in 0..<2 { #expect(try await place(stores) == "https://scans.s3.eu-central-1.amazonaws.com") }
+        for _ in 0..<2 { #expect(try await location(stores) == "https://scans.s3.eu-central-1.amazonaws.com") }
         #expect(service.requests.count { $0.path == Self.document } == 1)
     }
 
@@ -52,9 +52,9 @@ import Testing
         metadata.set(Self.document, #"{"region": "eu-central-1"}"#)
         let service = try await FakeService(metadata.answer)
         let named = try stores(service, "region = \"eu-west-3\"")
-        #expect(try await place(named) == "https://scans.s3.eu-west-3.amazonaws.com")
+        #expect(try await location(named) == "https://scans.s3.eu-west-3.amazonaws.com")
         let own = try stores(service, "endpoint = \"http://127.0.0.1:9\"")
-        #expect(try await place(own) == "http://127.0.0.1:9")
+        #expect(try await location(own) == "http://127.0.0.1:9")
         #expect(await own.s3.firstRegion() == "us-east-1")
         #expect(service.requests.isEmpty)
     }
@@ -63,7 +63,7 @@ import Testing
         let metadata = FakeMetadata(.ec2)
         let service = try await FakeService(metadata.answer)
         let stores = try stores(service)
-        for _ in 0..<3 { #expect(try await place(stores) == "https://scans.s3.us-east-1.amazonaws.com") }
+        for _ in 0..<3 { #expect(try await location(stores) == "https://scans.s3.us-east-1.amazonaws.com") }
         #expect(service.requests.count { $0.path == Self.document } == 1)
     }
 }

@@ -14,7 +14,7 @@ struct PaddleTests {
         let node = try RunningNode()
         let installed = node.command("readers", "install", "paddle")
         try #require(installed.exitCode == 0, "\(installed.errors)")
-        let image = Places.repository + "/Tests/Fixtures/formats/eng_harbour_small.png"
+        let image = TestPaths.repository + "/Tests/Fixtures/formats/eng_harbour_small.png"
         let tested = node.command("readers", "test", "paddle", image)
         #expect(tested.output.contains("The lantern on the north pier was mended on Tuesday."), "\(tested.errors)")
         node.kill(15)

@@ -38,14 +38,14 @@ import Wire
     ])
     func `a part that failed leads on to the next one, and back`(others: FileParts, end: Int) throws {
         let parts: [PageRange] = [.all, .pages(first: 5, last: 8), .pages(first: 9, last: 12)]
-        var place: PagePlace? = PagePlace(job: Self.key(.all), page: 1)
-        var seen: [PagePlace] = []
-        while let here = place, seen.count < 20 {
+        var location: PageLocation? = PageLocation(job: Self.key(.all), page: 1)
+        var seen: [PageLocation] = []
+        while let here = location, seen.count < 20 {
             let part = try #require(parts.first { Self.key($0) == here.job })
             let answer = try Self.answer(part, at: here.page, others)
             #expect(answer.previous == seen.last && answer.pageCount == others.pageCount)
             seen.append(here)
-            place = answer.next
+            location = answer.next
         }
         #expect(seen.map(\.page) == Array(1...end))
     }

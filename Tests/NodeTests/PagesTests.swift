@@ -21,7 +21,7 @@ struct PagesTests {
     }
 
     private func tiff(_ pageCount: Int, tallPage: Int? = nil, in directory: String) throws -> String {
-        let original = try Data(contentsOf: URL(fileURLWithPath: Places.repository + "/Samples/eng_two_pages.tif"))
+        let original = try Data(contentsOf: URL(fileURLWithPath: TestPaths.repository + "/Samples/eng_two_pages.tif"))
         let path = directory + "/\(pageCount).tif"
         let bytes = TIFFRepeater.file(from: Array(original), pageCount: pageCount, height: 300, tallPage: tallPage)
         try Data(bytes).write(to: URL(fileURLWithPath: path))

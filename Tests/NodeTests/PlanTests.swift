@@ -98,7 +98,7 @@ import Testing
     @Test func `a sample is recognised without a node, and predicts time and money`() throws {
         defer { try? FileManager.default.removeItem(atPath: directory) }
         let result = try plan(
-            Places.repository + "/Samples", "--sample", "4", "--workers", "2", "--machines", "10", "--json",
+            TestPaths.repository + "/Samples", "--sample", "4", "--workers", "2", "--machines", "10", "--json",
             configuration: "cost_per_hour = 2.5\n")
         #expect(result.exitCode == 0, "\(result.errors)")
         let json = result.json
@@ -123,12 +123,12 @@ import Testing
         let best = directory + "/tessdata_best"
         try FileManager.default.createDirectory(atPath: best, withIntermediateDirectories: true)
         let fast = try #require(
-            try plan(Places.repository + "/Samples/eng_notice.webp", "--json").json["profiles"] as? [[String: Any]])
+            try plan(TestPaths.repository + "/Samples/eng_notice.webp", "--json").json["profiles"] as? [[String: Any]])
         let models = try #require(fast[0]["models"] as? String)
         try FileManager.default.createSymbolicLink(
             atPath: best + "/eng.traineddata", withDestinationPath: models + "/eng.traineddata")
         let settings = "[ocr]\ntessdata_best = \"\(best)\"\n"
-        let image = Places.repository + "/Samples/eng_notice.webp"
+        let image = TestPaths.repository + "/Samples/eng_notice.webp"
         let text = try plan(image, configuration: settings)
         #expect(text.exitCode == 0)
         #expect(text.output.contains("\nfast ") && text.output.contains("\nbest "), "\(text.output)")
@@ -143,7 +143,7 @@ import Testing
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         let empty = try plan(folder)
         #expect(empty.exitCode == 1 && empty.errors.contains("no images were found"), "\(empty.errors)")
-        let language = try plan(Places.repository + "/Samples/eng_notice.webp", "--language", "zzz")
+        let language = try plan(TestPaths.repository + "/Samples/eng_notice.webp", "--language", "zzz")
         #expect(language.exitCode == 1 && language.output.contains("fast: no model for zzz"), "\(language.output)")
         #expect(try plan().exitCode == 64)
         #expect(try plan("x", "--sample", "0").exitCode == 64)

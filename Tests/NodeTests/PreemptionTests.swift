@@ -249,20 +249,22 @@ struct PreemptionTests {
         let named = try settings("[cloud]\nprovider = \"azure\"\npoll = \"1s\"\nmargin = \"3s\"\n")
         let found = try NodeSettings.cloud(named, environment: [:], machine: Self.nowhere)
         #expect(
-            found?.place == CloudPlace(cloud: .azure, endpoint: "http://169.254.169.254", evidence: "configuration"))
+            found?.metadata
+                == MetadataEndpoint(cloud: .azure, endpoint: "http://169.254.169.254", evidence: "configuration"))
         #expect(found?.poll == .seconds(1) && found?.margin == .seconds(3))
         // The environment goes before the file.
         #expect(
             try NodeSettings.cloud(named, environment: ["NODE_CLOUD_PROVIDER": "none"], machine: Self.nowhere) == nil)
         let elsewhere = try settings("[cloud]\nmetadata_endpoint = \"http://127.0.0.1:1\"\n")
         #expect(
-            try NodeSettings.cloud(elsewhere, environment: ["NODE_CLOUD_PROVIDER": "ec2"], machine: Self.nowhere)?.place
+            try NodeSettings.cloud(elsewhere, environment: ["NODE_CLOUD_PROVIDER": "ec2"], machine: Self.nowhere)?
+                .metadata
                 .endpoint == "http://127.0.0.1:1")
     }
 
     @Test func `a drain keeps the margin, at most half of the time, and is over when the time is`() {
-        let place = CloudPlace(cloud: .ec2, evidence: "test")
-        let settings = CloudSettings(place: place, margin: .seconds(10))
+        let metadata = MetadataEndpoint(cloud: .ec2, evidence: "test")
+        let settings = CloudSettings(metadata: metadata, margin: .seconds(10))
         #expect(settings.deadline(within: .seconds(120)) == .seconds(110))
         #expect(settings.deadline(within: .seconds(14)) == .seconds(7))
         #expect(settings.deadline(within: .zero) == .zero)

@@ -8,7 +8,7 @@ import Testing
     "Watched prefixes", .waits, .systemTier
 )
 struct PrefixWatchCommandTests {
-    private static let image = Places.repository + "/Tests/Fixtures/images/eng_simple.gif"
+    private static let image = TestPaths.repository + "/Tests/Fixtures/images/eng_simple.gif"
 
     private func node(_ moto: MotoServer) throws -> RunningNode {
         try RunningNode(
@@ -51,7 +51,7 @@ struct PrefixWatchCommandTests {
     /// Image files of the corpus with OCR_LONG, where it is here; else the fixtures.
     private static var uploads: [String] {
         let corpus = Tier.isLong ? Checkout.corpus("OCR_CORPUS") : nil
-        let folder = corpus.map { $0 + "/images" } ?? Places.repository + "/Tests/Fixtures/images"
+        let folder = corpus.map { $0 + "/images" } ?? TestPaths.repository + "/Tests/Fixtures/images"
         let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
         return names.filter { !$0.hasSuffix(".md") }.sorted().map { "\(folder)/\($0)" }
     }

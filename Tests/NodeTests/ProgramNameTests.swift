@@ -10,7 +10,7 @@ import Testing
         let folder = NSTemporaryDirectory() + "program-name-" + String(UInt64.random(in: 0 ..< .max), radix: 36)
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(atPath: folder) }
-        try FileManager.default.createSymbolicLink(atPath: folder + "/" + name, withDestinationPath: Places.binary)
+        try FileManager.default.createSymbolicLink(atPath: folder + "/" + name, withDestinationPath: TestPaths.binary)
         return CommandResult.run(words, program: folder + "/" + name, files: folder)
     }
 

@@ -6,7 +6,7 @@ import Testing
 
 @Suite(.waits, .systemTier)
 struct PrometheusTests {
-    private static let alerts = Places.repository + "/packaging/prometheus/alerts.yml"
+    private static let alerts = TestPaths.repository + "/packaging/prometheus/alerts.yml"
 
     @Test func `a Prometheus reads three nodes and what each of them has done`() throws {
         let program = try Promtool.path(of: "prometheus")
@@ -18,7 +18,8 @@ struct PrometheusTests {
             targets.append("'127.0.0.1:\(port)'")
         }
         let node = cluster.nodes[0]
-        #expect(node.command("submit", Places.repository + "/Samples/eng_two_pages.tif", "--batch", "b").exitCode == 0)
+        #expect(
+            node.command("submit", TestPaths.repository + "/Samples/eng_two_pages.tif", "--batch", "b").exitCode == 0)
         #expect(node.command("wait").exitCode == 0)
 
         let (directory, port) = (cluster.directory, try LoopbackPort.free())

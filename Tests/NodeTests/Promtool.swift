@@ -7,7 +7,7 @@ enum Promtool {
     /// A program of Prometheus. Fails the test where it is missing.
     static func path(of name: String) throws -> String {
         let paths = (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":").map(String.init)
-        let found = ([Places.repository + "/.build/prometheus/usr/bin"] + paths).map { "\($0)/\(name)" }
+        let found = ([TestPaths.repository + "/.build/prometheus/usr/bin"] + paths).map { "\($0)/\(name)" }
             .first(where: FileManager.default.isExecutableFile)
         return try #require(found, "\(name) is not installed: run scripts/install-packages.sh test-system")
     }

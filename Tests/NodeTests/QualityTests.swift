@@ -6,7 +6,7 @@ import Testing
 
 @Suite(.serialized, .waits)
 struct QualityTests {
-    private static let small = Places.repository + "/Tests/Fixtures/formats/eng_harbour_small.png"
+    private static let small = TestPaths.repository + "/Tests/Fixtures/formats/eng_harbour_small.png"
     private static let phrase = "four hundred and twelve"
 
     private func text(_ node: RunningNode, _ batch: String) -> String {

@@ -12,12 +12,12 @@ private struct ModelSets {
     /// - Parameter directory: where to put them; copies, since a worker may read nothing else.
     init(in directory: String) throws {
         let files = FileManager.default
-        let models = try #require(Places.models)
+        let models = try #require(TestPaths.models)
         good = directory + "/good"
         bad = directory + "/bad"
-        for (place, model) in [(good, "eng"), (bad, "heb")] {
-            try files.createDirectory(atPath: place, withIntermediateDirectories: true)
-            try files.copyItem(atPath: "\(models)/\(model).traineddata", toPath: place + "/eng.traineddata")
+        for (location, model) in [(good, "eng"), (bad, "heb")] {
+            try files.createDirectory(atPath: location, withIntermediateDirectories: true)
+            try files.copyItem(atPath: "\(models)/\(model).traineddata", toPath: location + "/eng.traineddata")
         }
         // A second language, which both have.
         try files.copyItem(atPath: models + "/deu.traineddata", toPath: bad + "/deu.traineddata")
@@ -30,7 +30,7 @@ private struct ModelSets {
 
 @Suite(.waits)
 struct RedoTests {
-    private static let samples = Places.repository + "/Samples"
+    private static let samples = TestPaths.repository + "/Samples"
     private static let image = samples + "/eng_notice.webp"
     private let directory = NSTemporaryDirectory() + "redo-" + String(UInt64.random(in: 0 ..< .max), radix: 36)
 
@@ -95,7 +95,7 @@ struct RedoTests {
     @Test func `another language betters what had the wrong one, and its name goes with the text`() throws {
         defer { try? FileManager.default.removeItem(atPath: directory) }
         let node = try RunningNode()
-        let german = Places.repository + "/Tests/Fixtures/images/deu_sign.png"
+        let german = TestPaths.repository + "/Tests/Fixtures/images/deu_sign.png"
         #expect(node.command("submit", german, "--batch", "letters", "--language", "heb").exitCode == 0)
         #expect(node.command("wait").exitCode == 0)
         let before = try confidence(node)

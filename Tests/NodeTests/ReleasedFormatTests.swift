@@ -12,10 +12,10 @@ private final class Release {
 
     let path: String
 
-    init(_ name: String, at place: String? = nil) throws {
-        path = place ?? NSTemporaryDirectory() + "release-" + String(UInt64.random(in: 0 ..< .max), radix: 36)
+    init(_ name: String, at location: String? = nil) throws {
+        path = location ?? NSTemporaryDirectory() + "release-" + String(UInt64.random(in: 0 ..< .max), radix: 36)
         try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: false)
-        let archive = "\(Places.repository)/Tests/Fixtures/releases/\(name).tar.gz"
+        let archive = "\(TestPaths.repository)/Tests/Fixtures/releases/\(name).tar.gz"
         try #require(system("tar --no-same-owner -xzf '\(archive)' -C '\(path)'") == 0)
     }
 

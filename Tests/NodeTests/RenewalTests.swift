@@ -18,7 +18,7 @@ struct RenewalTests {
     }
 
     private func submit(_ batch: String, at node: RunningNode) throws {
-        let manifest = Places.repository + "/Samples/manifest.csv"
+        let manifest = TestPaths.repository + "/Samples/manifest.csv"
         #expect(node.command("submit", "--manifest", manifest, "--batch", batch).exitCode == 0)
         #expect(node.command("wait", "--batch", batch, "--timeout", "300s").exitCode == 0)
     }

@@ -42,7 +42,7 @@ struct RepairTests {
         let cluster = try cluster()
         let (a, b) = (cluster.nodes[0], cluster.nodes[1])
         try a.blankFiles((0..<40).map { "scans/\($0).tif" })
-        let blank = try Data(contentsOf: URL(fileURLWithPath: Places.repository + "/Samples/eng_two_pages.tif"))
+        let blank = try Data(contentsOf: URL(fileURLWithPath: TestPaths.repository + "/Samples/eng_two_pages.tif"))
         for number in 0..<4 {
             let bytes = TIFFRepeater.file(from: Array(blank), pageCount: 20, height: 40, tallPage: nil)
             try Data(bytes).write(to: URL(fileURLWithPath: a.directory + "/scans/book-\(number).tif"))

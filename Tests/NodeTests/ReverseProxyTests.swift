@@ -8,7 +8,7 @@ import Testing
 @Suite(.serialized, .waits, .systemTier)
 struct ReverseProxyTests {
     private static let token = String(repeating: "o", count: 43)
-    private static let scan: String = Places.repository + "/Tests/Fixtures/images/eng_simple.gif"
+    private static let scan: String = TestPaths.repository + "/Tests/Fixtures/images/eng_simple.gif"
     private static let scanWord: String = "Lighthouse"
 
     /// A node, and an nginx that ends with this value.
@@ -33,7 +33,7 @@ struct ReverseProxyTests {
                 server { listen 127.0.0.1:\(front); \(location.replacing("127.0.0.1:7480", with: "127.0.0.1:\(port)")) }
             }
             """.write(toFile: node.directory + "/nginx.conf", atomically: true, encoding: .utf8)
-            let program: String? = [Places.repository + "/.build/nginx/usr/sbin/nginx", "/usr/sbin/nginx"]
+            let program: String? = [TestPaths.repository + "/.build/nginx/usr/sbin/nginx", "/usr/sbin/nginx"]
                 .first(where: FileManager.default.isExecutableFile)
             nginx.executableURL = URL(filePath: try #require(program, "run scripts/install-packages.sh test-system"))
             nginx.arguments = ["-p", node.directory, "-c", "nginx.conf", "-e", "error.log"]
@@ -83,7 +83,7 @@ struct ReverseProxyTests {
 
     /// The lines of the manual's blocks: the whole one, and the beginning for a sub-path.
     private static func documented() throws -> (root: [Substring], subPath: [Substring]) {
-        let manual = try String(contentsOfFile: Places.repository + "/docs/guides/dashboard.md", encoding: .utf8)
+        let manual = try String(contentsOfFile: TestPaths.repository + "/docs/guides/dashboard.md", encoding: .utf8)
         let blocks: [[Substring]] = manual.matches(of: #/```nginx\n([^`]*)```/#).map {
             $0.output.1.split(separator: "\n")
         }

@@ -21,7 +21,8 @@ import Wire
                 let target = URL(fileURLWithPath: path + "/scans/" + name)
                 try FileManager.default.createDirectory(
                     at: target.deletingLastPathComponent(), withIntermediateDirectories: true)
-                try FileManager.default.copyItem(atPath: Places.repository + "/Samples/" + sample, toPath: target.path)
+                try FileManager.default.copyItem(
+                    atPath: TestPaths.repository + "/Samples/" + sample, toPath: target.path)
             }
         }
 
@@ -190,8 +191,8 @@ import Wire
     }
 
     @Test func `the data of a private node is where programs keep their state`() {
-        #expect(RunPlace.stateFolder(["HOME": "/home/a"]) == "/home/a/.local/state/ocr-cluster")
-        #expect(RunPlace.stateFolder(["HOME": "/home/a", "XDG_STATE_HOME": "/state"]) == "/state/ocr-cluster")
-        #expect(RunPlace.stateFolder(["XDG_STATE_HOME": "relative"]).hasPrefix("/tmp/ocr-cluster-"))
+        #expect(RunDirectory.stateFolder(["HOME": "/home/a"]) == "/home/a/.local/state/ocr-cluster")
+        #expect(RunDirectory.stateFolder(["HOME": "/home/a", "XDG_STATE_HOME": "/state"]) == "/state/ocr-cluster")
+        #expect(RunDirectory.stateFolder(["XDG_STATE_HOME": "relative"]).hasPrefix("/tmp/ocr-cluster-"))
     }
 }

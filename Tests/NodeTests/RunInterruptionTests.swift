@@ -18,7 +18,7 @@ import Testing
             log = home.path + "/errors"
             try #require(FileManager.default.createFile(atPath: log, contents: nil))
             process.executableURL = URL(fileURLWithPath: "/bin/sh")
-            process.arguments = ["-c", shell, Places.binary, "run"] + words
+            process.arguments = ["-c", shell, TestPaths.binary, "run"] + words
             process.environment = TestEnvironment.inherited.merging(home.environment) { $1 }
             process.standardInput = FileHandle.nullDevice
             process.standardOutput = FileHandle.nullDevice
@@ -45,7 +45,7 @@ import Testing
 
         init() async throws {
             let flag = Flag()
-            let page = Places.repository + "/Samples/" + RunCommandTests.sample
+            let page = TestPaths.repository + "/Samples/" + RunCommandTests.sample
             let image = Array(try #require(FileManager.default.contents(atPath: page)))
             isOpen = flag
             service = try await FakeService { _ in

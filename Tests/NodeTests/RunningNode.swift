@@ -24,7 +24,7 @@ struct CommandResult {
     ///   - files: a directory for what it reads and writes: files, not pipes, because a pipe that nobody reads would stop a
     ///     command that prints much.
     static func run(
-        _ words: [String], program: String = Places.binary, input: String = "", environment: [String: String] = [:],
+        _ words: [String], program: String = TestPaths.binary, input: String = "", environment: [String: String] = [:],
         base: [String: String] = TestEnvironment.inherited, files: String
     ) -> CommandResult {
         let process = Process()
@@ -76,7 +76,7 @@ func waitUntil(
     }
 }
 
-enum Places {
+enum TestPaths {
     static let repository = Checkout.root
     static let binary = Checkout.product("node")
 
@@ -145,7 +145,7 @@ final class RunningNode {
 
     func start(waits: Bool = true) throws {
         let started = Process()
-        started.executableURL = URL(fileURLWithPath: Places.binary)
+        started.executableURL = URL(fileURLWithPath: TestPaths.binary)
         let usual = [
             "--data-dir", dataDirectory, "--config", directory + "/test.conf", "--workers", "\(workers)",
         ]

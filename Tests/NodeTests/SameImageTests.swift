@@ -7,7 +7,7 @@ import Testing
 
 @Suite(.waits)
 struct SameImageTests {
-    private static let image = Places.repository + "/Samples/eng_notice.webp"
+    private static let image = TestPaths.repository + "/Samples/eng_notice.webp"
 
     private static func copies(_ names: [String], in directory: String) throws -> String {
         let folder = directory + "/copies-" + String(UInt64.random(in: 0 ..< .max), radix: 36)

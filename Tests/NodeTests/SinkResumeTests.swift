@@ -120,7 +120,7 @@ struct SinkResumeTests {
         for name in ["a", "b"] { try site.add(name) }
         let node = try self.node("one")
         let (stream, input) = (Process(), Pipe())
-        stream.executableURL = URL(fileURLWithPath: Places.binary)
+        stream.executableURL = URL(fileURLWithPath: TestPaths.binary)
         stream.arguments = [
             "submit", "--watch", "-", "--batch", "b", "--sink", site.sink, "--data-dir", node.dataDirectory,
         ]
@@ -153,7 +153,7 @@ struct SinkResumeTests {
         try first.wait("all are alive") { RunningCluster.states(first).values.filter { $0 == "alive" }.count == 3 }
         let submits = try cluster.nodes.map { node in
             try Process.run(
-                URL(fileURLWithPath: Places.binary), arguments: site.submit + ["--data-dir", node.dataDirectory])
+                URL(fileURLWithPath: TestPaths.binary), arguments: site.submit + ["--data-dir", node.dataDirectory])
         }
         for submit in submits { submit.waitUntilExit() }
         #expect(submits.map(\.terminationStatus) == [0, 0, 0] && wait(first) == 0, "\(first.log)")

@@ -9,7 +9,7 @@ import Testing
 
 @Suite(.waits)
 struct SinkTests {
-    private static let images = Places.repository + "/Tests/Fixtures/images"
+    private static let images = TestPaths.repository + "/Tests/Fixtures/images"
 
     /// Images, and a file that is none.
     private func folder(_ directory: String) throws -> String {
@@ -19,7 +19,7 @@ struct SinkTests {
             try FileManager.default.copyItem(atPath: Self.images + "/" + name, toPath: folder + "/" + name)
         }
         try FileManager.default.copyItem(
-            atPath: Places.repository + "/Samples/zxx_blank.tif", toPath: folder + "/blank.tif")
+            atPath: TestPaths.repository + "/Samples/zxx_blank.tif", toPath: folder + "/blank.tif")
         try "no image".write(toFile: folder + "/broken.png", atomically: true, encoding: .utf8)
         return folder
     }
@@ -35,8 +35,8 @@ struct SinkTests {
         }
     }
 
-    private func segments(_ place: String) -> [String] {
-        ((try? FileManager.default.contentsOfDirectory(atPath: place)) ?? []).filter { $0.hasSuffix(".jsonl.zst") }
+    private func segments(_ location: String) -> [String] {
+        ((try? FileManager.default.contentsOfDirectory(atPath: location)) ?? []).filter { $0.hasSuffix(".jsonl.zst") }
     }
 
     @Test func `results go to a folder, texts leave the ledger, and the export is the same without a node`() throws {
@@ -88,7 +88,7 @@ struct SinkTests {
         #expect(!text.isEmpty && alone.output.contains(String(text.prefix(10)).split(separator: "\n")[0]))
         let hocr = try String(contentsOfFile: node.directory + "/hocr/eng_simple.gif.hocr", encoding: .utf8)
         #expect(hocr.contains("ocr_page"))
-        for place in [images, node.directory] { #expect(export(place).errors.contains("is not a sink")) }
+        for location in [images, node.directory] { #expect(export(location).errors.contains("is not a sink")) }
         #expect(export(sink, "--batch", "x").errors.contains("has no results for batch x"))
     }
 
@@ -137,9 +137,9 @@ struct SinkTests {
         let kept = node.command("export", "--batch", "kept")
         let through = node.command("export", "--batch", "b")
         #expect(rows(through) == rows(kept) && rows(kept).count == 4, "\(through.errors)")
-        for place in ["s3://out/results", "s3://out/results/b"] {
+        for location in ["s3://out/results", "s3://out/results/b"] {
             let alone = CommandResult.run(
-                ["export", "--from", place], environment: moto.environment, files: node.directory)
+                ["export", "--from", location], environment: moto.environment, files: node.directory)
             #expect(alone.output == through.output, "\(alone.errors)")
         }
     }

@@ -15,7 +15,7 @@ final class BackgroundCommand {
     init(_ words: [String], at node: RunningNode, input text: String = "") throws {
         log = URL(filePath: node.directory + "/errors-\(UUID())")
         try Data().write(to: log)
-        process.executableURL = URL(fileURLWithPath: Places.binary)
+        process.executableURL = URL(fileURLWithPath: TestPaths.binary)
         process.arguments = words + ["--data-dir", node.dataDirectory]
         process.environment = TestEnvironment.inherited.merging(node.environment) { $1 }
         process.standardInput = input
@@ -45,7 +45,7 @@ extension RunningNode {
             let file = URL(fileURLWithPath: directory + "/" + name)
             try FileManager.default.createDirectory(
                 at: file.deletingLastPathComponent(), withIntermediateDirectories: true)
-            try FileManager.default.copyItem(atPath: Places.repository + "/Samples/zxx_blank.tif", toPath: file.path)
+            try FileManager.default.copyItem(atPath: TestPaths.repository + "/Samples/zxx_blank.tif", toPath: file.path)
             return file.path
         }
     }

@@ -14,7 +14,7 @@ struct SubmitAgainTests {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         for name in names {
             try FileManager.default.copyItem(
-                atPath: Places.repository + "/Tests/Fixtures/images/deu_sign.png", toPath: folder + "/" + name)
+                atPath: TestPaths.repository + "/Tests/Fixtures/images/deu_sign.png", toPath: folder + "/" + name)
         }
         return folder
     }

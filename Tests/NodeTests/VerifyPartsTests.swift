@@ -78,30 +78,30 @@ private final class Crowd: Sendable {
 
     var greatest: [UInt64: Int] { counts.withLock { $0.greatest } }
 
-    func enter(_ place: UInt64) {
+    func enter(_ position: UInt64) {
         counts.withLock { counts in
-            counts.now[place, default: 0] += 1
-            counts.greatest[place] = max(counts.greatest[place] ?? 0, counts.now[place] ?? 0)
+            counts.now[position, default: 0] += 1
+            counts.greatest[position] = max(counts.greatest[position] ?? 0, counts.now[position] ?? 0)
         }
     }
 
-    func leave(_ place: UInt64) { counts.withLock { $0.now[place, default: 0] -= 1 } }
+    func leave(_ position: UInt64) { counts.withLock { $0.now[position, default: 0] -= 1 } }
 }
 
 @Suite(.computes) struct SampleFeedTests {
-    private static func job(_ place: UInt64, reusedBefore: UInt64 = 0) -> SampledJob {
+    private static func job(_ position: UInt64, reusedBefore: UInt64 = 0) -> SampledJob {
         SampledJob(
-            key: JobKey(Bits128(high: 0, low: place)),
+            key: JobKey(Bits128(high: 0, low: position)),
             specification: JobSpecification(
-                batch: BatchID(name: "b"), source: SourceReference(path: "/\(place)"), language: "eng"),
+                batch: BatchID(name: "b"), source: SourceReference(path: "/\(position)"), language: "eng"),
             resultDigest: Bits128(high: 0, low: 0), sourceSHA256: [], node: NodeID(Bits128(high: 0, low: 0)),
             reusedBefore: reusedBefore)
     }
 
     /// A node with these jobs that gives two at a time.
-    private static func node(_ places: [UInt64], reusedAfter: UInt64 = 0) -> SampleFeed.Fetch {
+    private static func node(_ locations: [UInt64], reusedAfter: UInt64 = 0) -> SampleFeed.Fetch {
         { after in
-            let rest = places.sorted().filter { place in after.map { place > $0.key.bits.low } ?? true }
+            let rest = locations.sorted().filter { position in after.map { position > $0.key.bits.low } ?? true }
             let isLast = rest.count < 2
             return SamplePage(
                 jobs: rest.prefix(2).map { job($0, reusedBefore: 1) }, reusedAfter: isLast ? reusedAfter : 0,
@@ -109,15 +109,15 @@ private final class Crowd: Sendable {
         }
     }
 
-    private static func places(_ feed: inout SampleFeed, limit: Int = .max) async throws -> [UInt64] {
-        var places: [UInt64] = []
-        while places.count < limit, let job = try await feed.next() { places.append(job.key.bits.low) }
-        return places
+    private static func locations(_ feed: inout SampleFeed, limit: Int = .max) async throws -> [UInt64] {
+        var locations: [UInt64] = []
+        while locations.count < limit, let job = try await feed.next() { locations.append(job.key.bits.low) }
+        return locations
     }
 
     @Test func `the jobs of all nodes come in one order, each once`() async throws {
         var feed = SampleFeed([Self.node([9, 1, 4, 6, 7]), Self.node([2, 3, 12], reusedAfter: 5), Self.node([])])
-        #expect(try await Self.places(&feed) == [1, 2, 3, 4, 6, 7, 9, 12])
+        #expect(try await Self.locations(&feed) == [1, 2, 3, 4, 6, 7, 9, 12])
         #expect(feed.reusedCount == 8 + 5, "what stands before a job, and behind the last of a node")
         #expect(try await feed.next() == nil)
         #expect(feed.reusedCount == 13)
@@ -125,7 +125,7 @@ private final class Crowd: Sendable {
 
     @Test func `only what stands before the taken jobs counts as passed over`() async throws {
         var feed = SampleFeed([Self.node([1, 2, 3], reusedAfter: 5)])
-        #expect(try await Self.places(&feed, limit: 2) == [1, 2])
+        #expect(try await Self.locations(&feed, limit: 2) == [1, 2])
         #expect(feed.reusedCount == 2)
     }
 
@@ -143,10 +143,10 @@ private final class Crowd: Sendable {
                 return try await mortal(after)
             }, Self.node([2, 8]),
         ])
-        #expect(try await Self.places(&feed, limit: 3) == [1, 2, 3])
+        #expect(try await Self.locations(&feed, limit: 3) == [1, 2, 3])
         await #expect(throws: Gone.self) { _ = try await feed.next() }
         feed.takeUp([Self.node([2, 8]), Self.node([1, 3, 5, 7])])
-        #expect(try await Self.places(&feed) == [5, 7, 8])
+        #expect(try await Self.locations(&feed) == [5, 7, 8])
     }
 }
 

@@ -8,7 +8,7 @@ import Testing
 
 @Suite(.waits)
 struct VerifyTests {
-    private static let samples = Places.repository + "/Samples"
+    private static let samples = TestPaths.repository + "/Samples"
 
     private static func jobs(_ report: CommandResult) -> [[String: Any]] {
         report.json["jobs"] as? [[String: Any]] ?? []
@@ -18,7 +18,7 @@ struct VerifyTests {
 
     /// A directory of models in which `eng` is another language's.
     private static func otherModels(in directory: String) throws -> String {
-        let installed = try #require(Places.models)
+        let installed = try #require(TestPaths.models)
         let other = directory + "/other-models"
         try FileManager.default.createDirectory(atPath: other, withIntermediateDirectories: true)
         // Copies: a worker may read nothing else.
@@ -135,7 +135,7 @@ struct VerifyTests {
         }
         let before = workers()
         let command = Process()
-        command.executableURL = URL(fileURLWithPath: Places.binary)
+        command.executableURL = URL(fileURLWithPath: TestPaths.binary)
         command.environment = TestEnvironment.inherited
         command.arguments = ["verify", "--sample", "100%", "--data-dir", node.dataDirectory]
         command.standardOutput = FileHandle.nullDevice

@@ -35,7 +35,7 @@ struct WatchCommandTests {
         }
 
         private static let images: [String] = {
-            let samples = Places.repository + "/Samples"
+            let samples = TestPaths.repository + "/Samples"
             let names = FileManager.default.enumerator(atPath: samples)?.compactMap { $0 as? String } ?? []
             return names.filter { $0.hasSuffix("_letter.png") }.sorted().map { samples + "/" + $0 }
         }()
@@ -98,7 +98,7 @@ struct WatchCommandTests {
         let missing = node.command("submit", "--watch", node.directory + "/nowhere", "--batch", "w")
         #expect(missing.exitCode == 3)
         #expect(missing.errors.contains("/nowhere does not exist"), "\(missing.errors)")
-        let file = node.command("submit", "--watch", Places.repository + "/README.md", "--batch", "w")
+        let file = node.command("submit", "--watch", TestPaths.repository + "/README.md", "--batch", "w")
         #expect(file.exitCode == 3 && file.errors.contains("is not a folder"), "\(file.errors)")
         #expect((node.command("batches", "--json").json["batches"] as? [Any])?.isEmpty == true, "nothing was changed")
         #expect(node.command("submit", "--watch", "--manifest", "x.csv").exitCode == 64)
@@ -122,7 +122,7 @@ struct WatchCommandTests {
         let inbox = try Inbox(node.directory)
         try inbox.fill(2)
         let process = Process()
-        process.executableURL = URL(fileURLWithPath: Places.binary)
+        process.executableURL = URL(fileURLWithPath: TestPaths.binary)
         process.environment = TestEnvironment.inherited
         process.arguments = ["submit", "--watch", "-", "--batch", "lines", "--json", "--data-dir", node.dataDirectory]
         let (input, output) = (Pipe(), Pipe())

@@ -10,7 +10,7 @@ import Testing
 
 @Suite(.waits)
 struct WebPageTests {
-    private static let sample = Places.repository + "/Samples/eng_letter.png"
+    private static let sample = TestPaths.repository + "/Samples/eng_letter.png"
 
     static func ask(
         _ port: UInt16, _ address: String, host: String = "localhost", headers: HTTPFields = [:], body: String? = nil
@@ -61,7 +61,7 @@ struct WebPageTests {
         if Tier.size(false, system: true) {
             try Promtool.check(["check", "metrics"], input: metrics.body, in: node.directory)
             try Promtool.check(
-                ["check", "rules", Places.repository + "/packaging/prometheus/alerts.yml"], in: node.directory)
+                ["check", "rules", TestPaths.repository + "/packaging/prometheus/alerts.yml"], in: node.directory)
         }
 
         let job = try #require(node.command("jobs", "--outcome", "done", "--json").lines.first?["job"] as? String)
@@ -127,7 +127,7 @@ struct WebPageTests {
         let cluster = try RunningCluster()
         let other = try cluster.add("a")
         try cluster.add("b", flags: ["--http", "\(port)"])
-        let file = Places.repository + "/Samples/eng_two_pages.tif"
+        let file = TestPaths.repository + "/Samples/eng_two_pages.tif"
         #expect(other.command("submit", file, "--batch", "b").exitCode == 0)
         #expect(other.command("wait").exitCode == 0)
         let job = try #require(other.command("jobs", "--json").lines.first?["job"] as? String)
@@ -153,9 +153,9 @@ struct WebPageTests {
         #expect(jobs.count == 3)
         let first = try #require(jobs.first { !($0["page"] is Int) }?["job"] as? String)
 
-        var place: (job: String, page: Int)? = (first, 1)
+        var location: (job: String, page: Int)? = (first, 1)
         var seen: [String] = []
-        while let here = place, seen.count < 20 {
+        while let here = location, seen.count < 20 {
             let page = try await Self.json(port, "/api/page?job=\(here.job)&page=\(here.page)")
             seen.append(try #require(page["text"] as? String))
             let words = try #require(page["words"] as? [[String: Any]]).compactMap { $0["text"] as? String }
@@ -164,7 +164,7 @@ struct WebPageTests {
             let before = page["previous"] as? [String: Any]
             #expect(before?["page"] as? Int == (here.page == 1 ? nil : here.page - 1))
             let next = page["next"] as? [String: Any]
-            place = next.flatMap { next in
+            location = next.flatMap { next in
                 guard let job = next["job"] as? String, let page = next["page"] as? Int else { return nil }
                 return (job, page)
             }
@@ -176,12 +176,12 @@ struct WebPageTests {
         #expect(node.command("pause").exitCode == 0)
         #expect(node.command("relabel", "--language", "deu", "--match", "*", "--redo").exitCode == 0)
         var waiting: [Int] = []
-        place = (first, 1)
-        while let here = place, waiting.count < 20 {
+        location = (first, 1)
+        while let here = location, waiting.count < 20 {
             let page = try await Self.json(port, "/api/page?job=\(here.job)&page=\(here.page)")
             #expect(page["outcome"] as? String == "pending")
             waiting.append(here.page)
-            place = (page["next"] as? [String: Any]).flatMap { next in
+            location = (page["next"] as? [String: Any]).flatMap { next in
                 guard let job = next["job"] as? String, let page = next["page"] as? Int else { return nil }
                 return (job, page)
             }
@@ -211,7 +211,7 @@ struct WebPageTests {
     @Test func `the worst page is found by its confidence, and read better in its language`() async throws {
         let port = try LoopbackPort.free()
         let node = try RunningNode(flags: ["--http", "\(port)"])
-        let file = Places.repository + "/Tests/Fixtures/images/deu_sign.png"
+        let file = TestPaths.repository + "/Tests/Fixtures/images/deu_sign.png"
         #expect(node.command("submit", file, Self.sample, "--batch", "b", "--language", "eng").exitCode == 0)
         #expect(node.command("wait").exitCode == 0)
         let review = try await Self.json(port, "/api/review?below=100&batch=b")

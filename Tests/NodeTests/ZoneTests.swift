@@ -48,7 +48,8 @@ import WorkerPool
         }
         var options = NodeOptions(
             dataDirectory: directory, name: "a", workers: WorkerPoolConfiguration(slots: 1, tessdata: ""))
-        options.cloud = CloudSettings(place: CloudPlace(cloud: cloud, endpoint: service.endpoint, evidence: "test"))
+        options.cloud = CloudSettings(
+            metadata: MetadataEndpoint(cloud: cloud, endpoint: service.endpoint, evidence: "test"))
         let logger = Logger(label: "test") { _ in log }
         return await CloudZone.apply(to: options, requestTimeout: timeout, logger).zone
     }

@@ -72,9 +72,9 @@ struct PagePictureTests {
             var page = try ImageDecoder(bytes, pages: .all, limits: RecognitionLimits()).decode(page: 1)
             try page.turn(quarterTurns: quarterTurns)
             var dark: Set<Int> = []
-            for place in 0..<page.width * page.height
-            where (page.pixel(place % page.width, place / page.width) >> 8) & 0xFF < 128 {
-                dark.insert(place)
+            for position in 0..<page.width * page.height
+            where (page.pixel(position % page.width, position / page.width) >> 8) & 0xFF < 128 {
+                dark.insert(position)
             }
             return dark
         }

@@ -94,7 +94,7 @@ struct TIFFTests {
 private struct Lie {
     let orientation: Int
     /// Page position of a stored pixel, for an upright page of `width` × `height`.
-    func place(row: Int, column: Int, width: Int, height: Int) -> (x: Int, y: Int) {
+    func position(row: Int, column: Int, width: Int, height: Int) -> (x: Int, y: Int) {
         switch orientation {
         case 2: (width - 1 - column, row)
         case 3: (width - 1 - column, height - 1 - row)
@@ -121,7 +121,7 @@ struct OrientationTests {
         var samples: [UInt8] = []
         for row in 0..<storedHeight {
             for column in 0..<storedWidth {
-                let (x, y) = lie.place(row: row, column: column, width: width, height: height)
+                let (x, y) = lie.position(row: row, column: column, width: width, height: height)
                 samples += [UInt8](repeating: UInt8(10 * x + 60 * y), count: kind.samplesPerPixel)
             }
         }

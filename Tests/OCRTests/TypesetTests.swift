@@ -136,12 +136,12 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
         -> WordOverlay.Word
     {
         WordOverlay.Word(
-            placed: PlacedWord(text: text, box: box(x, text, y: y), isTypeset: true), trust: trust, phrase: Int(y))
+            placed: PositionedWord(text: text, box: box(x, text, y: y), isTypeset: true), trust: trust, phrase: Int(y))
     }
 
     private func overlaid(_ words: [WordOverlay.Word], on read: [(String, Double, Float)]) -> [String] {
-        let line = PlacedLine(
-            words: read.map { PlacedWord(text: $0, box: box($1, $0), confidence: $2) },
+        let line = PositionedLine(
+            words: read.map { PositionedWord(text: $0, box: box($1, $0), confidence: $2) },
             box: PageBox(left: 0, top: 0, right: 900, bottom: 40), baseline: 31, height: 40)
         return WordOverlay(words, on: [line]).lines.map { $0.words.map(\.text).joined(separator: " ") }
     }
@@ -164,9 +164,9 @@ private func texts(_ words: [TypesetWord]) -> [String] { words.map { String(Stri
 
     @Test func `a reading stays only where the page has a mark that no typeset word explains`() {
         let read = [("e", 0.0), ("item", 100), ("logo", 300)].map {
-            PlacedWord(text: $0, box: box($1, $0), confidence: 90)
+            PositionedWord(text: $0, box: box($1, $0), confidence: 90)
         }
-        let line = PlacedLine(words: read, box: box(0, String(repeating: "x", count: 30)), baseline: 31, height: 40)
+        let line = PositionedLine(words: read, box: box(0, String(repeating: "x", count: 30)), baseline: 31, height: 40)
         let overlay = WordOverlay([word("item", 100), word("Wkh", 500, .refuted)], on: [line], marks: [box(300, "l")])
         #expect(overlay.lines[0].words.map(\.text) == ["item", "logo"] && overlay.hasLoss)
     }

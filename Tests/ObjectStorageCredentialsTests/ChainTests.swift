@@ -60,10 +60,10 @@ private final class StubSource: CredentialSource {
         let scratch = try Scratch()
         let chain = CredentialChain(scratch.context())
         let error = await #expect(throws: CredentialError.self) { try await chain.credentials() }
-        for place in [
+        for location in [
             "environment", "web identity", "profile default", "container", "EC2 instance role", "AWS_PROFILE",
         ] {
-            #expect(error?.text.contains(place) == true, "\(place)")
+            #expect(error?.text.contains(location) == true, "\(location)")
         }
         #expect(chain.sourceName == nil)
     }

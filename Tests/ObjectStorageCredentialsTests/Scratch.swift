@@ -30,7 +30,7 @@ final class Scratch: Sendable {
         var all = ["HOME": directory, "PATH": "/usr/bin:/bin"]
         all.merge(environment) { $1 }
         return CredentialContext(
-            environment: all, instance: instance.map { CloudPlace(cloud: .ec2, endpoint: $0, evidence: "test") },
+            environment: all, instance: instance.map { MetadataEndpoint(cloud: .ec2, endpoint: $0, evidence: "test") },
             now: { [self] in clock.withLock { $0 } })
     }
 }

@@ -357,7 +357,7 @@ import Testing
         #expect(try await RegionSearch.region(off) == nil)
         let other = CredentialContext(
             environment: ["HOME": scratch.directory],
-            instance: CloudPlace(cloud: .gcp, endpoint: fake.endpoint, evidence: "test"))
+            instance: MetadataEndpoint(cloud: .gcp, endpoint: fake.endpoint, evidence: "test"))
         #expect(try await InstanceCredentials(other).load() == nil)
         #expect(fake.requests.isEmpty)
     }

@@ -131,11 +131,12 @@ struct ListingTests {
         for _ in 0..<2_000 {
             var bytes = good
             for _ in 0..<Int.random(in: 1...6, using: &random) where !bytes.isEmpty {
-                let place = Int.random(in: 0..<bytes.count, using: &random)
+                let position = Int.random(in: 0..<bytes.count, using: &random)
                 switch Int.random(in: 0..<3, using: &random) {
-                case 0: bytes.removeSubrange(place..<min(bytes.count, place + Int.random(in: 1...20, using: &random)))
-                case 1: bytes.insert(marks[Int.random(in: 0..<marks.count, using: &random)], at: place)
-                default: bytes = Array(bytes.prefix(place + 1))
+                case 0:
+                    bytes.removeSubrange(position..<min(bytes.count, position + Int.random(in: 1...20, using: &random)))
+                case 1: bytes.insert(marks[Int.random(in: 0..<marks.count, using: &random)], at: position)
+                default: bytes = Array(bytes.prefix(position + 1))
                 }
             }
             if let page = try? ListedPage(xml: bytes) { #expect(page.objects.count <= 2) }
@@ -152,7 +153,7 @@ struct AddressingTests {
         let addressing = S3Addressing(
             endpoint: endpoint.flatMap { StoreURL($0) }, region: region, usesPathStyle: isPath)
         let location = try #require(S3Location(SourceReference(path: source)))
-        let (base, path) = addressing.place(location, region: region)
+        let (base, path) = addressing.address(location, region: region)
         return base.origin + path
     }
 

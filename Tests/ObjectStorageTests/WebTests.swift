@@ -70,9 +70,9 @@ struct WebTests {
     func redirects() async throws {
         let server = try ScriptedServer { [bytes] request, _ in
             let step = Int(request.path.split(separator: "/").last ?? "") ?? 0
-            let places = ["/x/1", "2", "//\(request.headers["host"] ?? "")/y/3?q=1", "?q=2"]
+            let locations = ["/x/1", "2", "//\(request.headers["host"] ?? "")/y/3?q=1", "?q=2"]
             if request.query["q"] == "2" { return .init(body: bytes) }
-            return .init([301, 302, 307, 308][step % 4], [("Location", places[step % 4])])
+            return .init([301, 302, 307, 308][step % 4], [("Location", locations[step % 4])])
         }
         #expect(try await Store.read(stores(), server.address + "/0") == bytes)
         #expect(server.requests.map(\.target) == ["/0", "/x/1", "/x/2", "/y/3?q=1", "/y/3?q=2"])

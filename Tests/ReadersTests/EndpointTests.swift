@@ -10,11 +10,11 @@ import Testing
 
 @Suite(.timeLimit(.minutes(20)), .waits) struct EndpointTests {
     @Test func `a page is sent as a picture, and its text comes back without what stands around it`() async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let server = try await FakeService { _ in
             ChatServer.completion("<think>A letter.</think>\n```text\nDear Sir,\n\n  yours of the 3rd \n```")
         }
-        let reading = try await place.reader(at: server.endpoint).read(place.page)
+        let reading = try await fixture.reader(at: server.endpoint).read(fixture.page)
         #expect(reading.text == "Dear Sir,\nyours of the 3rd")
         #expect(reading.confidence == nil)
         let request = try #require(server.requests.first)
@@ -25,13 +25,13 @@ import Testing
     }
 
     @Test func `a thought that the server began is no text`() async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let server = try await FakeService { _ in ChatServer.completion("One line.\n</think>\n\nDear Sir,") }
-        #expect(try await place.reader(at: server.endpoint).read(place.page).text == "Dear Sir,")
+        #expect(try await fixture.reader(at: server.endpoint).read(fixture.page).text == "Dear Sir,")
     }
 
     @Test func `odd figures beside a text do not spoil it`() async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let server = try await FakeService { _ in
             FakeAnswer(
                 200,
@@ -40,15 +40,15 @@ import Testing
                  "usage": {"prompt_tokens": 12.5, "completion_tokens": 1e300, "total_tokens": -1}}
                 """#)
         }
-        #expect(try await place.reader(at: server.endpoint).read(place.page).text == "Dear Sir,")
+        #expect(try await fixture.reader(at: server.endpoint).read(fixture.page).text == "Dear Sir,")
         #expect(server.requests.count == 1)
     }
 
     @Test func `an answer that never ends takes no more than the page's time`() async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let server = try await FakeService { _ in FakeAnswer(manner: .dripping) }
-        let reader = place.reader(at: server.endpoint) { $0.pageTimeout = .milliseconds(300) }
-        let failure = await #expect(throws: ReaderFailure.self) { try await reader.read(place.page) }
+        let reader = fixture.reader(at: server.endpoint) { $0.pageTimeout = .milliseconds(300) }
+        let failure = await #expect(throws: ReaderFailure.self) { try await reader.read(fixture.page) }
         #expect(failure?.kind == .timeout)
     }
 
@@ -60,16 +60,16 @@ import Testing
             (FakeAnswer(308, headers: ["Location": "https://ocr.example/v1"]), "points to https://ocr.example/v1"),
         ])
     func elsewhere(answer: FakeAnswer, words: String) async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let server = try await FakeService { _ in answer }
-        let failure = try #require(await place.failure(at: server.endpoint))
+        let failure = try #require(await fixture.failure(at: server.endpoint))
         #expect(failure.isOfReader && failure.message.contains(words), "\(failure.text)")
     }
 
     @Test func `a page without text is blank, and no failure`() async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let server = try await FakeService { _ in ChatServer.completion("[BLANK]") }
-        #expect(try await place.reader(at: server.endpoint).read(place.page).text == "")
+        #expect(try await fixture.reader(at: server.endpoint).read(fixture.page).text == "")
     }
 
     @Test(
@@ -88,71 +88,71 @@ import Testing
             (ChatServer.completion(String(repeating: "and the state of the\n", count: 40), finish: "length"), .loop),
         ])
     func refusals(answer: FakeAnswer, kind: ReaderFailure.Kind) async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let server = try await FakeService { _ in answer }
-        let failure = try #require(await place.failure(at: server.endpoint))
+        let failure = try #require(await fixture.failure(at: server.endpoint))
         #expect(failure.kind == kind, "\(failure.text)")
         #expect(!failure.isOfReader)
     }
 
     @Test func `a note that begins with a regret is a text`() async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let server = try await FakeService { _ in ChatServer.completion("Sorry we missed you. Back on Monday.") }
-        #expect(try await place.reader(at: server.endpoint).read(place.page).text.hasPrefix("Sorry"))
+        #expect(try await fixture.reader(at: server.endpoint).read(fixture.page).text.hasPrefix("Sorry"))
     }
 
     @Test func `a page that is rejected costs only itself when an empty one is taken`() async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let server = try await FakeService { request in
-            request.body.contains(ChatPlace.base64)
+            request.body.contains(ChatFixture.base64)
                 ? ChatServer.problem(400, "This model's maximum context length is 4096 tokens.")
                 : ChatServer.completion("[BLANK]")
         }
-        let reader = place.reader(at: server.endpoint)
-        let failure = await #expect(throws: ReaderFailure.self) { try await reader.read(place.page) }
+        let reader = fixture.reader(at: server.endpoint)
+        let failure = await #expect(throws: ReaderFailure.self) { try await reader.read(fixture.page) }
         #expect(failure?.kind == .rejected && failure?.isOfReader == false)
         #expect(reader.isWorking && server.requests.count == 2)
     }
 
     @Test func `a model that takes no pictures rests with its first page, which waits`() async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let hasChanged = Mutex(false)
         let server = try await FakeService { _ in
             hasChanged.withLock { $0 }
                 ? ChatServer.completion("Text") : ChatServer.problem(400, "reader-7b is not a multimodal model")
         }
-        let reader = place.reader(at: server.endpoint, keepsAnswers: true)
-        let page = ReaderPage(path: place.page.path, language: "eng", dpi: 300, job: "1-1")
+        let reader = fixture.reader(at: server.endpoint, keepsAnswers: true)
+        let page = ReaderPage(path: fixture.page.path, language: "eng", dpi: 300, job: "1-1")
         let failure = await #expect(throws: ReaderFailure.self) { try await reader.read(page) }
         #expect(failure?.isOfReader == true && !reader.isWorking)
         #expect(reader.metrics.problem?.contains("reader-7b is not a multimodal model") == true)
         #expect(reader.metrics.failedCount == 0)
         // Somebody has started the server with another model.
         hasChanged.withLock { $0 = true }
-        place.ahead.withLock { $0 = .seconds(3_600) }
+        fixture.ahead.withLock { $0 = .seconds(3_600) }
         #expect(try await reader.read(page).text == "Text")
     }
 
     @Test func `a model that is stuck is asked once more, with more freedom`() async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let server = try await FakeService { request in
             request.body.contains("\"temperature\":0.4")
                 ? ChatServer.completion("The end.")
                 : ChatServer.completion(String(repeating: "the end of the world ", count: 50), finish: "length")
         }
-        #expect(try await place.reader(at: server.endpoint).read(place.page).text == "The end.")
+        #expect(try await fixture.reader(at: server.endpoint).read(fixture.page).text == "The end.")
         #expect(server.requests.count == 2)
     }
 
     @Test func `dot leaders and rules are no loop`() async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let text = "Chapter 1 " + String(repeating: ". ", count: 200) + "7\n" + String(repeating: "_", count: 400)
         let server = try await FakeService { _ in ChatServer.completion(text) }
-        #expect(try await place.reader(at: server.endpoint).read(place.page).text.hasPrefix("Chapter 1 . . "))
+        #expect(try await fixture.reader(at: server.endpoint).read(fixture.page).text.hasPrefix("Chapter 1 . . "))
     }
 
     @Test func `a server that is busy is asked again when it says`() async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let count = Mutex(0)
         let server = try await FakeService { _ in
             let number = count.withLock { count in
@@ -165,28 +165,28 @@ import Testing
             default: return ChatServer.completion("Text")
             }
         }
-        #expect(try await place.reader(at: server.endpoint).read(place.page).text == "Text")
-        #expect(place.waits.withLock { $0 } == [.seconds(7), .zero])
+        #expect(try await fixture.reader(at: server.endpoint).read(fixture.page).text == "Text")
+        #expect(fixture.waits.withLock { $0 } == [.seconds(7), .zero])
     }
 
     @Test func `a server that is gone, or wants to be left alone for long, rests, and says why`() async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let server = try await FakeService { _ in
             ChatServer.problem(429, "Quota used up", headers: ["Retry-After": "3000"])
         }
-        let reader = place.reader(at: server.endpoint)
-        await #expect(throws: ReaderFailure.self) { try await reader.read(place.page) }
+        let reader = fixture.reader(at: server.endpoint)
+        await #expect(throws: ReaderFailure.self) { try await reader.read(fixture.page) }
         #expect(!reader.isWorking)
         #expect(try #require(reader.metrics.problem).contains("Quota used up"))
         #expect(server.requests.count == 1)
 
         let silent = try await FakeService { _ in FakeAnswer(manner: .closed) }
-        let failure = try #require(await place.failure(at: silent.endpoint))
+        let failure = try #require(await fixture.failure(at: silent.endpoint))
         #expect(failure.kind == .unreachable && failure.isOfReader)
     }
 
     @Test func `a page that waits for its turn loses no time`() async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let count = Mutex(0)
         let server = try await FakeService { _ in
             let isFirst = count.withLock { count in
@@ -195,20 +195,20 @@ import Testing
             }
             return isFirst ? FakeAnswer(manner: .silent) : ChatServer.completion("Text")
         }
-        let reader = place.reader(at: server.endpoint) { $0.parallelCount = 1 }
-        let page = place.page
+        let reader = fixture.reader(at: server.endpoint) { $0.parallelCount = 1 }
+        let page = fixture.page
         let first = Task { try await reader.read(page) }
         while server.requests.isEmpty { try await Task.sleep(for: .milliseconds(5)) }
         // It has come to the line when the clock moves on.
         let second = Task.immediate { try await reader.read(page) }
-        place.ahead.withLock { $0 = .seconds(3_600) }
+        fixture.ahead.withLock { $0 = .seconds(3_600) }
         first.cancel()
         #expect(try await second.value.text == "Text")
         await #expect(throws: ReaderFailure.self) { try await first.value }
     }
 
     @Test(arguments: [200, 422]) func `a key is sent, and stands in no message`(status: Int) async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let server = try await FakeService { request in
             guard request.headers["authorization"] == "Bearer sk/secret-123" else {
                 return ChatServer.problem(401, "Unauthorized")
@@ -216,42 +216,42 @@ import Testing
             // Written as JSON may be.
             return FakeAnswer(status, #"{"error": {"message": "no page with sk\/secret-123 is taken"}}"#)
         }
-        let keyed = try place.reader(at: server.endpoint, key: "sk/secret-123")
-        let refused = await #expect(throws: ReaderFailure.self) { try await keyed.read(place.page) }
+        let keyed = try fixture.reader(at: server.endpoint, key: "sk/secret-123")
+        let refused = await #expect(throws: ReaderFailure.self) { try await keyed.read(fixture.page) }
         #expect(refused?.message.contains("no page with … is taken") == true)
-        let failure = try #require(await place.failure(at: server.endpoint))
+        let failure = try #require(await fixture.failure(at: server.endpoint))
         #expect(failure.isOfReader && failure.message.contains("key_file"))
     }
 
     @Test func `a key that a model repeats stands neither in a text nor in a refusal`() async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let answers = Mutex(["To sk/secret-123", "I'm sorry, but I can't help with sk/secret-123."][...])
         let server = try await FakeService { _ in ChatServer.completion(answers.withLock { $0.popFirst() }) }
-        let reader = try place.reader(at: server.endpoint, key: "sk/secret-123")
-        #expect(try await reader.read(place.page).text == "To …")
-        let refused = await #expect(throws: ReaderFailure.self) { try await reader.read(place.page) }
+        let reader = try fixture.reader(at: server.endpoint, key: "sk/secret-123")
+        #expect(try await reader.read(fixture.page).text == "To …")
+        let refused = await #expect(throws: ReaderFailure.self) { try await reader.read(fixture.page) }
         #expect(refused?.message == "I'm sorry, but I can't help with ….")
     }
 
     @Test func `what a page cost is counted, and nothing is asked beyond the limit`() async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let server = try await FakeService { request in
             ChatServer.completion("Text \(request.body.count)", tokens: (2_000, 500))
         }
         func reader() -> SecondReader {
-            place.reader(at: server.endpoint, keepsAnswers: true) { definition in
+            fixture.reader(at: server.endpoint, keepsAnswers: true) { definition in
                 definition.price = ReaderPrice(inputMillion: 1, outputMillion: 4)
                 definition.spendingLimit = 0.004
             }
         }
         let first = reader()
-        let reading = try await first.read(place.page)
+        let reading = try await first.read(fixture.page)
         #expect(reading.costMicros == 4_000)
         #expect(first.metrics.spentMicros == 4_000 && !first.isWorking)
         // What was paid for is not asked again, even by another process.
-        #expect(try await reader().read(place.page) == reading)
+        #expect(try await reader().read(fixture.page) == reading)
         #expect(server.requests.count == 1)
-        var other = place.page
+        var other = fixture.page
         other.language = "deu"
         let failure = await #expect(throws: ReaderFailure.self) { try await first.read(other) }
         #expect(failure?.kind == .spent)
@@ -259,13 +259,13 @@ import Testing
     }
 
     @Test func `a picture that several pages have is paid for by one of them`() async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let server = try await FakeService { _ in ChatServer.completion("Text") }
-        let reader = place.reader(at: server.endpoint, keepsAnswers: true) { $0.price = ReaderPrice(page: 0.01) }
+        let reader = fixture.reader(at: server.endpoint, keepsAnswers: true) { $0.price = ReaderPrice(page: 0.01) }
         var costs: [Int] = []
         // The job that has paid is run again at the end.
         for owner in ["1-1", "1-2", "2-1", "1-1"] {
-            var page = place.page
+            var page = fixture.page
             page.owner = owner
             costs.append(try await reader.read(page).costMicros)
         }
@@ -273,33 +273,33 @@ import Testing
     }
 
     @Test func `tokens that nobody counts are taken for many, so that the limit holds`() async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let server = try await FakeService { _ in
             FakeAnswer(
                 200,
                 #"{"choices": [{"message": {"content": "Dear Sir,", "reasoning_content": "A letter."}, "finish_reason": "stop"}]}"#
             )
         }
-        let reader = place.reader(at: server.endpoint, keepsAnswers: true) { definition in
+        let reader = fixture.reader(at: server.endpoint, keepsAnswers: true) { definition in
             definition.price = ReaderPrice(outputMillion: 1)
             definition.spendingLimit = 0.000_018
         }
-        #expect(try await reader.read(place.page).costMicros == 18)
+        #expect(try await reader.read(fixture.page).costMicros == 18)
         #expect(!reader.isWorking)
-        let picture = place.reader(at: server.endpoint) { $0.price = ReaderPrice(inputMillion: 1) }
-        #expect(try await picture.read(place.page).costMicros > 16_384)
+        let picture = fixture.reader(at: server.endpoint) { $0.price = ReaderPrice(inputMillion: 1) }
+        #expect(try await picture.read(fixture.page).costMicros > 16_384)
     }
 
     @Test func `a refusal is paid for once by a job, and says what it cost`() async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let server = try await FakeService { _ in
             ChatServer.completion("I'm sorry, but I can't help with that.", tokens: (2_000, 500))
         }
-        let reader = place.reader(at: server.endpoint, keepsAnswers: true) {
+        let reader = fixture.reader(at: server.endpoint, keepsAnswers: true) {
             $0.price = ReaderPrice(inputMillion: 1, outputMillion: 4)
         }
         for (job, requestCount) in [("1-0", 1), ("1-0", 1), ("1-1", 2)] {
-            let page = ReaderPage(path: place.page.path, language: "eng", dpi: 300, job: job)
+            let page = ReaderPage(path: fixture.page.path, language: "eng", dpi: 300, job: job)
             let failure = await #expect(throws: ReaderFailure.self) { try await reader.read(page) }
             #expect(failure?.kind == .refused && failure?.costMicros == 4_000)
             #expect(server.requests.count == requestCount)
@@ -308,26 +308,28 @@ import Testing
 
     @Test(arguments: [true, false])
     func `a page that breaks a server is given up, but not while the server is down`(lives: Bool) async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let server = try await FakeService { request in
             request.method == "GET" && lives
                 ? FakeAnswer(200, #"{"data": [{"id": "reader-7b"}]}"#)
                 : ChatServer.problem(500, "Internal Server Error")
         }
-        let reader = place.reader(at: server.endpoint, keepsAnswers: true)
+        let reader = fixture.reader(at: server.endpoint, keepsAnswers: true)
         for time in 1...4 {
-            let failure = await #expect(throws: ReaderFailure.self) { try await reader.read(place.page) }
+            let failure = await #expect(throws: ReaderFailure.self) { try await reader.read(fixture.page) }
             #expect(failure?.kind == .fault && failure?.isOfReader == !(lives && time >= 3))
-            place.ahead.withLock { $0 += .seconds(3_600) }
+            fixture.ahead.withLock { $0 += .seconds(3_600) }
         }
     }
 
     @Test func `a check tells a missing model from a server that is not there`() async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let server = try await FakeService { _ in
             FakeAnswer(200, #"{"object": "list", "data": [{"id": "other-3b", "object": "model", "owned_by": "vllm"}]}"#)
         }
-        let failure = await #expect(throws: ReaderFailure.self) { try await place.reader(at: server.endpoint).check() }
+        let failure = await #expect(throws: ReaderFailure.self) {
+            try await fixture.reader(at: server.endpoint).check()
+        }
         #expect(failure?.message.contains("it has other-3b") == true)
     }
 }

@@ -19,10 +19,10 @@ import Testing
         """
 
     private static func read(_ answer: FakeAnswer, _ dialect: ChatDialect = .standard) async throws -> PageReading {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let server = try await FakeService { _ in answer }
         defer { withExtendedLifetime(server) {} }
-        return try await place.reader(at: server.endpoint, dialect: dialect).read(place.page)
+        return try await fixture.reader(at: server.endpoint, dialect: dialect).read(fixture.page)
     }
 
     private static func text(_ answer: String, _ dialect: ChatDialect = .standard) async throws -> String {
@@ -32,7 +32,7 @@ import Testing
     // MARK: Services
 
     @Test func `thinking that only the total reports is paid for, and reaches the limit`() async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let server = try await FakeService { _ in
             FakeAnswer(
                 200,
@@ -41,17 +41,17 @@ import Testing
                  "usage": {"prompt_tokens": 800, "completion_tokens": 200, "total_tokens": 3000}}
                 """#)
         }
-        let reader = place.reader(at: server.endpoint) { definition in
+        let reader = fixture.reader(at: server.endpoint) { definition in
             definition.price = ReaderPrice(inputMillion: 1, outputMillion: 10)
             definition.spendingLimit = 0.02
         }
-        #expect(try await reader.read(place.page).costMicros == 22_800)
+        #expect(try await reader.read(fixture.page).costMicros == 22_800)
         #expect(!reader.isWorking)
     }
 
     @Test(arguments: ["", #", "message": null"#, #", "message": {"role": "assistant"}"#])
     func `a blocked page costs one request, and the reader goes on`(message: String) async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let server = try await FakeService { _ in
             FakeAnswer(
                 200,
@@ -60,42 +60,42 @@ import Testing
                  "usage": {"prompt_tokens": 800, "completion_tokens": 0, "total_tokens": 800}}
                 """#)
         }
-        let reader = place.reader(at: server.endpoint) { $0.price = ReaderPrice(inputMillion: 1, outputMillion: 10) }
-        let failure = try #require(await #expect(throws: ReaderFailure.self) { try await reader.read(place.page) })
+        let reader = fixture.reader(at: server.endpoint) { $0.price = ReaderPrice(inputMillion: 1, outputMillion: 10) }
+        let failure = try #require(await #expect(throws: ReaderFailure.self) { try await reader.read(fixture.page) })
         #expect(failure.kind == .refused && !failure.isOfReader && failure.message.contains("recitation"))
         #expect(server.requests.count == 1 && reader.isWorking && reader.metrics.spentMicros == 800)
     }
 
     @Test(arguments: [("models/reader-7b", true), ("Reader-7B:latest", true), ("reader-7b:q4", false)])
     func `a model is found under the name that its server lists`(listed: String, isFound: Bool) async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let server = try await FakeService { _ in FakeAnswer(200, #"{"data": [{"id": "\#(listed)"}]}"#) }
-        let found: Void? = try? await place.reader(at: server.endpoint).check()
+        let found: Void? = try? await fixture.reader(at: server.endpoint).check()
         #expect((found != nil) == isFound && server.requests.count == 1)
     }
 
     @Test func `a reasoning model reads with its preset, and without it the error names the fix`() async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let server = try await FakeService { request in
             request.body.contains("\"max_tokens\"") || request.body.contains("\"temperature\"")
                 ? FakeAnswer(400, #"[{"error": {"message": "Unsupported parameter: 'max_tokens'"}}]"#)
                 : ChatServer.completion("Text")
         }
-        let failure = try #require(await place.failure(at: server.endpoint))
+        let failure = try #require(await fixture.failure(at: server.endpoint))
         #expect(
             failure.message.hasSuffix(
                 #"omit = ["max_tokens"]): HTTP 400 of \#(server.endpoint): Unsupported parameter: 'max_tokens'"#))
-        #expect(try await place.reader(at: server.endpoint, dialect: .openAI).read(place.page).text == "Text")
+        #expect(try await fixture.reader(at: server.endpoint, dialect: .openAI).read(fixture.page).text == "Text")
     }
 
     @Test func `the retry after a loop sends no temperature to a model that takes none`() async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let loop = ChatServer.completion(String(repeating: "over and over ", count: 30), finish: "length")
         let answers = Mutex([loop, ChatServer.completion("Text")][...])
         let server = try await FakeService { _ in answers.withLock { $0.popFirst() } ?? loop }
         var dialect = ChatDialect.standard
         dialect.omittedFields = ["temperature"]
-        #expect(try await place.reader(at: server.endpoint, dialect: dialect).read(place.page).text == "Text")
+        #expect(try await fixture.reader(at: server.endpoint, dialect: dialect).read(fixture.page).text == "Text")
         #expect(server.requests.map { $0.body.contains("temperature") } == [false, false])
     }
 
@@ -106,22 +106,22 @@ import Testing
     }
 
     @Test func `a placeholder key stays in texts, and is hidden in messages`() async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let answers = Mutex(["Children: none, nonessential", "I'm sorry, I can't help with none."][...])
         let server = try await FakeService { _ in ChatServer.completion(answers.withLock { $0.popFirst() }) }
-        let reader = try place.reader(at: server.endpoint, key: "none")
-        #expect(try await reader.read(place.page).text == "Children: none, nonessential")
-        let refused = await #expect(throws: ReaderFailure.self) { try await reader.read(place.page) }
+        let reader = try fixture.reader(at: server.endpoint, key: "none")
+        #expect(try await reader.read(fixture.page).text == "Children: none, nonessential")
+        let refused = await #expect(throws: ReaderFailure.self) { try await reader.read(fixture.page) }
         #expect(refused?.message == "I'm sorry, I can't help with ….")
     }
 
     @Test func `a cached answer is not reused after the request has changed`() async throws {
-        let place = try ChatPlace()
+        let fixture = try ChatFixture()
         let server = try await FakeService { _ in ChatServer.completion("Text") }
         var changed = ChatDialect.standard
         changed.fields["seed"] = "1"
         for dialect in [.standard, .standard, changed] {
-            _ = try await place.reader(at: server.endpoint, dialect: dialect, keepsAnswers: true).read(place.page)
+            _ = try await fixture.reader(at: server.endpoint, dialect: dialect, keepsAnswers: true).read(fixture.page)
         }
         #expect(server.requests.count == 2)
     }

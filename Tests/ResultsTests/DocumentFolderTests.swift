@@ -10,7 +10,7 @@ import Testing
 
 @Suite(.computes) struct DocumentFolderTests {
     /// A folder that is removed with this value.
-    private final class Place {
+    private final class TestDirectory {
         let path = NSTemporaryDirectory() + "documents-" + String(UInt64.random(in: 0 ..< .max), radix: 36)
         deinit { try? FileManager.default.removeItem(atPath: path) }
 
@@ -46,8 +46,10 @@ import Testing
 
     /// One command: opens the folder, writes each pass, closes it. Returns how many documents it wrote.
     @discardableResult
-    private func run(_ place: Place, _ passes: [ExportRecord]..., kinds: [TreeKind] = [.text]) throws -> UInt64 {
-        let folder = try DocumentFolder(Array(place.path.utf8), kinds: kinds, base: Array("scans".utf8))
+    private func run(_ scratch: TestDirectory, _ passes: [ExportRecord]..., kinds: [TreeKind] = [.text]) throws
+        -> UInt64
+    {
+        let folder = try DocumentFolder(Array(scratch.path.utf8), kinds: kinds, base: Array("scans".utf8))
         for rows in passes {
             for row in rows { try folder.write(row) }
             try folder.endPass()
@@ -56,36 +58,36 @@ import Testing
     }
 
     @Test func `the tree is that of the sources, and what is elsewhere keeps its path`() throws {
-        let place = Place()
+        let scratch = TestDirectory()
         let written = try run(
-            place, [record("/other/c.png", "c"), record("/scans/a.png", "a"), record("/scans/x/b.png", "b")])
+            scratch, [record("/other/c.png", "c"), record("/scans/a.png", "a"), record("/scans/x/b.png", "b")])
         #expect(written == 3)
-        #expect(place.names == ["a.png.txt", "other/c.png.txt", "x/b.png.txt"])
-        #expect(place.text("x/b.png.txt") == "b")
+        #expect(scratch.names == ["a.png.txt", "other/c.png.txt", "x/b.png.txt"])
+        #expect(scratch.text("x/b.png.txt") == "b")
     }
 
     @Test func `folders above that are missing are made, and one that cannot be is named`() throws {
-        let place = Place()
-        _ = try DocumentFolder(Array((place.path + "/new/text").utf8), kinds: [.text], base: [])
-        #expect(FileManager.default.fileExists(atPath: place.path + "/new/text"))
-        try "".write(toFile: place.path + "/file", atomically: true, encoding: .utf8)
+        let scratch = TestDirectory()
+        _ = try DocumentFolder(Array((scratch.path + "/new/text").utf8), kinds: [.text], base: [])
+        #expect(FileManager.default.fileExists(atPath: scratch.path + "/new/text"))
+        try "".write(toFile: scratch.path + "/file", atomically: true, encoding: .utf8)
         let error = #expect(throws: ExportError.self) {
-            try DocumentFolder(Array((place.path + "/file/text").utf8), kinds: [.text], base: [])
+            try DocumentFolder(Array((scratch.path + "/file/text").utf8), kinds: [.text], base: [])
         }
-        #expect(error?.message.contains("\(place.path)/file/text cannot be created") == true)
+        #expect(error?.message.contains("\(scratch.path)/file/text cannot be created") == true)
     }
 
     @Test func `a pass adds what has ended, and a second command writes only what changed`() throws {
-        let place = Place()
+        let scratch = TestDirectory()
         let pending = record("/scans/b.png", nil, outcome: .pending)
         #expect(
             try run(
-                place, [record("/scans/a.png", "a"), pending],
+                scratch, [record("/scans/a.png", "a"), pending],
                 [record("/scans/a.png", "a"), record("/scans/b.png", "b")]
             ) == 2)
-        #expect(try run(place, [record("/scans/a.png", "a"), record("/scans/b.png", "new")]) == 1)
-        #expect(place.text("b.png.txt") == "new")
-        #expect(place.names == ["a.png.txt", "b.png.txt"])
+        #expect(try run(scratch, [record("/scans/a.png", "a"), record("/scans/b.png", "new")]) == 1)
+        #expect(scratch.text("b.png.txt") == "new")
+        #expect(scratch.names == ["a.png.txt", "b.png.txt"])
     }
 
     /// Each part has only its first page.
@@ -95,73 +97,73 @@ import Testing
     private var third: ExportRecord { record("/scans/book.pdf", "three", pages: (9, 12), of: 9) }
 
     @Test func `a file of many parts appears when its last part has ended`() throws {
-        let place = Place()
+        let scratch = TestDirectory()
         let first = record("/scans/book.pdf", "one", of: 9)
-        try run(place, [first])
-        #expect(place.names.isEmpty)
-        try run(place, [first, second, record("/scans/book.pdf", nil, outcome: .pending, pages: (9, 12))])
-        #expect(place.names.isEmpty)
-        try run(place, [first, second, third])
-        #expect(place.text("book.pdf.txt") == Self.book)
+        try run(scratch, [first])
+        #expect(scratch.names.isEmpty)
+        try run(scratch, [first, second, record("/scans/book.pdf", nil, outcome: .pending, pages: (9, 12))])
+        #expect(scratch.names.isEmpty)
+        try run(scratch, [first, second, third])
+        #expect(scratch.text("book.pdf.txt") == Self.book)
     }
 
     @Test func `a pass that broke off leaves nothing to the next`() throws {
-        let place = Place()
-        let folder = try DocumentFolder(Array(place.path.utf8), kinds: [.text], base: Array("scans".utf8))
+        let scratch = TestDirectory()
+        let folder = try DocumentFolder(Array(scratch.path.utf8), kinds: [.text], base: Array("scans".utf8))
         let first = record("/scans/book.pdf", "one", of: 9)
         try folder.write(first)
         folder.beginPass()
         try folder.write(first)
         for part in [second, third] { try folder.write(part) }
         try folder.endPass()
-        #expect(place.text("book.pdf.txt") == Self.book)
+        #expect(scratch.text("book.pdf.txt") == Self.book)
     }
 
     @Test func `what a person has corrected stays, and is set aside when the scan changes`() throws {
-        let place = Place()
-        try run(place, [record("/scans/a.png", "teh")])
-        try "the".write(toFile: place.path + "/a.png.txt", atomically: true, encoding: .utf8)
-        #expect(try run(place, [record("/scans/a.png", "teh")]) == 0)
-        #expect(place.text("a.png.txt") == "the")
-        try run(place, [record("/scans/a.png", "another page")])
-        #expect(place.text("a.png.txt") == "another page" && place.text("a.png.txt~") == "the")
+        let scratch = TestDirectory()
+        try run(scratch, [record("/scans/a.png", "teh")])
+        try "the".write(toFile: scratch.path + "/a.png.txt", atomically: true, encoding: .utf8)
+        #expect(try run(scratch, [record("/scans/a.png", "teh")]) == 0)
+        #expect(scratch.text("a.png.txt") == "the")
+        try run(scratch, [record("/scans/a.png", "another page")])
+        #expect(scratch.text("a.png.txt") == "another page" && scratch.text("a.png.txt~") == "the")
     }
 
     @Test func `a file that was there before is never lost`() throws {
-        let place = Place()
-        try FileManager.default.createDirectory(atPath: place.path, withIntermediateDirectories: true)
-        try "mine".write(toFile: place.path + "/a.png.txt", atomically: true, encoding: .utf8)
-        try run(place, [record("/scans/a.png", "a")])
-        #expect(place.text("a.png.txt") == "a" && place.text("a.png.txt~") == "mine")
+        let scratch = TestDirectory()
+        try FileManager.default.createDirectory(atPath: scratch.path, withIntermediateDirectories: true)
+        try "mine".write(toFile: scratch.path + "/a.png.txt", atomically: true, encoding: .utf8)
+        try run(scratch, [record("/scans/a.png", "a")])
+        #expect(scratch.text("a.png.txt") == "a" && scratch.text("a.png.txt~") == "mine")
     }
 
     @Test func `a document of an unknown source is kept as a backup`() throws {
-        let place = Place()
-        try run(place, [record("/scans/a.png", "box 1")])
+        let scratch = TestDirectory()
+        try run(scratch, [record("/scans/a.png", "box 1")])
         // Earlier releases did not record sources.
-        try FileManager.default.removeItem(atPath: place.path + "/.ocr-sources")
-        try run(place, [record("/scans/a.png", "box 2")])
-        #expect(place.text("a.png.txt") == "box 2" && place.text("a.png.txt~") == "box 1")
+        try FileManager.default.removeItem(atPath: scratch.path + "/.ocr-sources")
+        try run(scratch, [record("/scans/a.png", "box 2")])
+        #expect(scratch.text("a.png.txt") == "box 2" && scratch.text("a.png.txt~") == "box 1")
     }
 
     @Test func `two sources of one run never share a document`() throws {
-        let place = Place()
+        let scratch = TestDirectory()
         let folder = try DocumentFolder(
-            Array(place.path.utf8), kinds: [.text], base: Array("scans".utf8), overwrites: true)
+            Array(scratch.path.utf8), kinds: [.text], base: Array("scans".utf8), overwrites: true)
         var other = record("/scans/x/a.png", "inside")
         other.result?.sourceSHA256[0] = 2
         for row in [other, record("/x/a.png", "outside")] { try folder.write(row) }
         try folder.endPass()
-        #expect(folder.report.conflicts.count == 1 && place.text("x/a.png.txt") == "inside")
+        #expect(folder.report.conflicts.count == 1 && scratch.text("x/a.png.txt") == "inside")
     }
 
     @Test func `pruning spares sources that exist or are only unavailable, and survives a torn record`() throws {
-        let place = Place()
-        try run(place, ["away", "corrupt", "gone", "other"].map { (name: String) in record("/scans/" + name, name) })
-        let log = try #require(FileHandle(forWritingAtPath: place.path + "/.ocr-sources"))
+        let scratch = TestDirectory()
+        try run(scratch, ["away", "corrupt", "gone", "other"].map { (name: String) in record("/scans/" + name, name) })
+        let log = try #require(FileHandle(forWritingAtPath: scratch.path + "/.ocr-sources"))
         try log.seekToEnd()
         try log.write(contentsOf: Data("torn\0/sc".utf8))
-        let folder = try DocumentFolder(Array(place.path.utf8), kinds: [.text], base: Array("scans".utf8))
+        let folder = try DocumentFolder(Array(scratch.path.utf8), kinds: [.text], base: Array("scans".utf8))
         for (name, reason) in [("away", "source-unreadable: no"), ("corrupt", "undecodable: no")] {
             var failed = record("/scans/\(name)", nil, outcome: .failed)
             failed.failure = Failure(text: reason)
@@ -169,27 +171,27 @@ import Testing
         }
         try folder.endPass()
         try folder.findStale(prunes: true) { $0.text == "/scans/gone" }
-        #expect(place.names == ["away.txt", "other.txt"] && folder.report.stale.names == ["away.txt"])
-        #expect(place.text(".ocr-sources")?.contains("torn") == false)
+        #expect(scratch.names == ["away.txt", "other.txt"] && folder.report.stale.names == ["away.txt"])
+        #expect(scratch.text(".ocr-sources")?.contains("torn") == false)
     }
 
     @Test func `two commands do not write to one folder`() throws {
-        let place = Place()
-        let first = try DocumentFolder(Array(place.path.utf8), kinds: [.text], base: [])
-        #expect(throws: ExportError.self) { try DocumentFolder(Array(place.path.utf8), kinds: [.text], base: []) }
+        let scratch = TestDirectory()
+        let first = try DocumentFolder(Array(scratch.path.utf8), kinds: [.text], base: [])
+        #expect(throws: ExportError.self) { try DocumentFolder(Array(scratch.path.utf8), kinds: [.text], base: []) }
         try first.endPass()
     }
 
     @Test func `objects of a store have their names, and what was altered has its job`() {
-        func place(_ source: String, _ base: [String]) -> String {
-            TreeName.place(
+        func scratch(_ source: String, _ base: [String]) -> String {
+            TreeName.relativePath(
                 of: SourceReference(bytes: Array(source.utf8)), below: base.map { Array($0.utf8) }, .text, job: "j"
             ).map { String(decoding: $0, as: UTF8.self) }.joined(separator: "/")
         }
-        #expect(place("s3://bucket/1914/a.png", ["s3:", "bucket"]) == "1914/a.png.txt")
-        #expect(place("s3://bucket/1914//a.png", ["s3:", "bucket"]) == "1914/a.png~j.txt")
-        #expect(place("/scans/../a.png", ["scans"]) == "%2E%2E/a.png~j.txt")
-        #expect(place("/scans/a.txt/b.png", ["scans"]) == "a.txt~/b.png~j.txt")
+        #expect(scratch("s3://bucket/1914/a.png", ["s3:", "bucket"]) == "1914/a.png.txt")
+        #expect(scratch("s3://bucket/1914//a.png", ["s3:", "bucket"]) == "1914/a.png~j.txt")
+        #expect(scratch("/scans/../a.png", ["scans"]) == "%2E%2E/a.png~j.txt")
+        #expect(scratch("/scans/a.txt/b.png", ["scans"]) == "a.txt~/b.png~j.txt")
     }
 
     @Test func `a summary names reasons with their cures, and the worst pages first`() {

@@ -291,8 +291,8 @@ final class Scratch {
     let path: String
 
     init() throws {
-        let place = getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp"
-        var template = Array("\(place)/results-XXXXXX".utf8CString)
+        let temporaryRoot = getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp"
+        var template = Array("\(temporaryRoot)/results-XXXXXX".utf8CString)
         guard mkdtemp(&template) != nil else { throw ExportError("mkdtemp failed") }
         path = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
     }

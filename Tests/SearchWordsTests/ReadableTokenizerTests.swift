@@ -31,7 +31,7 @@ import Testing
     }
 
     @Test("leaves phrases and marks of words between spaces as they are")
-    func places() throws {
+    func ranges() throws {
         let text = "The Straße was in-\ntroduced to 東京都 and the fox"
         #expect(try found("\"the fox\"", in: text) == "The Straße was in-\ntroduced to 東京都 and [the fox]")
         #expect(try found("strasse", in: text) == "The [Straße] was in-\ntroduced to 東京都 and the fox")

@@ -74,8 +74,8 @@ import Testing
     func hostileBytes(seed: UInt64) throws {
         struct Ignoring: WordTaker {
             var ends: [Int] = []
-            mutating func take(_ word: FoundWord) { ends.append(word.place.upperBound) }
-            mutating func take(character: [UInt8], place: Range<Int>, continues: Bool) { ends.append(place.upperBound) }
+            mutating func take(_ word: FoundWord) { ends.append(word.range.upperBound) }
+            mutating func take(character: [UInt8], range: Range<Int>, continues: Bool) { ends.append(range.upperBound) }
         }
         var state = seed &* 0x9E37_79B9_7F4A_7C15 | 1
         let bytes = (0..<300).map { _ in

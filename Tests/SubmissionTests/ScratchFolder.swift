@@ -8,8 +8,8 @@ final class ScratchFolder {
     let path: [UInt8]
 
     init() throws {
-        let place = getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp"
-        var template = Array("\(place)/submission-XXXXXX".utf8CString)
+        let temporaryRoot = getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp"
+        var template = Array("\(temporaryRoot)/submission-XXXXXX".utf8CString)
         guard mkdtemp(&template) != nil else { throw SubmissionError("mkdtemp failed") }
         path = template.dropLast().map { UInt8(bitPattern: $0) }
     }

@@ -45,11 +45,11 @@ import Testing
 
     @Test func `a path on a file server is known by its export, one on a disk is not`() {
         let line = "36 35 0:51 /scans /mnt rw,noatime shared:1 - nfs4 nas:/export rw,vers=4.2"
-        #expect(MountedPlace.text(ofLine: line, device: "0:51") == Array("nas:/export /scans".utf8))
-        #expect(MountedPlace.text(ofLine: line, device: "0:52") == nil)
-        #expect(MountedPlace.text(ofLine: "36 35 8:1 / / rw - ext4 /dev/sda1 rw", device: "8:1") == nil)
-        #expect(MountedPlace.text(ofLine: "36 35 0:9 / /m rw - cifs //nas/scans rw", device: "0:9") != nil)
-        #expect(MountedPlace.text(ofLine: "", device: "") == nil)
-        #expect(MountedPlace.text(of: Array("/proc".utf8)) == nil)
+        #expect(MountLocation.text(ofLine: line, device: "0:51") == Array("nas:/export /scans".utf8))
+        #expect(MountLocation.text(ofLine: line, device: "0:52") == nil)
+        #expect(MountLocation.text(ofLine: "36 35 8:1 / / rw - ext4 /dev/sda1 rw", device: "8:1") == nil)
+        #expect(MountLocation.text(ofLine: "36 35 0:9 / /m rw - cifs //nas/scans rw", device: "0:9") != nil)
+        #expect(MountLocation.text(ofLine: "", device: "") == nil)
+        #expect(MountLocation.text(of: Array("/proc".utf8)) == nil)
     }
 }

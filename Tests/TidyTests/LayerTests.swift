@@ -19,9 +19,9 @@ import Testing
 
     /// The position of each target's layer; those of Tools stand above all.
     private static func ranks() throws -> [String: Int] {
-        let places: [String] = layers.map { "Sources/" + $0 } + ["Tools"]
+        let locations: [String] = layers.map { "Sources/" + $0 } + ["Tools"]
         return Dictionary(
-            uniqueKeysWithValues: try places.enumerated().flatMap { rank, path in
+            uniqueKeysWithValues: try locations.enumerated().flatMap { rank, path in
                 try folders(in: path).map { ($0, rank) }
             })
     }

@@ -215,9 +215,9 @@ import Wire
 
     @Test func `a server that was restarted is reached again`() async throws {
         try await withClients(keyring: Keyring(old)) { clients in
-            var place = Loopback.own
+            var location = Loopback.own
             for _ in 0..<2 {
-                place = try await withServerAgain(at: place, keyring: Keyring(old)) { _, endpoint, _ in
+                location = try await withServerAgain(at: location, keyring: Keyring(old)) { _, endpoint, _ in
                     let answer = await clients.ask(
                         PeerMethod.Exchange.self, exchange(), at: endpoint, member: nil, timeout: Loopback.patience)
                     #expect(answer.failureKind == nil, "\(answer.failureText)")

@@ -455,10 +455,10 @@ import Wire
         try await withClients(keyring: ring) { clients in
             var list = Ocr_V1_PeerListRequest()
             list.limit = 3
-            var place = Loopback.own
+            var location = Loopback.own
             for _ in 0..<2 {
-                try await withServerAgain(at: place, keyring: ring) { _, bound, handler in
-                    place = bound
+                try await withServerAgain(at: location, keyring: ring) { _, bound, handler in
+                    location = bound
                     let count = Atomic(0)
                     let end = await clients.follow(
                         PeerMethod.ListJobs.self, list, at: bound, member: node(1), silence: Loopback.patience

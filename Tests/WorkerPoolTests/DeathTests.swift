@@ -49,7 +49,7 @@ import WorkerPool
         let harness = try PoolHarness()
         func assignment(_ number: UInt64, failures: UInt32) -> Assignment {
             PoolHarness.assignment(
-                "dies-at-2", number, source: harness.place.image, attempt: failures + 1, failures: failures)
+                "dies-at-2", number, source: harness.folder.image, attempt: failures + 1, failures: failures)
         }
         harness.pool.assign(assignment(1, failures: 0), to: SlotIndex(0))
         #expect(try harness.outcome(of: 1).failure?.code == .workerCrashed)
@@ -69,7 +69,7 @@ import WorkerPool
     func `a page that takes too long is left out only if no other node will try it`(hasSecondChance: Bool) throws {
         let harness = try PoolHarness()
         harness.pool.assign(
-            PoolHarness.assignment("slow-at-2", 1, source: harness.place.image, hasSecondChance: hasSecondChance),
+            PoolHarness.assignment("slow-at-2", 1, source: harness.folder.image, hasSecondChance: hasSecondChance),
             to: SlotIndex(0))
         #expect(try harness.outcome(of: 1).failure?.code == (hasSecondChance ? .cpuLimit : nil))
     }

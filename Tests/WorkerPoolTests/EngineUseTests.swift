@@ -20,7 +20,7 @@ import WorkerPool
         let harness = try PoolHarness { $0.comparedJobInterval = 0 }
         #expect(try harness.report("engine", 1)["use"] == "fast")
         harness.pool.assign(
-            PoolHarness.assignment("engine", 2, source: harness.place.image, attempt: 2, failures: failures),
+            PoolHarness.assignment("engine", 2, source: harness.folder.image, attempt: 2, failures: failures),
             to: SlotIndex(0))
         guard case .recognised(let result) = try harness.outcome(of: 2) else {
             throw Failure(.engineError, "no result")
@@ -34,7 +34,7 @@ import WorkerPool
         #expect(try harness.report("engine", 200)["use"] == "both")
         #expect(harness.mailbox.now.differences == [200: Array("image bytes".utf8)])
         #expect(try #require(Self.offReason(harness.mailbox.now)).contains("differently"))
-        let assignment = PoolHarness.assignment("engine", 300, source: harness.place.image)
+        let assignment = PoolHarness.assignment("engine", 300, source: harness.folder.image)
         harness.pool.assign(assignment, to: SlotIndex(1))
         guard case .recognised(let result) = try harness.outcome(of: 300) else {
             throw Failure(.engineError, "no result")

@@ -62,7 +62,7 @@ final class Mailbox: Sendable {
 }
 
 /// A directory with a model, a file beside it and an image; removed at the end.
-final class Place: Sendable {
+final class TestDirectory: Sendable {
     let root: String
     var tessdata: String { root + "/tessdata" }
     var image: String { root + "/image" }
@@ -87,7 +87,7 @@ final class Place: Sendable {
 
 /// A started pool. Stops when the value ends.
 final class PoolHarness: Sendable {
-    let place: Place
+    let folder: TestDirectory
     let mailbox = Mailbox()
     let pool: WorkerPool
 
@@ -98,10 +98,10 @@ final class PoolHarness: Sendable {
         openSource: (@Sendable (Assignment) -> Result<OpenedSource, Failure>)? = nil,
         onAnswer: @escaping @Sendable (WorkerPool?, Mailbox.Answer) -> Void = { _, _ in }
     ) throws {
-        let place = try Place()
-        self.place = place
+        let folder = try TestDirectory()
+        self.folder = folder
         var configuration = WorkerPoolConfiguration(
-            executable: Self.fixture, arguments: arguments, slots: slots, tessdata: place.tessdata)
+            executable: Self.fixture, arguments: arguments, slots: slots, tessdata: folder.tessdata)
         configuration.startBackoff = .milliseconds(1)
         configure(&configuration)
         let mailbox = mailbox
@@ -109,7 +109,7 @@ final class PoolHarness: Sendable {
         pool = WorkerPool(
             configuration,
             openSource: { assignment in
-                openSource.map { $0(assignment) } ?? Place.opened(assignment)
+                openSource.map { $0(assignment) } ?? TestDirectory.opened(assignment)
             },
             validate: { !$0.body.isEmpty },
             onOutcome: { slot, assignment, outcome, milliseconds in
@@ -133,7 +133,7 @@ final class PoolHarness: Sendable {
 
     func assign(_ language: String, _ number: UInt64, to slot: Int = 0, source: String? = nil) {
         pool.assign(
-            Self.assignment(language, number, source: source ?? place.image), to: SlotIndex(slot))
+            Self.assignment(language, number, source: source ?? folder.image), to: SlotIndex(slot))
     }
 
     static func assignment(

@@ -40,7 +40,7 @@ import WorkerPool
 
     @Test func `unusable sources are failures with a name and leave the worker alone`() throws {
         let harness = try PoolHarness { $0.limits.bytes = 1_000 }
-        let root = harness.place.root
+        let root = harness.folder.root
         try Data().write(to: URL(fileURLWithPath: root + "/empty"))
         try Data(count: 1_001).write(to: URL(fileURLWithPath: root + "/large"))
         #expect(try harness.run("ok", 1, source: root + "/missing").failure?.code == .sourceMissing)
@@ -55,7 +55,7 @@ import WorkerPool
     @Test func `a job whose result is known is answered without its worker, and takes its time`() throws {
         let known = StoredResult(digest: Bits128(high: 1, low: 2), body: [9])
         let harness = try PoolHarness(openSource: { assignment in
-            assignment.key.bits.low == 1 ? .success(OpenedSource(answer: known)) : Place.opened(assignment)
+            assignment.key.bits.low == 1 ? .success(OpenedSource(answer: known)) : TestDirectory.opened(assignment)
         })
         #expect(harness.pool.busyNanoseconds == 0)
         // A worker that were asked would die of it.
@@ -75,7 +75,7 @@ import WorkerPool
             openSource: { assignment in
                 if assignment.key.bits.low == 1 { areAssigned.wait() }
                 events.withLock { $0.append("open \(assignment.key.bits.low)") }
-                return Place.opened(assignment)
+                return TestDirectory.opened(assignment)
             },
             onAnswer: { _, answer in events.withLock { $0.append("end \(answer.assignment.key.bits.low)") } })
         harness.assign("ok", 1)
@@ -145,7 +145,7 @@ import WorkerPool
         harness.assign("hang", 1)
         try waitUntil("the job runs") { harness.pool.statistics()[0].job != nil }
         let busy = harness.pool.statistics()[0]
-        #expect(busy.source == SourceReference(path: harness.place.image))
+        #expect(busy.source == SourceReference(path: harness.folder.image))
         #expect(busy.jobLanguage == "hang")
         harness.pool.interrupt(SlotIndex(0))
         #expect(try harness.outcome(of: 1) == .returned)
@@ -223,11 +223,11 @@ import WorkerPool
     }
 
     @Test func `workers end with a node that is killed`() throws {
-        let place = try Place()
+        let folder = try TestDirectory()
         let node = Process()
         let output = Pipe()
         node.executableURL = URL(fileURLWithPath: PoolHarness.fixture)
-        node.arguments = ["parent", place.tessdata]
+        node.arguments = ["parent", folder.tessdata]
         node.standardOutput = output
         try node.run()
         var text = ""

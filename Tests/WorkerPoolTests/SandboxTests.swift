@@ -75,7 +75,7 @@ import WorkerPool
         #expect(
             environment == [
                 "OMP_THREAD_LIMIT": "1", "SWIFT_BACKTRACE": "enable=no", "LC_ALL": "C",
-                "TESSDATA_PREFIX": harness.place.tessdata,
+                "TESSDATA_PREFIX": harness.folder.tessdata,
             ])
         let off = try PoolHarness {
             $0.sandbox = .off

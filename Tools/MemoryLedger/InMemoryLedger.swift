@@ -3,7 +3,7 @@
 // Invariants:
 // - Every change goes through a `set`, which notes its inverse: a transaction costs what it changes and not what is
 //   stored, and so does its rollback.
-// - Counters, digests and sorted lists are kept up by `place` alone, which `set` and `rollback` share: they follow from
+// - Counters, digests and sorted lists are kept up by `insert` alone, which `set` and `rollback` share: they follow from
 //   the entries, debts and origins that are there.
 
 import ClusterModel
@@ -59,14 +59,14 @@ package final class InMemoryLedger: Ledger {
             return copy.shelves[index]
         }
         for (key, entry) in entries {
-            copy.place(
+            copy.insert(
                 key,
                 Entry(
                     sequence: entry.sequence, record: entry.record, result: entry.result,
                     isDivergent: entry.isDivergent, isUndelivered: entry.isUndelivered, shelf: shelf(entry.shelf)))
         }
-        for (key, list) in debts { for debt in list { copy.place(key, debt.target, debt.sequence) } }
-        for (key, original) in origins { copy.place(key, originOf: shelf(original), isNoted: true) }
+        for (key, list) in debts { for debt in list { copy.insert(key, debt.target, debt.sequence) } }
+        for (key, original) in origins { copy.insert(key, originOf: shelf(original), isNoted: true) }
         return copy
     }
 
@@ -88,8 +88,8 @@ package final class InMemoryLedger: Ledger {
         guard let saved else { return }
         for inverse in journal.reversed() {
             switch inverse {
-            case .entry(let key, let old): place(key, old)
-            case .debt(let key, let target, let old): place(key, target, old)
+            case .entry(let key, let old): insert(key, old)
+            case .debt(let key, let target, let old): insert(key, target, old)
             case .batch(let shelf, let old):
                 if let old {
                     shelf.batch = old
@@ -97,7 +97,7 @@ package final class InMemoryLedger: Ledger {
                     shelfIndex[shelf.batch.id] = nil
                     shelves.removeLast()
                 }
-            case .origin(let key, let shelf, let wasNoted): place(key, originOf: shelf, isNoted: wasNoted)
+            case .origin(let key, let shelf, let wasNoted): insert(key, originOf: shelf, isNoted: wasNoted)
             case .setting(let name, let old): settings[name] = old
             case .inventory(let shelf, let old): shelf.inventory = old
             }
@@ -115,10 +115,10 @@ package final class InMemoryLedger: Ledger {
 
     private func set(_ key: JobKey, _ new: Entry?) {
         journal.append(.entry(key, entries[key]))
-        place(key, new)
+        insert(key, new)
     }
 
-    private func place(_ key: JobKey, _ new: Entry?) {
+    private func insert(_ key: JobKey, _ new: Entry?) {
         let old = entries[key]
         let drawer = drawer(of: key)
         let bucket = layout.bucket(of: key)
@@ -164,14 +164,14 @@ package final class InMemoryLedger: Ledger {
 
     private func set(_ key: JobKey, _ target: NodeID, _ new: Int64?) {
         journal.append(.debt(key, target, debt(of: key, to: target)))
-        place(key, target, new)
+        insert(key, target, new)
     }
 
     private func debt(of key: JobKey, to target: NodeID) -> Int64? {
         debts[key]?.first { $0.target == target }?.sequence
     }
 
-    private func place(_ key: JobKey, _ target: NodeID, _ new: Int64?) {
+    private func insert(_ key: JobKey, _ target: NodeID, _ new: Int64?) {
         var rest = debts[key] ?? []
         let owed = entries[key]?.shelf
         if let index = rest.firstIndex(where: { $0.target == target }) {
@@ -192,10 +192,10 @@ package final class InMemoryLedger: Ledger {
         let wasNoted = origins[key] != nil
         guard wasNoted != isNoted else { return }
         journal.append(.origin(key, shelf, wasNoted: wasNoted))
-        place(key, originOf: shelf, isNoted: isNoted)
+        insert(key, originOf: shelf, isNoted: isNoted)
     }
 
-    private func place(_ key: JobKey, originOf shelf: Shelf, isNoted: Bool) {
+    private func insert(_ key: JobKey, originOf shelf: Shelf, isNoted: Bool) {
         if isNoted { shelf.origins.insert(key) } else { shelf.origins.remove(key) }
         origins[key] = isNoted ? shelf : nil
     }

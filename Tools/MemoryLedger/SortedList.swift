@@ -13,14 +13,14 @@ struct SortedList<Element: Comparable> {
     /// Adds an element that is not there yet.
     mutating func insert(_ element: Element) {
         count += 1
-        let place = place(of: { element < $0 })
+        let position = position(of: { element < $0 })
         // What belongs before a chunk's first element may as well be the last of the chunk before it.
-        let chunk = place.offset == 0 && place.chunk > 0 ? place.chunk - 1 : place.chunk
+        let chunk = position.offset == 0 && position.chunk > 0 ? position.chunk - 1 : position.chunk
         guard chunk < chunks.count else {
             chunks.append([element])
             return
         }
-        let offset = chunk == place.chunk ? place.offset : chunks[chunk].count
+        let offset = chunk == position.chunk ? position.offset : chunks[chunk].count
         guard chunks[chunk].count >= Self.chunkCount else {
             chunks[chunk].insert(element, at: offset)
             return
@@ -43,27 +43,27 @@ struct SortedList<Element: Comparable> {
 
     /// Removes an element; nothing happens when it is not there.
     mutating func remove(_ element: Element) {
-        let place = place(of: { !($0 < element) })
-        guard place.chunk < chunks.count, chunks[place.chunk][place.offset] == element else { return }
+        let position = position(of: { !($0 < element) })
+        guard position.chunk < chunks.count, chunks[position.chunk][position.offset] == element else { return }
         count -= 1
-        if chunks[place.chunk].count == 1 {
-            chunks.remove(at: place.chunk)
+        if chunks[position.chunk].count == 1 {
+            chunks.remove(at: position.chunk)
         } else {
-            chunks[place.chunk].remove(at: place.offset)
+            chunks[position.chunk].remove(at: position.offset)
         }
     }
 
     /// The elements from the first one on that satisfies a condition which all later ones satisfy too.
     func suffix(from isBeyond: (Element) -> Bool) -> Suffix {
-        let place = place(of: isBeyond)
-        return Suffix(chunks: chunks, chunk: place.chunk, offset: place.offset)
+        let position = position(of: isBeyond)
+        return Suffix(chunks: chunks, chunk: position.chunk, offset: position.offset)
     }
 
     /// All elements.
     var elements: Suffix { Suffix(chunks: chunks, chunk: 0, offset: 0) }
 
     /// Where the first element lies that satisfies the condition; the chunk count as `chunk` if none does.
-    private func place(of isBeyond: (Element) -> Bool) -> (chunk: Int, offset: Int) {
+    private func position(of isBeyond: (Element) -> Bool) -> (chunk: Int, offset: Int) {
         let chunk = Self.firstIndex(chunks.count) { index in chunks[index].last.map(isBeyond) ?? true }
         guard chunk < chunks.count else { return (chunk, 0) }
         return (chunk, Self.firstIndex(chunks[chunk].count) { index in isBeyond(chunks[chunk][index]) })

@@ -94,9 +94,9 @@ package struct Scenario {
     private func carryOut(_ command: Command, in world: World) throws(SyntaxError) {
         var words = command.words
         var seeds: [SimulatedNode] = []
-        if let place = words.firstIndex(of: "via") {
-            seeds = try nodes(words[(place + 1)...], in: world, command.line)
-            words.removeSubrange(place...)
+        if let position = words.firstIndex(of: "via") {
+            seeds = try nodes(words[(position + 1)...], in: world, command.line)
+            words.removeSubrange(position...)
         }
         let verb = words.removeFirst()
         switch verb {

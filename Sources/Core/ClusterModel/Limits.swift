@@ -176,7 +176,7 @@ package enum Limits {
     package static let sourceFetchesPerSlot = 2
     package static let sourceFetchCount = 8...128
     /// Bytes of the name of a host from which files are fetched.
-    package static let placeByteCount = 253
+    package static let originByteCount = 253
     /// Images that are open or being fetched ahead of their jobs.
     package static let prefetchedSourceCount = 256
     /// How long an image is kept whose job was given back before its slot took it, unless its memory is needed.

@@ -37,11 +37,11 @@ extension SourceReference {
         let rest: ArraySlice<UInt8> = bytes.dropFirst(scheme.prefix.utf8.count)
         let authority: ArraySlice<UInt8> = rest.prefix { !"/?#".utf8.contains($0) }
         let host: Int = authority.lastIndex(of: UInt8(ascii: "@")).map { $0 + 1 } ?? authority.startIndex
-        let place: ArraySlice<UInt8> = bytes[host...].prefix { $0 != UInt8(ascii: "?") }
-        var name: [UInt8] = Array(scheme.prefix.utf8) + place
-        guard place.endIndex < bytes.endIndex else { return SourceReference(bytes: name) }
-        let query: ArraySlice<UInt8> = bytes[(place.endIndex + 1)...].prefix { $0 != UInt8(ascii: "#") }
-        let kept: [[UInt8]] = SecretParameters.kept(of: query, namesFile: ImageFormat.hasExtension(place))
+        let location: ArraySlice<UInt8> = bytes[host...].prefix { $0 != UInt8(ascii: "?") }
+        var name: [UInt8] = Array(scheme.prefix.utf8) + location
+        guard location.endIndex < bytes.endIndex else { return SourceReference(bytes: name) }
+        let query: ArraySlice<UInt8> = bytes[(location.endIndex + 1)...].prefix { $0 != UInt8(ascii: "#") }
+        let kept: [[UInt8]] = SecretParameters.kept(of: query, namesFile: ImageFormat.hasExtension(location))
         if !kept.isEmpty { name += [UInt8(ascii: "?")] + kept.joined(separator: [UInt8(ascii: "&")]) }
         return SourceReference(bytes: name + bytes[query.endIndex...])
     }

@@ -119,7 +119,7 @@ extension Coordinator {
         let (node, fetches, full) = (node, fetches.connectionCount > 0, fullReaders(fetching: false))
         while let job = held.takeNext(
             preferring: language,
-            where: { !$0.isRead(by: full) && (!fetches || $0.record.specification.place(for: node) == nil) })
+            where: { !$0.isRead(by: full) && (!fetches || $0.record.specification.fetchOrigin(for: node) == nil) })
         {
             let record = job.record
             if let need = lack(of: record, job.profile) {
@@ -143,7 +143,7 @@ extension Coordinator {
         guard
             let next = try takeNext(
                 for: node, preferring: slots[slot].language, allowsSuspect: allowsSuspect,
-                where: { $0.place == nil && isSuitable($0) }, in: &step)
+                where: { $0.origin == nil && isSuitable($0) }, in: &step)
         else { return nil }
         let marked = try mark(next, for: node, in: &step)
         return assign(
@@ -189,7 +189,7 @@ extension Coordinator {
         while true {
             try refillQueue(ledger: step.ledger)
             // A place that was quiet is tried now and then, whatever others have.
-            var taken = runner == node ? setAside.take(from: \.isPlace, where: isWanted) : nil
+            var taken = runner == node ? setAside.take(from: \.isOrigin, where: isWanted) : nil
             if taken == nil, runner == node { taken = takeForTurn(isLast: false, where: isWanted) }
             if taken == nil { taken = queue.take(preferring: language, where: isWanted) }
             if taken == nil {
@@ -211,7 +211,7 @@ extension Coordinator {
             let shard = layout.shard(of: entry.key)
             guard ownShards.primary.contains(shard) else { continue }
             // It could be read when it came into the window.
-            if runner == node, let need = lacking(entry), !need.isPlace, putAside(entry) { continue }
+            if runner == node, let need = lacking(entry), !need.isOrigin, putAside(entry) { continue }
             if record.specification.language != entry.language {
                 // It has begun anew in another one since it was read.
                 queueUp(try self.entry(of: record, at: entry.position, ledger: step.ledger))

@@ -19,9 +19,9 @@ extension Coordinator {
     // MARK: What a job needs
 
     /// From where this node fetches the file of a job before a slot gets it; nil where the slot opens it.
-    func place(of specification: JobSpecification) -> SourcePlace? {
+    func fetchOrigin(of specification: JobSpecification) -> SourceOrigin? {
         guard fetches.connectionCount > 0, !isBroken(by: .waitForFilesInSlots) else { return nil }
-        return specification.place(for: node)
+        return specification.fetchOrigin(for: node)
     }
 
     mutating func entry(
@@ -30,7 +30,8 @@ extension Coordinator {
         let profile = try catalogue.jobProfile(of: record.specification.batch, ledger: ledger)
         return QueueEntry(
             key: record.key, position: position, language: record.specification.language, models: profile.models,
-            place: place(of: record.specification), reader: profile.reader, support: JobNeed.support(for: profile),
+            origin: fetchOrigin(of: record.specification), reader: profile.reader,
+            support: JobNeed.support(for: profile),
             source: record.specification.source)
     }
 
@@ -40,9 +41,9 @@ extension Coordinator {
             return .language(entry.language, entry.models)
         }
         if let need = entry.support.first(where: { !canMeet($0) }) { return need }
-        if let folder = fetches.folder(of: entry.source) { return .place(folder) }
-        if let reader = entry.reader, !hasTurn(at: reader, fetching: entry.place != nil) { return .reader(reader) }
-        if let place = entry.place, fetches.isQuiet(place, at: latest) { return .place(place) }
+        if let folder = fetches.folder(of: entry.source) { return .origin(folder) }
+        if let reader = entry.reader, !hasTurn(at: reader, fetching: entry.origin != nil) { return .reader(reader) }
+        if let origin = entry.origin, fetches.isQuiet(origin, at: latest) { return .origin(origin) }
         return nil
     }
 
@@ -52,7 +53,7 @@ extension Coordinator {
         case .language(let language, let models): configuration.abilities.canRead(language, models)
         case .reader(let name): configuration.hasReader(name)
         case .option(let pair): configuration.abilities.supports(pair)
-        case .place(let place): !fetches.isQuiet(place, at: latest)
+        case .origin(let origin): !fetches.isQuiet(origin, at: latest)
         }
     }
 
@@ -87,7 +88,7 @@ extension Coordinator {
     }
 
     /// The folder that a failure to read this source blames.
-    private func blamedFolder(_ failure: Failure, _ source: SourceReference) -> SourcePlace? {
+    private func blamedFolder(_ failure: Failure, _ source: SourceReference) -> SourceOrigin? {
         guard failure.code == .sourceUnreachable, let path = configuration.unavailableFolder(failure, source) else {
             return nil
         }
@@ -120,9 +121,9 @@ extension Coordinator {
                 guard checksLanguages, canMeet(need) else { continue }
             // Its jobs leave it one by one, each for a turn.
             case .reader: continue
-            case .place(let place):
-                guard !fetches.isQuiet(place, at: step.now) else {
-                    try giveUpIfGone(place, in: &step)
+            case .origin(let origin):
+                guard !fetches.isQuiet(origin, at: step.now) else {
+                    try giveUpIfGone(origin, in: &step)
                     continue
                 }
             }
@@ -142,8 +143,8 @@ extension Coordinator {
     }
 
     /// Fails the jobs in the lane of a place that has brought nothing for longer than anybody wants to wait.
-    private mutating func giveUpIfGone(_ place: SourcePlace, in step: inout Step<some Ledger>) throws(LedgerError) {
-        guard let patience = configuration.sourcePatience, let state = fetches.places[place],
+    private mutating func giveUpIfGone(_ origin: SourceOrigin, in step: inout Step<some Ledger>) throws(LedgerError) {
+        guard let patience = configuration.sourcePatience, let state = fetches.origins[origin],
             let since = state.failingSince, let reason = state.failure
         else { return }
         // Whoever tries it once more finds out whether it has come back.
@@ -152,12 +153,12 @@ extension Coordinator {
         let failure = Failure(
             .sourceUnreachable,
             "gave up after \(limit.nanoseconds / 3_600_000_000_000) h ([work] source_patience): \(reason.detail)")
-        let (entries, isCut) = setAside.release(.place(place))
+        let (entries, isCut) = setAside.release(.origin(origin))
         for entry in entries {
             guard let record = try step.ledger.record(entry.key), record.outcome == .pending else { continue }
             try giveUp(record, AttemptFailure(attempt: record.attempts, failure: failure), in: &step)
         }
-        if isCut { queue.rescan() } else { fetches.noteGivenUp(place) }
+        if isCut { queue.rescan() } else { fetches.noteGivenUp(origin) }
     }
 
     /// What this node lacks, as it tells those from which it wants work: known from the batches that there are, and from the
@@ -174,9 +175,9 @@ extension Coordinator {
             }
         }
         // A place that may be tried again is none of them: only a job from there shows whether it answers.
-        let closed = fetches.places.keys.filter { !fetches.hasRoom($0, at: step.now) }
-        let tools = thief.lacked.union(setAside.lanes.keys).filter { !$0.isPlace }
-        let needs = tools.union(closed.map { .place($0) }).union(suppliedReaders.map { .reader($0) })
+        let closed = fetches.origins.keys.filter { !fetches.hasRoom($0, at: step.now) }
+        let tools = thief.lacked.union(setAside.lanes.keys).filter { !$0.isOrigin }
+        let needs = tools.union(closed.map { .origin($0) }).union(suppliedReaders.map { .reader($0) })
         return Array(
             needs.sorted().lazy.map(\.text).filter { $0.utf8.count <= Limits.stealNeedByteCount }
                 .prefix(Limits.stealNeedCount))
@@ -219,11 +220,11 @@ extension Coordinator {
 
     /// Whether a file is wanted from a place that answers.
     private func hasPromisingWork(at now: Instant) -> Bool {
-        func isPromising(_ place: SourcePlace?) -> Bool {
-            place.map { !fetches.isQuiet($0, at: now) && fetches.hasRoom($0, at: now) } ?? false
+        func isPromising(_ origin: SourceOrigin?) -> Bool {
+            origin.map { !fetches.isQuiet($0, at: now) && fetches.hasRoom($0, at: now) } ?? false
         }
-        return queue.entries.contains { isPromising($0.place) }
-            || held.waitingKeys.contains { isPromising(held[$0].flatMap { place(of: $0.record.specification) }) }
+        return queue.entries.contains { isPromising($0.origin) }
+            || held.waitingKeys.contains { isPromising(held[$0].flatMap { fetchOrigin(of: $0.record.specification) }) }
     }
 
     /// - Parameter isPromising: only from a place that answers.
@@ -231,33 +232,33 @@ extension Coordinator {
         isPromising: Bool, in step: inout Step<some Ledger>
     ) throws(LedgerError) -> Fetches.Fetch? {
         let (book, node, now) = (fetches, node, step.now)
-        func isFetchable(_ place: SourcePlace?) -> Bool {
-            place.map { book.hasRoom($0, at: now) && !(isPromising && book.isQuiet($0, at: now)) } ?? false
+        func isFetchable(_ origin: SourceOrigin?) -> Bool {
+            origin.map { book.hasRoom($0, at: now) && !(isPromising && book.isQuiet($0, at: now)) } ?? false
         }
         if let isWaited = waitedTurn(fetching: true),
-            let own = try takeOwnForFetch(where: { isFetchable($0.place) && isWaited($0) }, in: &step)
+            let own = try takeOwnForFetch(where: { isFetchable($0.origin) && isWaited($0) }, in: &step)
         {
             return own
         }
         let full = fullReaders(fetching: true)
         if let job = held.takeNext(
             preferring: nil,
-            where: { isFetchable($0.record.specification.place(for: node)) && !$0.isRead(by: full) }),
-            let place = place(of: job.record.specification)
+            where: { isFetchable($0.record.specification.fetchOrigin(for: node)) && !$0.isRead(by: full) }),
+            let origin = fetchOrigin(of: job.record.specification)
         {
             let record = job.record
             // A stolen job stands in no queue of this node's.
             let entry = QueueEntry(
                 key: record.key, position: QueuePosition(priority: 0, sequence: 0),
-                language: record.specification.language, models: job.profile.models, place: place,
+                language: record.specification.language, models: job.profile.models, origin: origin,
                 reader: job.profile.reader)
             return Fetches.Fetch(
                 assignment: Assignment(
                     key: record.key, epoch: record.epoch, attempt: record.attempts,
                     specification: record.specification, profile: job.profile),
-                entry: entry, place: place, since: step.now, isSuspect: wasSuspect(record))
+                entry: entry, origin: origin, since: step.now, isSuspect: wasSuspect(record))
         }
-        return try takeOwnForFetch(where: { isFetchable($0.place) }, in: &step)
+        return try takeOwnForFetch(where: { isFetchable($0.origin) }, in: &step)
     }
 
     /// The next job of this node's own shards whose file is to be fetched.
@@ -269,13 +270,13 @@ extension Coordinator {
                 for: node, preferring: nil,
                 allowsSuspect: !fetches.hasSuspect && !slots.hasSuspect,
                 where: isSuitable, in: &step),
-            let place = next.entry.place
+            let origin = next.entry.origin
         else { return nil }
         return Fetches.Fetch(
             assignment: Assignment(
                 key: next.record.key, epoch: next.record.epoch, attempt: nextAttempt(of: next.record),
                 specification: next.record.specification, profile: next.batch.jobProfile),
-            entry: next.entry, place: place, since: step.now, isSuspect: next.isSuspect)
+            entry: next.entry, origin: origin, since: step.now, isSuspect: next.isSuspect)
     }
 
     /// The end of a fetch: the file is here, or why it is not.
@@ -346,7 +347,7 @@ extension Coordinator {
     /// Puts a job back whose file is not worth waiting for now: into its lane, or to its primary.
     private mutating func putBack(_ key: JobKey, in step: inout Step<some Ledger>) throws(LedgerError) {
         guard let fetch = fetches.abandon(key) else { return }
-        fetches.noteSilence(of: fetch.place, at: step.now)
+        fetches.noteSilence(of: fetch.origin, at: step.now)
         claims[key] = nil
         guard let job = held.remove(key) else { return queueUp(fetch.entry) }
         giveBack([job], in: &step)
@@ -379,14 +380,14 @@ extension Coordinator {
 
     /// Gives stolen jobs back that this node cannot run after all.
     private mutating func returnStuck(in step: inout Step<some Ledger>) throws(LedgerError) {
-        guard held.waitingCount > 0, fetches.places.keys.contains(where: { fetches.isQuiet($0, at: step.now) }) else {
+        guard held.waitingCount > 0, fetches.origins.keys.contains(where: { fetches.isQuiet($0, at: step.now) }) else {
             return
         }
         let (book, node) = (fetches, node)
         let stuck = held.removeAll { job in
             guard book.mayTry(job.record.specification.source, at: step.now) else { return true }
-            guard let place = job.record.specification.place(for: node) else { return false }
-            return book.isQuiet(place, at: step.now) && !book.hasRoom(place, at: step.now)
+            guard let origin = job.record.specification.fetchOrigin(for: node) else { return false }
+            return book.isQuiet(origin, at: step.now) && !book.hasRoom(origin, at: step.now)
         }
         giveBack(stuck, in: &step)
     }
@@ -419,16 +420,16 @@ extension Coordinator {
     /// Jobs that wait for something that this node lacks, for people.
     var waits: [WaitingJobs] {
         var waits: [WaitingJobs] = []
-        let failing = fetches.places.filter { $0.value.failure != nil }
-        let needs = Set(setAside.lanes.keys).union(failing.keys.map { .place($0) })
+        let failing = fetches.origins.filter { $0.value.failure != nil }
+        let needs = Set(setAside.lanes.keys).union(failing.keys.map { .origin($0) })
         for need in needs.sorted() {
             let lane = setAside.lanes[need]
             var wait = WaitingJobs(
                 need: need, count: lane?.entries.count ?? 0, hasMore: lane?.readTo != nil,
                 waited: lane.map { latest - $0.since } ?? .zero)
-            if case .place(let place) = need, let state = failing[place] {
+            if case .origin(let origin) = need, let state = failing[origin] {
                 // One that is tried again leaves the lane for a while.
-                wait.count += state.underWay + (deferred.unreachable[place] ?? 0)
+                wait.count += state.underWay + (deferred.unreachable[origin] ?? 0)
                 wait.waited = max(wait.waited, latest - (state.failingSince ?? latest))
                 wait.failure = state.failure
             }

@@ -165,9 +165,9 @@ extension Coordinator {
     }
 
     /// A job is not to be begun as it is: whoever fetches its file, here or elsewhere, ends that at once.
-    private mutating func withdraw(_ key: JobKey, from places: JobPlaces, in step: inout Step<some Ledger>) {
+    private mutating func withdraw(_ key: JobKey, from holders: JobHolders, in step: inout Step<some Ledger>) {
         let lease = leases[key]
-        takeOut(key, of: places)
+        takeOut(key, of: holders)
         guard let lease else { return }
         send(
             .lost([HeldJob(key: key, epoch: lease.epoch, attempt: lease.attempt, isRunning: false)]), to: lease.thief,

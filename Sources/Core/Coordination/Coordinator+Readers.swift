@@ -43,7 +43,7 @@ extension Coordinator {
         let readers = Set(
             setAside.readers.filter { reader in
                 let waiting = setAside.lanes[.reader(reader)]?.entries ?? []
-                return hasTurn(at: reader, fetching: fetching) && waiting.contains { ($0.place != nil) == fetching }
+                return hasTurn(at: reader, fetching: fetching) && waiting.contains { ($0.origin != nil) == fetching }
             })
         guard !readers.isEmpty else { return nil }
         let goesFirst = precedence
@@ -68,7 +68,7 @@ extension Coordinator {
             guard begins || fetches else { continue }
             let entry = setAside.take(
                 from: { $0 == .reader(reader) },
-                where: { ($0.place == nil ? begins : fetches) && goesFirst($0) && isSuitable($0) })
+                where: { ($0.origin == nil ? begins : fetches) && goesFirst($0) && isSuitable($0) })
             if let entry { return entry }
         }
         return nil

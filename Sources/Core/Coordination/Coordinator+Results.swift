@@ -164,14 +164,14 @@ extension Coordinator {
         noteUnsuited(record, at: step.now)
         queue.remove(record.key)
         guard claims[record.key] == nil, leases[record.key] == nil else { return wait }
-        let place: QueuePosition
+        let queuePosition: QueuePosition
         if let position {
-            place = position
+            queuePosition = position
         } else {
-            place = try merge(record, result: nil, ledger: step.ledger).position
+            queuePosition = try merge(record, result: nil, ledger: step.ledger).position
         }
         // Without room it is not remembered here: the ledger is read again for it.
-        let entry = try entry(of: record, at: place, ledger: step.ledger)
+        let entry = try entry(of: record, at: queuePosition, ledger: step.ledger)
         deferred.insert(
             entry, due: step.now + wait, isUnreachable: isUnreachable, folder: fetches.folder(of: entry.source))
         return wait

@@ -19,7 +19,7 @@ extension Coordinator {
     /// Jobs whose files nobody could read at the latest try, and those that wait for such a place.
     private var unreachableCount: Int {
         setAside.lanes.reduce(deferred.unreachableCount) { sum, lane in
-            guard case .place(let place) = lane.key, fetches.places[place]?.failure != nil else { return sum }
+            guard case .origin(let origin) = lane.key, fetches.origins[origin]?.failure != nil else { return sum }
             return sum + lane.value.entries.count
         }
     }

@@ -20,7 +20,7 @@ package enum WatchPlacement {
     package enum Role: Hashable, Sendable {
         case runs
         /// Its origin is away: after a wait for each that comes before, the node takes it over if it can see the folder.
-        case mayTakeOver(place: Int)
+        case mayTakeOver(rank: Int)
         case stands
     }
 
@@ -29,8 +29,8 @@ package enum WatchPlacement {
         guard watch.isRunning, serving.contains(node) else { return .stands }
         if watch.source.isPath {
             if serving.contains(watch.origin) { return watch.origin == node ? .runs : .stands }
-            let place = ranking(of: watch.id, serving).firstIndex(of: node)
-            return place.map { .mayTakeOver(place: $0) } ?? .stands
+            let rank = ranking(of: watch.id, serving).firstIndex(of: node)
+            return rank.map { .mayTakeOver(rank: $0) } ?? .stands
         }
         return ranking(of: watch.id, serving).first == node ? .runs : .stands
     }

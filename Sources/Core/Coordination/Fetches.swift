@@ -4,7 +4,7 @@
 import ClusterModel
 
 /// How one place answers.
-struct PlaceState: Hashable, Sendable {
+struct OriginState: Hashable, Sendable {
     /// Files that are fetched from there now.
     var underWay = 0
     /// When something came from there last, or when the first of those was asked for that are under way.
@@ -47,14 +47,14 @@ struct Fetches: Sendable {
     struct Fetch: Hashable, Sendable {
         let assignment: Assignment
         let entry: QueueEntry
-        let place: SourcePlace
+        let origin: SourceOrigin
         let since: Instant
         let isSuspect: Bool
         var isHere = false
     }
 
     /// Places that are remembered; those of which nothing is under way go first.
-    private static let placeCount = 1_024
+    private static let originCount = 1_024
     /// Without a file for so long, and for `patienceFactor` times what one takes, a place is quiet.
     private static let patience = Duration.seconds(5)
     private static let patienceFactor = 3
@@ -67,9 +67,9 @@ struct Fetches: Sendable {
     private(set) var byKey: [JobKey: Fetch] = [:]
     /// Those that are here, in the order in which they came; second readers' jobs first.
     private(set) var here: [JobKey] = []
-    private(set) var places: [SourcePlace: PlaceState] = [:]
+    private(set) var origins: [SourceOrigin: OriginState] = [:]
     /// The places that are unavailable folders, sorted.
-    private(set) var folders: [SourcePlace] = []
+    private(set) var folders: [SourceOrigin] = []
     /// What was given up, to be told to whoever fetches.
     private(set) var abandoned: [Assignment] = []
 
@@ -87,14 +87,14 @@ struct Fetches: Sendable {
 
     /// Jobs of a second reader whose files are here, or will come as far as is known.
     func readingCount(of reader: String, at now: Instant) -> Int {
-        byKey.values.count { $0.entry.reader == reader && ($0.isHere || !isQuiet($0.place, at: now)) }
+        byKey.values.count { $0.entry.reader == reader && ($0.isHere || !isQuiet($0.origin, at: now)) }
     }
 
     // MARK: Places
 
     /// Whether nothing comes from there: its files wait among themselves, and others go before them.
-    func isQuiet(_ place: SourcePlace, at now: Instant) -> Bool {
-        guard let state = places[place] else { return false }
+    func isQuiet(_ origin: SourceOrigin, at now: Instant) -> Bool {
+        guard let state = origins[origin] else { return false }
         if state.failure != nil { return true }
         guard state.underWay > 0 else { return false }
         return now - state.quietSince >= max(Self.patience, (state.typical ?? .zero) * Self.patienceFactor)
@@ -103,7 +103,7 @@ struct Fetches: Sendable {
     /// When the next place becomes quiet if nothing comes from it, or may be tried again.
     func nextChange(after now: Instant) -> Instant? {
         var next: Instant?
-        for state in places.values {
+        for state in origins.values {
             let quiet = state.quietSince + max(Self.patience, (state.typical ?? .zero) * Self.patienceFactor)
             let change = state.failure == nil ? (state.underWay > 0 ? quiet : nil) : state.retryAt
             if let change, change > now { next = min(next ?? change, change) }
@@ -112,16 +112,16 @@ struct Fetches: Sendable {
     }
 
     /// Whether one more file may be fetched from there.
-    func hasRoom(_ place: SourcePlace, at now: Instant) -> Bool {
-        let own = places[place]?.underWay ?? 0
-        if let retryAt = places[place]?.retryAt, now < retryAt { return false }
-        guard isQuiet(place, at: now) else { return own < max(1, connectionCount - connectionCount / 4) }
+    func hasRoom(_ origin: SourceOrigin, at now: Instant) -> Bool {
+        let own = origins[origin]?.underWay ?? 0
+        if let retryAt = origins[origin]?.retryAt, now < retryAt { return false }
+        guard isQuiet(origin, at: now) else { return own < max(1, connectionCount - connectionCount / 4) }
         guard own < max(1, connectionCount / Self.quietShare) else { return false }
         return quietCount(at: now) < max(1, connectionCount / Self.allQuietShare)
     }
 
     private func quietCount(at now: Instant) -> Int {
-        places.reduce(0) { $0 + (isQuiet($1.key, at: now) ? $1.value.underWay : 0) }
+        origins.reduce(0) { $0 + (isQuiet($1.key, at: now) ? $1.value.underWay : 0) }
     }
 
     /// Files that will come, as far as is known, and those that are here.
@@ -131,11 +131,11 @@ struct Fetches: Sendable {
     /// with the most of them. Nil where those have no more than their share.
     func leastPromising(at now: Instant) -> JobKey? {
         guard quietCount(at: now) > max(1, connectionCount / Self.allQuietShare) - 1 else { return nil }
-        let quiet = places.filter { isQuiet($0.key, at: now) && $0.value.underWay > 0 }
+        let quiet = origins.filter { isQuiet($0.key, at: now) && $0.value.underWay > 0 }
         guard let worst = quiet.max(by: { ($0.value.underWay, $0.key) < ($1.value.underWay, $1.key) })?.key else {
             return nil
         }
-        return byKey.values.filter { $0.place == worst && !$0.isHere }
+        return byKey.values.filter { $0.origin == worst && !$0.isHere }
             .max { ($0.since, $0.assignment.key) < ($1.since, $1.assignment.key) }?.assignment.key
     }
 
@@ -146,24 +146,24 @@ struct Fetches: Sendable {
     private static let folderMemory: Duration = .seconds(600)
 
     /// The unavailable folder that has this file.
-    func folder(of source: SourceReference?) -> SourcePlace? { folders.first { $0.isFolder(of: source) } }
+    func folder(of source: SourceReference?) -> SourceOrigin? { folders.first { $0.isFolder(of: source) } }
 
     /// False while the file's folder is unavailable and its next try is not due.
     func mayTry(_ source: SourceReference?, at now: Instant) -> Bool {
-        guard let folder = folder(of: source), let retryAt = places[folder]?.retryAt else { return true }
+        guard let folder = folder(of: source), let retryAt = origins[folder]?.retryAt else { return true }
         return now >= retryAt
     }
 
     mutating func noteTry(_ source: SourceReference?, at now: Instant) {
-        if let folder = folder(of: source) { places[folder]?.beginTry(at: now) }
+        if let folder = folder(of: source) { origins[folder]?.beginTry(at: now) }
     }
 
-    mutating func noteUnavailable(_ folder: SourcePlace, _ failure: Failure, at now: Instant) {
+    mutating func noteUnavailable(_ folder: SourceOrigin, _ failure: Failure, at now: Instant) {
         if !folders.contains(folder) {
             guard folders.count < Self.folderCount else { return }
             folders = (folders + [folder]).sorted()
         }
-        places[folder, default: PlaceState(quietSince: now)].fail(failure, at: now)
+        origins[folder, default: OriginState(quietSince: now)].fail(failure, at: now)
     }
 
     /// The folders above this file are available.
@@ -172,11 +172,11 @@ struct Fetches: Sendable {
     }
 
     mutating func forgetUntriedFolders(at now: Instant) {
-        for folder in folders where now - (places[folder]?.retryAt ?? now) > Self.folderMemory { forget(folder) }
+        for folder in folders where now - (origins[folder]?.retryAt ?? now) > Self.folderMemory { forget(folder) }
     }
 
-    private mutating func forget(_ folder: SourcePlace) {
-        places[folder] = nil
+    private mutating func forget(_ folder: SourceOrigin) {
+        origins[folder] = nil
         folders.removeAll { $0 == folder }
     }
 
@@ -184,13 +184,13 @@ struct Fetches: Sendable {
 
     mutating func begin(_ fetch: Fetch) {
         byKey[fetch.assignment.key] = fetch
-        if places[fetch.place] == nil, places.count >= Self.placeCount {
-            places = places.filter { $0.value.underWay > 0 || $0.key.isFolder }
+        if origins[fetch.origin] == nil, origins.count >= Self.originCount {
+            origins = origins.filter { $0.value.underWay > 0 || $0.key.isFolder }
         }
-        var state = places[fetch.place] ?? PlaceState(quietSince: fetch.since)
+        var state = origins[fetch.origin] ?? OriginState(quietSince: fetch.since)
         if state.underWay == 0 { state.quietSince = fetch.since }
         state.underWay += 1
-        places[fetch.place] = state
+        origins[fetch.origin] = state
     }
 
     /// The file is here. Returns false for one that nobody waits for any more.
@@ -223,22 +223,22 @@ struct Fetches: Sendable {
     }
 
     /// A file from there was given up because nothing came: the place stays quiet until something does.
-    mutating func noteSilence(of place: SourcePlace, at now: Instant) {
-        places[place]?.fail(Failure(.sourceUnreachable, "the source is not responding"), at: now)
+    mutating func noteSilence(of origin: SourceOrigin, at now: Instant) {
+        origins[origin]?.fail(Failure(.sourceUnreachable, "the source is not responding"), at: now)
     }
 
     /// The jobs of a place were given up: for those that come later its silence counts from their first try on.
-    mutating func noteGivenUp(_ place: SourcePlace) {
-        places[place]?.failingSince = nil
-        places[place]?.isGivenUp = true
+    mutating func noteGivenUp(_ origin: SourceOrigin) {
+        origins[origin]?.failingSince = nil
+        origins[origin]?.isGivenUp = true
     }
 
-    private mutating func end(_ fetch: Fetch, at now: Instant, _ edit: (inout PlaceState) -> Void) {
-        guard var state = places[fetch.place] else { return }
+    private mutating func end(_ fetch: Fetch, at now: Instant, _ edit: (inout OriginState) -> Void) {
+        guard var state = origins[fetch.origin] else { return }
         state.underWay -= 1
         state.quietSince = now
         edit(&state)
-        places[fetch.place] = state
+        origins[fetch.origin] = state
     }
 
     /// Takes a job out whose file is here, for a slot.
@@ -262,9 +262,9 @@ struct Fetches: Sendable {
         guard let fetch = byKey.removeValue(forKey: key) else { return nil }
         if fetch.isHere {
             here.removeAll { $0 == key }
-        } else if var state = places[fetch.place] {
+        } else if var state = origins[fetch.origin] {
             state.underWay -= 1
-            places[fetch.place] = state
+            origins[fetch.origin] = state
         }
         abandoned.append(fetch.assignment)
         return fetch

@@ -11,7 +11,7 @@ package enum JobNeed: Hashable, Comparable, Sendable {
     /// A release that knows an option and its value; for `OptionPair.bestQuality` also the line model.
     case option(OptionPair)
     /// An answer of the place from which the file comes.
-    case place(SourcePlace)
+    case origin(SourceOrigin)
 
     package static let orientationModel: String = "osd"
 
@@ -31,17 +31,17 @@ package enum JobNeed: Hashable, Comparable, Sendable {
         case .language(let specification, let models): "language \(models.rawValue) \(specification)"
         case .reader(let name): "reader \(name)"
         case .option(let pair): "option \(pair.name)=\(pair.value)"
-        case .place(.host(let name)): "host \(name)"
-        case .place(.node(let id)): "node \(id)"
+        case .origin(.host(let name)): "host \(name)"
+        case .origin(.node(let id)): "node \(id)"
         }
     }
 
-    var isPlace: Bool { if case .place = self { true } else { false } }
+    var isOrigin: Bool { if case .origin = self { true } else { false } }
 
     private var order: (Int, String) {
         switch self {
         case .language: (0, text)
-        case .place: (1, text)
+        case .origin: (1, text)
         case .reader: (2, text)
         case .option: (3, text)
         }
@@ -53,13 +53,13 @@ package enum JobNeed: Hashable, Comparable, Sendable {
 extension QueueEntry {
     var needs: [JobNeed] {
         var needs: [JobNeed] = [.language(language, models)] + support
-        if let place { needs.append(.place(place)) }
+        if let origin { needs.append(.origin(origin)) }
         if let reader { needs.append(.reader(reader)) }
         return needs
     }
 
     func has(_ need: JobNeed) -> Bool {
-        if case .place(let place) = need, place.isFolder(of: source) { return true }
+        if case .origin(let origin) = need, origin.isFolder(of: source) { return true }
         return needs.contains(need)
     }
 
@@ -67,15 +67,15 @@ extension QueueEntry {
     func suits(lacking needs: Set<String>) -> Bool {
         guard !needs.isEmpty else { return true }
         if self.needs.contains(where: { needs.contains($0.text) }) { return false }
-        let prefix = JobNeed.place(.host("")).text
+        let prefix = JobNeed.origin(.host("")).text
         return !needs.contains { text in
-            text.hasPrefix(prefix) && SourcePlace.host(String(text.dropFirst(prefix.count))).isFolder(of: source)
+            text.hasPrefix(prefix) && SourceOrigin.host(String(text.dropFirst(prefix.count))).isFolder(of: source)
         }
     }
 }
 
 // A folder whose files have vanished is treated like a host that does not answer. Its name is its path.
-extension SourcePlace {
+extension SourceOrigin {
     var isFolder: Bool { if case .host(let name) = self { name.utf8.first == UInt8(ascii: "/") } else { false } }
 
     /// Whether this is a folder and the source is below it.

@@ -16,7 +16,7 @@ package enum NextEpoch {
     /// Languages are told apart by a hash.
     private static let languageCount: UInt32 = 1_021
     private static let firstQuality: UInt32 = 2_048
-    private static let placesOfQuality: UInt32 = 8
+    private static let epochsPerQuality: UInt32 = 8
 
     private static let maximumQuality = 1_000
 
@@ -34,8 +34,8 @@ package enum NextEpoch {
     /// A second pass in that language has given a better result.
     package static func betterResult(quality: Int, in language: String, after epoch: UInt32) -> UInt32 {
         let quality = UInt32(min(max(quality, 0), maximumQuality))
-        let place = firstQuality + quality * placesOfQuality + hash(language) % placesOfQuality
-        return max(sum(epoch, 1), sum(block(of: epoch), place))
+        let offset = firstQuality + quality * epochsPerQuality + hash(language) % epochsPerQuality
+        return max(sum(epoch, 1), sum(block(of: epoch), offset))
     }
 
     /// The result stays, and tells more than before.

@@ -10,7 +10,7 @@ struct QueueEntry: Hashable, Sendable {
     let language: String
     let models: Profile.ModelSet
     /// From where this node fetches its file; nil where it reads it itself.
-    let place: SourcePlace?
+    let origin: SourceOrigin?
     /// The second reader that reads it; nil for a first reading.
     var reader: String?
     /// See `JobNeed.support`.
@@ -132,15 +132,15 @@ struct DeferredJobs: Sendable {
         }
     }
 
-    private struct Place: Hashable, Sendable {
+    private struct Location: Hashable, Sendable {
         let due: Instant
         let entry: QueueEntry
         let isUnreachable: Bool
         /// The unavailable folder that has its file.
-        let folder: SourcePlace?
+        let folder: SourceOrigin?
     }
 
-    private var byKey: [JobKey: Place] = [:]
+    private var byKey: [JobKey: Location] = [:]
     /// Sorted, latest first, so that the next one is at the end.
     private var order: [Due] = []
 
@@ -150,19 +150,19 @@ struct DeferredJobs: Sendable {
     /// Those whose file nobody could read.
     private(set) var unreachableCount = 0
     /// Those of them that come from another machine, by where from; no place that has none.
-    private(set) var unreachable: [SourcePlace: Int] = [:]
+    private(set) var unreachable: [SourceOrigin: Int] = [:]
     var nextDue: Instant? { order.last?.instant }
 
     func contains(_ key: JobKey) -> Bool { byKey[key] != nil }
 
-    mutating func insert(_ entry: QueueEntry, due: Instant, isUnreachable: Bool = false, folder: SourcePlace? = nil) {
+    mutating func insert(_ entry: QueueEntry, due: Instant, isUnreachable: Bool = false, folder: SourceOrigin? = nil) {
         guard byKey.count < Limits.deferredCount else {
             hasForgotten = true
             return
         }
         remove(entry.key)
-        byKey[entry.key] = Place(due: due, entry: entry, isUnreachable: isUnreachable, folder: folder)
-        if isUnreachable { countUnreachable(at: folder ?? entry.place, 1) }
+        byKey[entry.key] = Location(due: due, entry: entry, isUnreachable: isUnreachable, folder: folder)
+        if isUnreachable { countUnreachable(at: folder ?? entry.origin, 1) }
         let next = Due(instant: due, key: entry.key)
         let index = order.firstIndex { $0 < next } ?? order.endIndex
         order.insert(next, at: index)
@@ -184,16 +184,16 @@ struct DeferredJobs: Sendable {
         return taken
     }
 
-    private mutating func forget(_ key: JobKey) -> Place? {
+    private mutating func forget(_ key: JobKey) -> Location? {
         let found = byKey.removeValue(forKey: key)
-        if let found, found.isUnreachable { countUnreachable(at: found.folder ?? found.entry.place, -1) }
+        if let found, found.isUnreachable { countUnreachable(at: found.folder ?? found.entry.origin, -1) }
         return found
     }
 
-    private mutating func countUnreachable(at place: SourcePlace?, _ change: Int) {
+    private mutating func countUnreachable(at origin: SourceOrigin?, _ change: Int) {
         unreachableCount += change
-        guard let place else { return }
-        let count = unreachable[place, default: 0] + change
-        unreachable[place] = count > 0 ? count : nil
+        guard let origin else { return }
+        let count = unreachable[origin, default: 0] + change
+        unreachable[origin] = count > 0 ? count : nil
     }
 }

@@ -97,15 +97,15 @@ struct ProbeOrder: Sendable {
 
     /// A new member gets a random place among those that are still to come in this round, or were already.
     mutating func insert(_ id: NodeID, using generator: inout SeededGenerator) {
-        let place = Int.random(in: 0...order.count, using: &generator)
-        order.insert(id, at: place)
-        if place < position { position += 1 }
+        let index = Int.random(in: 0...order.count, using: &generator)
+        order.insert(id, at: index)
+        if index < position { position += 1 }
     }
 
     mutating func remove(_ id: NodeID) {
-        guard let place = order.firstIndex(of: id) else { return }
-        order.remove(at: place)
-        if place < position { position -= 1 }
+        guard let index = order.firstIndex(of: id) else { return }
+        order.remove(at: index)
+        if index < position { position -= 1 }
     }
 
     /// The next member; nil when there is none.

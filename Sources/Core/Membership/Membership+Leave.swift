@@ -117,7 +117,7 @@ extension Membership {
         remembered.due = nil
         remembered.isStale = false
         // The present ones first: they are the likeliest to answer after a restart. Keys are sorted, not whole members.
-        var keys: [(place: Int, id: NodeID)] = []
+        var keys: [(rank: Int, id: NodeID)] = []
         for member in table.entries where member.id != identity.id && member.status != .left {
             keys.append((member.status.isPresent ? 0 : 1, member.id))
         }

@@ -115,7 +115,7 @@ package struct SpoolSender: Sendable {
             guard !candidates.isEmpty else { break }
             for start in stride(from: 0, to: candidates.count, by: Limits.spoolOfferCount) {
                 let chunk = candidates[start..<min(start + Limits.spoolOfferCount, candidates.count)]
-                place(
+                assign(
                     Array(chunk), run, isOver: { cancellation.isCancelled || deadline.map { .now() >= $0 } ?? false },
                     cancellation)
             }
@@ -138,7 +138,7 @@ package struct SpoolSender: Sendable {
         }
     }
 
-    private func place(
+    private func assign(
         _ candidates: [SpoolCandidate], _ run: SpoolRun, isOver: @escaping @Sendable () -> Bool,
         _ cancellation: SourceCancellation
     ) {

@@ -83,8 +83,8 @@ package struct RunSummary: Sendable {
             if worst.count == Self.namedPageCount, let last = worst.last, last.confidence <= page.confidence {
                 continue
             }
-            let place = worst.firstIndex { $0.confidence > page.confidence } ?? worst.count
-            worst.insert((page.confidence, record.source.text, (record.page ?? 1) + page.index), at: place)
+            let position = worst.firstIndex { $0.confidence > page.confidence } ?? worst.count
+            worst.insert((page.confidence, record.source.text, (record.page ?? 1) + page.index), at: position)
             if worst.count > Self.namedPageCount { worst.removeLast() }
         }
     }

@@ -45,7 +45,7 @@ extension StatusReport {
             Self.failingMachines(on: present),
             Self.mixedModels(on: present),
             fillingDisks, absences, unanswered,
-            missingModels, readers, places, network, settings, failures,
+            missingModels, readers, origins, network, settings, failures,
         ]
         return groups.flatMap { $0 }
     }
@@ -215,7 +215,7 @@ extension StatusReport {
         }
     }
 
-    private var places: [StatusProblem] {
+    private var origins: [StatusProblem] {
         waits("place").compactMap { found in
             guard found.longest.seconds >= Self.shortWait else { return nil }
             let reason =

@@ -112,7 +112,7 @@ package final class DocumentFolder {
 
     /// Takes the next row of a pass, in the order of an export.
     package func write(_ record: ExportRecord) throws(ExportError) {
-        try documents.add(record, place)
+        try documents.add(record, install)
         let source: UInt64 = InventoryHash.of(record.document.bytes)
         guard standings[source] == nil else { return }
         standings[source] =
@@ -123,7 +123,7 @@ package final class DocumentFolder {
     ///
     /// - Parameter job: that of the document's first row.
     package func hasPDF(of source: SourceReference, job: String, recipe: UInt64) -> Bool {
-        let components = TreeName.place(of: source, below: base, .pdf, isBare: isBare, job: job)
+        let components = TreeName.relativePath(of: source, below: base, .pdf, isBare: isBare, job: job)
         let document = Array(components.joined(separator: [Self.slash]))
         return written[Self.recipeKey(document)] == recipe && written[WrittenDocuments.key(document)] != nil
             && origins.byDocument[document]?.source == source && FileStatus(path + [Self.slash] + document) != nil
@@ -133,7 +133,7 @@ package final class DocumentFolder {
 
     /// Ends a pass: what it wrote is on disk.
     package func endPass() throws(ExportError) {
-        try documents.end(place)
+        try documents.end(install)
         try save()
     }
 
@@ -216,14 +216,14 @@ package final class DocumentFolder {
         return try? FileDigest.of(file).prefix
     }
 
-    private func place(_ finished: SourceDocuments.Finished) throws(ExportError) {
+    private func install(_ finished: SourceDocuments.Finished) throws(ExportError) {
         // A source without tables is delivered too: those that an earlier run wrote for it are stale.
         if finished.pieces.isEmpty { standings[InventoryHash.of(finished.source.bytes)] = .delivered(finished.content) }
-        for piece in finished.pieces { try place(piece, of: finished) }
+        for piece in finished.pieces { try install(piece, of: finished) }
     }
 
-    private func place(_ piece: DocumentPiece, of finished: SourceDocuments.Finished) throws(ExportError) {
-        let components = TreeName.place(
+    private func install(_ piece: DocumentPiece, of finished: SourceDocuments.Finished) throws(ExportError) {
+        let components = TreeName.relativePath(
             of: finished.source, below: base, finished.kind, piece: piece.nameMark, isBare: isBare, job: finished.job)
         let name = components.last ?? []
         let document = Array(components.joined(separator: [Self.slash]))

@@ -25,7 +25,7 @@ package struct ExportRecord: Hashable, Sendable {
     package var node: String?
     package var result: JobResult?
     /// Set where the source is a part of a document that `--join` makes.
-    package var joined: JoinedPlace?
+    package var joined: JoinedPosition?
     /// Set where the searchable PDF of its document was put together.
     package var pdf: AssembledPDF?
 

@@ -148,9 +148,9 @@ package final class ScratchFolder: Sendable {
     private static let own = Mutex<Set<[UInt8]>>([])
 
     package init() throws(ExportError) {
-        let place = getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp"
-        var template = Array("\(place)/\(Self.prefix)XXXXXX".utf8CString)
-        guard mkdtemp(&template) != nil else { throw .system("cannot create a temporary folder in \(place)") }
+        let temporaryRoot = getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp"
+        var template = Array("\(temporaryRoot)/\(Self.prefix)XXXXXX".utf8CString)
+        guard mkdtemp(&template) != nil else { throw .system("cannot create a temporary folder in \(temporaryRoot)") }
         let made = template.dropLast().map { UInt8(bitPattern: $0) }
         path = made
         Self.own.withLock { _ = $0.insert(made) }

@@ -12,7 +12,7 @@ package final class HeldRecords {
     /// The rows without their texts and outputs.
     package private(set) var summaries: [ExportRecord] = []
     private var results: [Int: JobResult] = [:]
-    private var places: [Int: (offset: Int64, count: Int)] = [:]
+    private var ranges: [Int: (offset: Int64, count: Int)] = [:]
     private var memoryByteCount: Int = 0
     private var file: (folder: ScratchFolder, descriptor: FileDescriptor, byteCount: Int64)?
 
@@ -36,7 +36,7 @@ package final class HeldRecords {
                 )
             }
             try file?.descriptor.write(all: body)
-            places[summaries.count] = (file?.byteCount ?? 0, body.count)
+            ranges[summaries.count] = (file?.byteCount ?? 0, body.count)
             file?.byteCount += Int64(body.count)
         } catch {
             throw ExportError(
@@ -48,10 +48,10 @@ package final class HeldRecords {
     package func record(_ index: Int) throws(ExportError) -> ExportRecord {
         var record: ExportRecord = summaries[index]
         record.result = results[index]
-        guard let place = places[index], let file else { return record }
+        guard let range = ranges[index], let file else { return record }
         do {
-            var body = [UInt8](repeating: 0, count: place.count)
-            _ = try body.withUnsafeMutableBytes { try file.descriptor.read(fromAbsoluteOffset: place.offset, into: $0) }
+            var body = [UInt8](repeating: 0, count: range.count)
+            _ = try body.withUnsafeMutableBytes { try file.descriptor.read(fromAbsoluteOffset: range.offset, into: $0) }
             record.result = try ResultCodec.decode(body)
         } catch {
             throw ExportError("a result cannot be read from its temporary file: \(error)")
@@ -91,7 +91,7 @@ package struct HeldSource: Sendable {
 }
 
 /// Where a source stands in a document of several.
-package struct JoinedPlace: Hashable, Sendable {
+package struct JoinedPosition: Hashable, Sendable {
     package let document: SourceReference
     /// Pages before the source's first, and pages of the document.
     package let offset: Int

@@ -42,7 +42,7 @@ final class SourceDocuments {
                 for part in parts { close(part.1) }
                 throw .system("\(SourceReference(bytes: name).text) cannot be written", code)
             }
-            parts.append((kind, folder, DocumentFile(kind: kind, folder: folder, place: name, style: style)))
+            parts.append((kind, folder, DocumentFile(kind: kind, folder: folder, folderPath: name, style: style)))
         }
         self.parts = parts
     }

@@ -30,8 +30,10 @@ struct TableFile: Sendable {
     func bytes(of table: PageTable, source: SourceReference, isForExcel: Bool) -> [UInt8] {
         var bytes: [UInt8] = (isForExcel ? CSVText.byteOrderMark : []) + head
         for (index, cells) in table.rows.enumerated() {
-            let place: [JSONValue] = [.text(source.text), JSONValue(page), JSONValue(number), JSONValue(index + 1)]
-            bytes += CSVText.row(place + cells.map(JSONValue.text), isForExcel: isForExcel)
+            let leadingCells: [JSONValue] = [
+                .text(source.text), JSONValue(page), JSONValue(number), JSONValue(index + 1),
+            ]
+            bytes += CSVText.row(leadingCells + cells.map(JSONValue.text), isForExcel: isForExcel)
         }
         return bytes
     }

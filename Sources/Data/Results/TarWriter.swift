@@ -26,7 +26,7 @@ final class TarWriter: ExportWriter {
         folder = CPath.with(scratch.path) { open($0, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
         guard folder >= 0 else { throw .system("a temporary folder cannot be opened") }
         index = try TreeIndex(path: scratch.path + Array("/index".utf8))
-        document = DocumentFile(kind: kind, folder: folder, place: scratch.path, style: style)
+        document = DocumentFile(kind: kind, folder: folder, folderPath: scratch.path, style: style)
     }
 
     deinit {

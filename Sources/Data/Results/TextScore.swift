@@ -149,24 +149,24 @@ package enum EditDistance {
     private static func between(_ rows: [Int], _ columns: [Int], symbolCount: Int) -> Int {
         // Along the last row so far: by how much each cell exceeds the one to its left.
         var steps = [Int8](repeating: 1, count: columns.count)
-        var places = [UInt64](repeating: 0, count: symbolCount)
+        var positionMasks = [UInt64](repeating: 0, count: symbolCount)
         for start in stride(from: 0, to: rows.count, by: UInt64.bitWidth) {
             let block: ArraySlice<Int> = rows[start...].prefix(UInt64.bitWidth)
-            for (bit, symbol) in block.enumerated() { places[symbol] |= 1 << UInt64(bit) }
+            for (bit, symbol) in block.enumerated() { positionMasks[symbol] |= 1 << UInt64(bit) }
             let last: UInt64 = 1 << UInt64(block.count - 1)
             // The rows whose cell in this column is one more, and one less, than the cell above.
             var (more, less): (UInt64, UInt64) = (.max, 0)
             for column in columns.indices {
                 let (risesAbove, fallsAbove): (UInt64, UInt64) = (steps[column] > 0 ? 1 : 0, steps[column] < 0 ? 1 : 0)
-                let vertical: UInt64 = places[columns[column]] | less
-                let equal: UInt64 = places[columns[column]] | fallsAbove
+                let vertical: UInt64 = positionMasks[columns[column]] | less
+                let equal: UInt64 = positionMasks[columns[column]] | fallsAbove
                 let horizontal: UInt64 = (((equal & more) &+ more) ^ more) | equal
                 var (rises, falls): (UInt64, UInt64) = (less | ~(horizontal | more), more & horizontal)
                 steps[column] = rises & last != 0 ? 1 : falls & last != 0 ? -1 : 0
                 (rises, falls) = (rises << 1 | risesAbove, falls << 1 | fallsAbove)
                 (more, less) = (falls | ~(vertical | rises), rises & vertical)
             }
-            for symbol in block { places[symbol] = 0 }
+            for symbol in block { positionMasks[symbol] = 0 }
         }
         return steps.reduce(rows.count) { $0 + Int($1) }
     }

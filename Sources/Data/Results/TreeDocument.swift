@@ -236,9 +236,9 @@ final class DocumentFile {
 
     /// - Parameters:
     ///   - folder: an open directory.
-    ///   - place: the path that errors name.
-    init(kind: TreeKind, folder: CInt, place: [UInt8], style: DocumentStyle) {
-        label = "a document in \(SourceReference(bytes: place).text)"
+    ///   - folderPath: the path that errors name.
+    init(kind: TreeKind, folder: CInt, folderPath: [UInt8], style: DocumentStyle) {
+        label = "a document in \(SourceReference(bytes: folderPath).text)"
         self.style = style
         self.kind = kind
         self.folder = folder
@@ -280,10 +280,10 @@ final class DocumentFile {
         partCount += 1
         for (index, page) in result.pages.enumerated() {
             let number: Int = (record.page ?? 1) + index
-            for (place, table) in PageTable.all(in: page.text).enumerated() {
+            for (position, table) in PageTable.all(in: page.text).enumerated() {
                 let file = TableFile(
                     job: record.job, page: number, documentPage: (record.joined?.offset ?? 0) + number,
-                    number: place + 1, rowCount: table.rows.count, columnCount: table.columnCount)
+                    number: position + 1, rowCount: table.rows.count, columnCount: table.columnCount)
                 let name: String = "table-\(tables.count)"
                 try create(name)
                 defer { close() }

@@ -48,12 +48,12 @@ enum TreeName {
     static func path(
         of source: SourceReference, _ kind: TreeKind, piece: String = "", isBare: Bool = false, job: String
     ) -> [[UInt8]] {
-        place(of: source, below: [], kind, piece: piece, isBare: isBare, job: job)
+        relativePath(of: source, below: [], kind, piece: piece, isBare: isBare, job: job)
     }
 
     /// The path of a source's document in a folder that is a copy of the tree below `base`; elsewhere it has the source's
     /// whole path. As in `path`, what had to be altered has the job in its name.
-    static func place(
+    static func relativePath(
         of source: SourceReference, below base: [[UInt8]], _ kind: TreeKind, piece: String = "", isBare: Bool = false,
         job: String
     ) -> [[UInt8]] {

@@ -65,7 +65,7 @@ final class TreeWriter: ExportWriter {
             close(root)
             throw error
         }
-        document = DocumentFile(kind: kind, folder: root, place: temporary, style: style)
+        document = DocumentFile(kind: kind, folder: root, folderPath: temporary, style: style)
         common = tree?.common
         files = tree?.files ?? TreeFiles()
     }

@@ -14,7 +14,7 @@ enum BookManifest {
     ///   - fileGroup: as `--file-group` names it.
     ///   - note: gets what a person should know about the choice of images.
     static func pages(
-        _ source: inout ByteSource, name: String, at place: ManifestPlace, fileGroup: String?,
+        _ source: inout ByteSource, name: String, at location: ManifestLocation, fileGroup: String?,
         note: (String) -> Void = { _ in }
     ) throws(SubmissionError) -> [ManifestEntry]? {
         let (beginning, _) = try source.beginning(limit: markByteCount) { _ in false }
@@ -23,9 +23,9 @@ enum BookManifest {
         let pages: [[[UInt8]]]
         if head.first == "<", head.contains("loc.gov/METS") {
             let document = try METSDocument(try whole(&source, name: name), name: name)
-            let selection = try document.selection(group: fileGroup, isReachable: place.isReachable)
+            let selection = try document.selection(group: fileGroup, isReachable: location.isReachable)
             selection.notes.forEach(note)
-            pages = selection.pages.map { $0.map(place.source) }
+            pages = selection.pages.map { $0.map(location.source) }
         } else if fileGroup != nil {
             throw SubmissionError("the manifest \(name) is not a METS file", hint: "leave out --file-group")
         } else if head.first == "{", let canvases = try canvases(&source, head: head, name: name) {

@@ -54,16 +54,16 @@ package struct Inventory: Hashable, Sendable {
     }
 
     /// A row as an entry; nil for what is no object to read (an old version, a marker of a deletion or of a folder).
-    /// - Parameter place: "data/x.csv.gz line 7", for reasons.
-    func entry(_ row: CSVReader.Row, place: String) -> InventoryEntry? {
-        guard case .fields(let fields) = row else { return .skipped(SourceReference(path: place), "not CSV") }
+    /// - Parameter location: "data/x.csv.gz line 7", for reasons.
+    func entry(_ row: CSVReader.Row, location: String) -> InventoryEntry? {
+        guard case .fields(let fields) = row else { return .skipped(SourceReference(path: location), "not CSV") }
         func field(_ name: String) -> String? {
             guard let index = columns.firstIndex(of: name), fields.indices.contains(index) else { return nil }
             let text = String(decoding: fields[index], as: UTF8.self)
             return text.isEmpty ? nil : text
         }
         guard let index = columns.firstIndex(of: "key"), fields.indices.contains(index), !fields[index].isEmpty else {
-            return .skipped(SourceReference(path: place), "no key")
+            return .skipped(SourceReference(path: location), "no key")
         }
         if field("islatest") == "false" || field("isdeletemarker") == "true" { return nil }
         let key = FormEncoding.decode(fields[index])

@@ -52,7 +52,7 @@ enum ListColumn: String, CaseIterable {
     }
 
     /// Which of some columns or keys hold our values.
-    struct Places: Hashable {
+    struct Indices: Hashable {
         var found: [ListColumn: Int] = [:]
         /// Several that may hold the same value: none of them is taken.
         var rivals: [ListColumn: [Int]] = [:]
@@ -60,9 +60,9 @@ enum ListColumn: String, CaseIterable {
         var unread: [ListColumn: [Int]] = [:]
     }
 
-    static func places(in names: [String]) -> Places {
+    static func indices(in names: [String]) -> Indices {
         let known = names.map { $0.utf8.count <= nameByteLimit ? plain($0) : "" }
-        var places = Places()
+        var indices = Indices()
         for column in allCases {
             // A misspelt name comes last, and never for the column without which nothing is read.
             var ways: [(String) -> Bool] = [
@@ -72,30 +72,30 @@ enum ListColumn: String, CaseIterable {
             if column == .source { ways += weakSourceNames.map { $0.contains } }
             let found = ways.lazy.map { way in known.indices.filter { way(known[$0]) } }.first { !$0.isEmpty } ?? []
             if let first = found.first, found.count == 1 || known[first] == column.rawValue {
-                places.found[column] = first
+                indices.found[column] = first
             } else if !found.isEmpty {
-                places.rivals[column] = found
+                indices.rivals[column] = found
             }
             let unread = names.indices.filter { index in
                 let words = names[index].prefix(nameByteLimit).split { !$0.isLetter }.map { $0.lowercased() }
                 // Many columns have "file" in their names, such as its size.
-                return places.found[column] != index
+                return indices.found[column] != index
                     && (column.names.contains(known[index])
                         || column != .source && !column.names.isDisjoint(with: words))
             }
-            if places.rivals[column] == nil, !unread.isEmpty { places.unread[column] = unread }
+            if indices.rivals[column] == nil, !unread.isEmpty { indices.unread[column] = unread }
         }
-        return places
+        return indices
     }
 
     /// What is to be said of columns, or keys, that look like ours and are not read.
-    static func note(_ places: Places, names: [String]) -> String? {
-        guard let column = allCases.first(where: { places.unread[$0] != nil }), let unread = places.unread[column]
+    static func note(_ indices: Indices, names: [String]) -> String? {
+        guard let column = allCases.first(where: { indices.unread[$0] != nil }), let unread = indices.unread[column]
         else {
             return nil
         }
         let list = quoted(unread.map { names[$0] })
-        guard let taken = places.found[column] else {
+        guard let taken = indices.found[column] else {
             return "\(list) is not read; if it is the \(column.rawValue) of the images, call it '\(column.rawValue)'"
         }
         return "\(list) is not read: the \(column.rawValue) is taken from \(quoted([names[taken]]))"

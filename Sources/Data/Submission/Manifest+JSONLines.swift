@@ -15,7 +15,7 @@ extension Manifest {
         }
 
         var names: [String] = []
-        var places = ListColumn.Places()
+        var indices = ListColumn.Indices()
         var source: String?
         var language: String?
         var priority: String?
@@ -24,9 +24,9 @@ extension Manifest {
             let values = try decoder.container(keyedBy: Key.self)
             let keys = values.allKeys.sorted { $0.stringValue < $1.stringValue }
             names = keys.map(\.stringValue)
-            places = ListColumn.places(in: names)
+            indices = ListColumn.indices(in: names)
             func key(_ column: ListColumn) throws -> Key? {
-                guard let index = places.found[column], try !values.decodeNil(forKey: keys[index]) else { return nil }
+                guard let index = indices.found[column], try !values.decodeNil(forKey: keys[index]) else { return nil }
                 return keys[index]
             }
             if let key = try key(.source) { source = try values.decode(String.self, forKey: key) }
@@ -73,12 +73,13 @@ extension Manifest {
                     "not a JSON object with a string 'source' and optionally 'language' and a numeric 'priority'")
             }
             for column in ListColumn.allCases {
-                guard let rivals = line.places.rivals[column] else { continue }
+                guard let rivals = line.indices.rivals[column] else { continue }
                 return try skip(
                     "\(ListColumn.quoted(rivals.map { line.names[$0] })) may all be the \(column.rawValue): "
                         + "call the right one '\(column.rawValue)'")
             }
-            if let text = ListColumn.note(line.places, names: line.names), noted.count < 10, noted.insert(text).inserted
+            if let text = ListColumn.note(line.indices, names: line.names), noted.count < 10,
+                noted.insert(text).inserted
             {
                 note("line \(number) of the manifest \(name): \(text)")
             }

@@ -15,7 +15,7 @@ extension SourceFeed {
         let isRemote = Self.isRemote(manifest)
         let location =
             isRemote ? SourceReference(bytes: manifest).withoutSecrets.bytes : RawPath.absolute(manifest, base: base)
-        let place = ManifestPlace(manifest, base: base)
+        let manifestLocation = ManifestLocation(manifest, base: base)
         try withManifest(manifest) { (source, name) throws(SubmissionError) in
             if let inventory = try Manifest.inventory(&source, name: name) {
                 return try read(inventory, body)
@@ -26,10 +26,12 @@ extension SourceFeed {
                     let row = SourceReference(bytes: location + " line \(line)".utf8)
                     return body(.failed(source: row, Failure(.sourceUnreadable, reason)))
                 case .entry(let listed):
-                    return give(row: listed, of: name, in: place.folder, isRemote: isRemote, body)
+                    return give(row: listed, of: name, in: manifestLocation.folder, isRemote: isRemote, body)
                 }
             }
-            if let pages = try BookManifest.pages(&source, name: name, at: place, fileGroup: filter.fileGroup) {
+            if let pages = try BookManifest.pages(
+                &source, name: name, at: manifestLocation, fileGroup: filter.fileGroup)
+            {
                 _ = pages.allSatisfy(take)
             } else {
                 try Manifest.read(source, name: name, body: take)
@@ -127,9 +129,11 @@ extension SourceFeed {
         return try RecordReader.read(source, separator: separator, limit: Self.lineByteLimit) {
             (record, number) throws(SubmissionError) in
             guard let record else {
-                let place = SourceReference(path: "/dev/stdin line \(number)")
+                let manifestLocation = SourceReference(path: "/dev/stdin line \(number)")
                 return body(
-                    .failed(source: place, Failure(.sourceUnreadable, "longer than \(Self.lineByteLimit) bytes")))
+                    .failed(
+                        source: manifestLocation, Failure(.sourceUnreadable, "longer than \(Self.lineByteLimit) bytes"))
+                )
             }
             if record.isEmpty { return true }
             if isNullSeparated { return give(record, base: base, body) }

@@ -136,7 +136,7 @@ extension SourceFeed {
             if file.bytes.suffix(3).elementsEqual(".gz".utf8) { source = try .gunzip(source, name: name) }
             var reader = CSVReader()
             func take(_ row: CSVReader.Row, _ line: Int) throws(SubmissionError) -> Bool {
-                switch inventory.entry(row, place: "\(name) line \(line)") {
+                switch inventory.entry(row, location: "\(name) line \(line)") {
                 case nil: return true
                 case .skipped(let row, let reason):
                     return body(.failed(source: row, Failure(.sourceUnreadable, reason)))

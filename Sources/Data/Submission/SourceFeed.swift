@@ -93,7 +93,7 @@ package struct SourceFeed: Sendable {
         try withManifest(manifest) { (source, name) throws(SubmissionError) in
             if try Manifest.inventory(&source, name: name) != nil { return }
             let pages: [ManifestEntry]? = try BookManifest.pages(
-                &source, name: name, at: ManifestPlace(manifest, base: base), fileGroup: filter.fileGroup
+                &source, name: name, at: ManifestLocation(manifest, base: base), fileGroup: filter.fileGroup
             ) { notes.append($0) }
             if pages != nil { return }
             try Manifest.read(source, name: name, note: { notes.append($0) }) { _ in false }

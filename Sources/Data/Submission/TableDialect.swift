@@ -30,9 +30,9 @@ struct TableDialect {
             var best: (line: Int, separator: UInt8, names: [String])?
             for (separator, rows) in tables {
                 let header = rows.first { _, names in
-                    let places = ListColumn.places(in: names)
-                    if isExact { return places.found[.source].map { Self.isExact(names[$0]) } ?? false }
-                    return places.found[.source] != nil || places.rivals[.source] != nil
+                    let indices = ListColumn.indices(in: names)
+                    if isExact { return indices.found[.source].map { Self.isExact(names[$0]) } ?? false }
+                    return indices.found[.source] != nil || indices.rivals[.source] != nil
                 }
                 guard let header else { continue }
                 if let best, (best.line, -best.names.count) <= (header.line, -header.names.count) { continue }
@@ -40,16 +40,18 @@ struct TableDialect {
             }
             guard let best else { continue }
             (headerLine, separator, columnCount) = (best.line, best.separator, best.names.count)
-            let places = ListColumn.places(in: best.names)
+            let indices = ListColumn.indices(in: best.names)
             for column in ListColumn.allCases {
-                guard let rivals = places.rivals[column] else { continue }
+                guard let rivals = indices.rivals[column] else { continue }
                 throw SubmissionError(
                     "line \(best.line) of the manifest \(name) has \(rivals.count) columns that may be the "
                         + "\(column.rawValue): \(ListColumn.quoted(rivals.map { best.names[$0] }))",
                     hint: "call the right one '\(column.rawValue)'")
             }
-            columns = places.found
-            note = ListColumn.note(places, names: best.names).map { "line \(best.line) of the manifest \(name): \($0)" }
+            columns = indices.found
+            note = ListColumn.note(indices, names: best.names).map {
+                "line \(best.line) of the manifest \(name): \($0)"
+            }
             return
         }
         throw Self.complaint(about: tables.map(\.rows), name: name)

@@ -230,10 +230,10 @@ struct AdminAnswers: Answers {
             if named.profile.coordinates == .source { (answer.rotation, answer.skew) = (0, 0) }
             answer.findNeighbours(of: job, in: batch, others: others)
             guard question.isOfFile, let wanted = question.page, wanted != answer.page else { return answer }
-            guard let place = answer.place(of: wanted, from: job, in: batch, others: others) else {
+            guard let location = answer.location(of: wanted, from: job, in: batch, others: others) else {
                 throw OperationError("the file has no page \(wanted)", kind: .notFound)
             }
-            return try await page(PageQuestion(job: place.job, page: wanted))
+            return try await page(PageQuestion(job: location.job, page: wanted))
         }
     }
 

@@ -22,20 +22,20 @@ extension PageAnswer {
             }
             lastPage = max(firstPage, min(lastPage, end ?? lastPage))
         }
-        previous = place(of: page - 1, from: job, in: batch, others: others)
-        next = place(of: page + 1, from: job, in: batch, others: others)
+        previous = location(of: page - 1, from: job, in: batch, others: others)
+        next = location(of: page + 1, from: job, in: batch, others: others)
     }
 
     /// The job that has a page of this file; nil if the file has no such page. Valid after `findNeighbours`.
-    func place(of page: Int, from job: Ocr_V1_JobDetail, in batch: BatchID, others: FileParts) -> PagePlace? {
-        if (firstPage...lastPage).contains(page) { return PagePlace(job: self.job.job, page: page) }
+    func location(of page: Int, from job: Ocr_V1_JobDetail, in batch: BatchID, others: FileParts) -> PageLocation? {
+        if (firstPage...lastPage).contains(page) { return PageLocation(job: self.job.job, page: page) }
         let specification = JobSpecification(job, batch: batch)
         // Whoever submits pages of a file by their numbers has no jobs for the others.
         guard let end = pageCount ?? others.lastPage, page >= 1, page <= end,
             PageSplit.part(with: firstPage, pageCount: end) == specification.pages
         else { return nil }
         let pages = PageSplit.part(with: page, pageCount: end)
-        return PagePlace(
+        return PageLocation(
             job: JobKeys.key(batch: batch, source: specification.source, pages: pages).bits.hex, page: page)
     }
 }

@@ -225,8 +225,8 @@ extension StatusReport {
         guard response.nodes.count > 1 else { return [] }
         let own = response.nodes.first { $0.id == response.answeredBy && $0.hasWebAddress }
         guard let node = own ?? response.nodes.first(where: \.hasWebAddress) else { return [] }
-        let place = own == nil ? " on \(HumanText.printable(node.name))" : ""
-        return ["dashboard \(HumanText.printable(node.webAddress))\(place)"]
+        let location = own == nil ? " on \(HumanText.printable(node.name))" : ""
+        return ["dashboard \(HumanText.printable(node.webAddress))\(location)"]
     }
 
     // MARK: Datagrams

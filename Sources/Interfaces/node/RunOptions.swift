@@ -119,16 +119,16 @@ package struct RunOptions: ParsableArguments {
         options.reusesResults = configuration.work.reuse == .on
         options.indexesResults = configuration.search.index
         options.membership = configuration.membership
-        let place = try place(
+        let setup = try setup(
             configuration, seeds: seeds, directory: directory, environment: ProcessInfo.processInfo.environment
         ) { access($0, F_OK) == 0 }
-        options.seeds = place.seeds
-        options.listen = place.listen
-        options.advertise = place.advertise
-        options.zone = place.zone
+        options.seeds = setup.seeds
+        options.listen = setup.listen
+        options.advertise = setup.advertise
+        options.zone = setup.zone
         options.costPerHour = costPerHour ?? configuration.costPerHour
         options.logFile = configuration.log.file.isEmpty ? nil : DataDirectories.absolute(configuration.log.file)
-        options.keyFile = place.keyFile
+        options.keyFile = setup.keyFile
 
         options.webAddress = try WebAccess.settings(flag: http, configuration, directory: directory)?.address
         options.cloud = try NodeSettings.cloud(
@@ -188,7 +188,7 @@ package struct RunOptions: ParsableArguments {
 // MARK: The node's place in a cluster
 
 /// Where a node listens, by what it is admitted, and through whom it finds the others.
-package struct ClusterPlace: Hashable, Sendable {
+package struct ClusterSetup: Hashable, Sendable {
     package var seeds: [String]
     /// Nil: 0.0.0.0:7400 with a key, 127.0.0.1:7400 without.
     package var listen: String?
@@ -201,34 +201,34 @@ package struct ClusterPlace: Hashable, Sendable {
 extension RunOptions {
     /// Merges the flags over the configuration. Throws `OperationError` where a node would be reachable, or should
     /// reach others, without a key that anybody shares.
-    package func place(
+    package func setup(
         _ configuration: NodeConfiguration, seeds named: [String], directory: String,
         environment: [String: String] = [:], exists: (_ path: String) -> Bool
-    ) throws -> ClusterPlace {
+    ) throws -> ClusterSetup {
         func chosen(_ flag: String?, _ configured: String) -> String? {
             flag ?? (configured.isEmpty ? nil : configured)
         }
-        let place = ClusterPlace(
+        let setup = ClusterSetup(
             seeds: named.isEmpty ? configuration.cluster.seeds : named,
             listen: chosen(listen, configuration.listen.address),
             advertise: chosen(advertise, configuration.listen.advertise),
             zone: try ownZone(configuration, environment: environment),
             keyFile: chosen(key, configuration.cluster.keyFile))
-        if let file = place.keyFile {
+        if let file = setup.keyFile {
             guard exists(file) else {
                 throw OperationError(
                     "the key file \(file) does not exist",
                     hint: "copy it from another node in the cluster, or create one with `node keygen \(file)`",
                     kind: .configuration)
             }
-            return place
+            return setup
         }
         // The ring of keys is what `node keys` keeps up to date.
-        if exists(directory + "/cluster.key") || exists(directory + "/cluster.keys") { return place }
-        let isLocal = place.listen.map(AddressText.isLoopback) ?? place.seeds.isEmpty
+        if exists(directory + "/cluster.key") || exists(directory + "/cluster.keys") { return setup }
+        let isLocal = setup.listen.map(AddressText.isLoopback) ?? setup.seeds.isEmpty
         guard isLocal else {
             let what =
-                place.listen.map { "a node that listens at \($0) needs the cluster key" }
+                setup.listen.map { "a node that listens at \($0) needs the cluster key" }
                 ?? "a node that joins others needs the cluster key"
             throw OperationError(
                 what + ", and there is none at \(directory)/cluster.key",
@@ -236,6 +236,6 @@ extension RunOptions {
                     "`node keygen \(directory)/cluster.key` on the first machine, then copy it to the others (or --key)",
                 kind: .configuration)
         }
-        return place
+        return setup
     }
 }

@@ -96,7 +96,7 @@ package struct MachineIdentity: Hashable, Sendable {
 }
 
 /// The cloud to listen to, and where.
-package struct CloudPlace: Hashable, Sendable {
+package struct MetadataEndpoint: Hashable, Sendable {
     package let cloud: Cloud
     /// "http://169.254.169.254": scheme, host and perhaps a port, no path.
     package let endpoint: String
@@ -106,7 +106,7 @@ package struct CloudPlace: Hashable, Sendable {
     /// Where every cloud serves its metadata: a link-local address, reachable from the machine alone.
     package static let standardEndpoint = "http://169.254.169.254"
 
-    package init(cloud: Cloud, endpoint: String = CloudPlace.standardEndpoint, evidence: String) {
+    package init(cloud: Cloud, endpoint: String = MetadataEndpoint.standardEndpoint, evidence: String) {
         self.cloud = cloud
         self.endpoint = endpoint
         self.evidence = evidence
@@ -117,11 +117,11 @@ package struct CloudPlace: Hashable, Sendable {
     /// - Parameters:
     ///   - named: what the operator says the cloud is; nil recognises it.
     ///   - endpoint: what the operator says the address is; nil takes the standard one, where there is a cloud.
-    package static func find(named: Cloud?, endpoint: String?, machine: MachineIdentity) -> CloudPlace? {
+    package static func find(named: Cloud?, endpoint: String?, machine: MachineIdentity) -> MetadataEndpoint? {
         if let named {
-            return CloudPlace(cloud: named, endpoint: endpoint ?? standardEndpoint, evidence: "configuration")
+            return MetadataEndpoint(cloud: named, endpoint: endpoint ?? standardEndpoint, evidence: "configuration")
         }
         guard let found = machine.recognition else { return nil }
-        return CloudPlace(cloud: found.cloud, endpoint: endpoint ?? standardEndpoint, evidence: found.evidence)
+        return MetadataEndpoint(cloud: found.cloud, endpoint: endpoint ?? standardEndpoint, evidence: found.evidence)
     }
 }

@@ -7,7 +7,7 @@ extension MetadataService {
     ///
     /// Returns nil for an Azure machine that is in no availability zone. Throws if the service does not answer with a zone.
     package func zone() async throws(MetadataError) -> String? {
-        switch place.cloud {
+        switch metadata.cloud {
         case .ec2: return try Self.label(await text(at: "/latest/meta-data/placement/availability-zone"))
         case .gcp:
             // "projects/123456/zones/us-central1-a"
@@ -25,7 +25,8 @@ extension MetadataService {
     private func text(at path: String) async throws(MetadataError) -> String {
         let answer = try await get(path)
         guard answer.status == 200 else {
-            throw MetadataError("\(place.endpoint)\(path.prefix { $0 != "?" }) answered with status \(answer.status)")
+            throw MetadataError(
+                "\(metadata.endpoint)\(path.prefix { $0 != "?" }) answered with status \(answer.status)")
         }
         return answer.text
     }

@@ -32,7 +32,7 @@ package struct SessionToken: Sendable {
 
 /// Asks the metadata service of one cloud.
 package final class MetadataService: Sendable {
-    package let place: CloudPlace
+    package let metadata: MetadataEndpoint
     private let exchange: SmallExchange
     private let token = Mutex(SessionToken())
     private let epoch = ContinuousClock.now
@@ -42,8 +42,8 @@ package final class MetadataService: Sendable {
     private static let lifetimeHeader = "X-aws-ec2-metadata-token-ttl-seconds"
 
     /// - Parameter patience: longest time for one request.
-    package init(_ place: CloudPlace, patience: Duration = .seconds(2)) {
-        self.place = place
+    package init(_ metadata: MetadataEndpoint, patience: Duration = .seconds(2)) {
+        self.metadata = metadata
         exchange = SmallExchange(patience: patience)
     }
 
@@ -56,8 +56,8 @@ package final class MetadataService: Sendable {
 
     /// - Parameter path: with its slash, and a query if it has one.
     package func get(_ path: String) async throws(MetadataError) -> MetadataAnswer {
-        let url = place.endpoint + path
-        switch place.cloud {
+        let url = metadata.endpoint + path
+        switch metadata.cloud {
         case .gcp: return try await exchange.send(.init(url, headers: [("Metadata-Flavor", "Google")]))
         case .azure: return try await exchange.send(.init(url, headers: [("Metadata", "true")]))
         case .ec2:
@@ -73,7 +73,7 @@ package final class MetadataService: Sendable {
     private func sessionToken() async throws(MetadataError) -> String {
         let asked = now
         if let held = token.withLock({ $0.current(at: asked) }) { return held }
-        let url = place.endpoint + "/latest/api/token"
+        let url = metadata.endpoint + "/latest/api/token"
         let seconds = Int(SessionToken.lifetime.inSeconds)
         let answer = try await exchange.send(
             .init(method: "PUT", url, headers: [(Self.lifetimeHeader, "\(seconds)")]))

@@ -37,8 +37,8 @@ package struct NoticeWatch: Sendable {
     ///   - interval: time between two looks.
     ///   - patience: longest time for one request.
     ///   - seed: spreads the retries of machines that start together.
-    package init(_ place: CloudPlace, interval: Duration, patience: Duration = .seconds(2), seed: UInt64) {
-        service = MetadataService(place, patience: patience)
+    package init(_ metadata: MetadataEndpoint, interval: Duration, patience: Duration = .seconds(2), seed: UInt64) {
+        service = MetadataService(metadata, patience: patience)
         self.interval = interval
         self.seed = seed
     }
@@ -51,7 +51,7 @@ package struct NoticeWatch: Sendable {
         now: @Sendable () -> ReadingTime = NoticeWatch.systemTime(),
         onChange: @Sendable (NoticeChange) async -> Void
     ) async {
-        var reader = NoticeReader(cloud: service.place.cloud, interval: interval)
+        var reader = NoticeReader(cloud: service.metadata.cloud, interval: interval)
         var pace = PollPace(interval: interval, seed: seed)
         while !Task.isCancelled {
             let (changes, isFailure) = await Self.round(&reader, service, now)

@@ -71,21 +71,21 @@ package final class SmallExchange: Sendable {
 
     /// Asks once. Throws `MetadataError` that names the address without its query, and no header.
     package func send(_ request: Request) async throws(MetadataError) -> MetadataAnswer {
-        let place = request.url.prefix { $0 != "?" }
+        let location = request.url.prefix { $0 != "?" }
         do {
             let answer = try await WholeExchange.answer(
                 to: Self.message(request), by: client, within: patience, byteLimit: MetadataLimits.answerByteCount)
             return MetadataAnswer(status: Int(answer.head.status.code), body: answer.body)
         } catch let error as HTTPClientError where error == .deadlineExceeded {
-            throw MetadataError("\(place): no answer within \(patience)")
+            throw MetadataError("\(location): no answer within \(patience)")
         } catch is NIOTooManyBytesError {
-            throw MetadataError("\(place): an answer of more than \(MetadataLimits.answerByteCount) bytes")
+            throw MetadataError("\(location): an answer of more than \(MetadataLimits.answerByteCount) bytes")
         } catch let error as HTTPClientError {
-            throw MetadataError("\(place): \(error.shortDescription)")
+            throw MetadataError("\(location): \(error.shortDescription)")
         } catch is CancellationError {
-            throw MetadataError("\(place): cancelled")
+            throw MetadataError("\(location): cancelled")
         } catch {
-            throw MetadataError("\(place): no connection")
+            throw MetadataError("\(location): no connection")
         }
     }
 

@@ -82,8 +82,8 @@ package struct TransportFailure: Error, Hashable, Sendable, CustomStringConverti
     /// - Parameters:
     ///   - code: `errno`.
     ///   - protocolName: "TCP" or "UDP".
-    static func binding(_ code: CInt, protocolName: String, at place: String) -> TransportFailure {
-        let start = "cannot listen at \(place) (\(protocolName))"
+    static func binding(_ code: CInt, protocolName: String, at location: String) -> TransportFailure {
+        let start = "cannot listen at \(location) (\(protocolName))"
         switch code {
         case EADDRINUSE:
             return TransportFailure(

@@ -35,11 +35,11 @@ package enum WatchKeys {
 package enum SubmissionKeys {
     /// 10 hexadecimal digits of SHA-256 over what was submitted, in any order, each with the place where it is: the same path
     /// may be another folder on another machine.
-    package static func text(of sources: [(source: SourceReference, place: [UInt8])]) -> String {
+    package static func text(of sources: [(source: SourceReference, position: [UInt8])]) -> String {
         var digest = CanonicalDigest(domain: "submission/1")
-        for (source, place) in sources.sorted(by: { $0.source < $1.source }) {
+        for (source, position) in sources.sorted(by: { $0.source < $1.source }) {
             digest.update(source.bytes)
-            digest.update(place)
+            digest.update(position)
         }
         return String(digest.bits.hex.prefix(10))
     }

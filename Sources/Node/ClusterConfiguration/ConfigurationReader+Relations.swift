@@ -51,7 +51,7 @@ extension ConfigurationReader {
         _ holds: Bool, _ name: String, _ value: String, _ expected: String, other: String
     ) throws(ConfigurationError) {
         guard !holds else { return }
-        let place = lines.exactLine(of: ["membership", name]) == nil ? other : name
-        throw refusal(["membership", place], "[membership] \(name)", "is \(value)", expected)
+        let keyPath = lines.exactLine(of: ["membership", name]) == nil ? other : name
+        throw refusal(["membership", keyPath], "[membership] \(name)", "is \(value)", expected)
     }
 }

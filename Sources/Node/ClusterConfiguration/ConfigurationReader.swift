@@ -165,7 +165,7 @@ struct ConfigurationReader {
             guard let text = element.string, kind.accepts(text) else {
                 let problem = element.string.map { "\"\(Suggestion.cut($0))\"" } ?? Self.article(element)
                 throw ConfigurationError(
-                    path: path, line: lines.line(of: place(of: key) + [LineIndex.element(index)]),
+                    path: path, line: lines.line(of: keyPath(of: key) + [LineIndex.element(index)]),
                     key: key.qualifiedName, problem: "element \(index + 1) is \(problem)", expected: kind.expected)
             }
             texts.append(text)
@@ -183,7 +183,7 @@ struct ConfigurationReader {
         for (name, value) in table {
             guard let json = value.json else {
                 throw refusal(
-                    place(of: key) + [name], key.qualifiedName,
+                    keyPath(of: key) + [name], key.qualifiedName,
                     "has a date, time, inf or nan in \(Suggestion.cut(name))", expected)
             }
             fields[name] = json
@@ -191,7 +191,7 @@ struct ConfigurationReader {
         return fields
     }
 
-    private func place(of key: ConfigurationKey) -> [String] { (key.table.map(Self.names(of:)) ?? []) + [key.name] }
+    private func keyPath(of key: ConfigurationKey) -> [String] { (key.table.map(Self.names(of:)) ?? []) + [key.name] }
 
     private static func names(of table: String) -> [String] { table.split(separator: ".").map(String.init) }
 
@@ -210,14 +210,14 @@ struct ConfigurationReader {
     }
 
     private func refusal(_ key: ConfigurationKey, _ problem: String, _ expected: String) -> ConfigurationError {
-        refusal(place(of: key), key.qualifiedName, problem, expected)
+        refusal(keyPath(of: key), key.qualifiedName, problem, expected)
     }
 
     func refusal(
-        _ place: [String], _ key: String, _ problem: String, _ expected: String
+        _ keyPath: [String], _ key: String, _ problem: String, _ expected: String
     ) -> ConfigurationError {
         ConfigurationError(
-            path: path, line: lines.line(of: place), key: key, problem: problem, expected: expected)
+            path: path, line: lines.line(of: keyPath), key: key, problem: problem, expected: expected)
     }
 
     /// - Parameter keys: those that the file may have there.

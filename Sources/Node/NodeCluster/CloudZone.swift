@@ -17,18 +17,18 @@ package enum CloudZone {
     package static func apply(
         to options: NodeOptions, requestTimeout: Duration = CloudZone.requestTimeout, _ logger: Logger
     ) async -> NodeOptions {
-        guard options.zone.isEmpty, let place = options.cloud?.place else { return options }
+        guard options.zone.isEmpty, let metadata = options.cloud?.metadata else { return options }
         var options = options
-        switch await ask(MetadataService(place, patience: requestTimeout)) {
+        switch await ask(MetadataService(metadata, patience: requestTimeout)) {
         case .success(let zone):
             options.zone = zone ?? ""
-            if let zone { logger.info("zone \(zone), from the \(place.cloud.title) metadata service") }
+            if let zone { logger.info("zone \(zone), from the \(metadata.cloud.title) metadata service") }
         case .failure(let error):
             let machine = try? ClusterFiles.machine(directory: options.dataDirectory)
             let stored = machine.flatMap { MetadataService.isZone($0.zone) ? $0.zone : nil }
             options.zone = stored ?? ""
             let outcome = stored.map { "keeping zone \($0)" } ?? "starting without a zone; set one with --zone"
-            logger.warning("the \(place.cloud.title) metadata service gave no zone (\(error.text)): \(outcome)")
+            logger.warning("the \(metadata.cloud.title) metadata service gave no zone (\(error.text)): \(outcome)")
         }
         return options
     }

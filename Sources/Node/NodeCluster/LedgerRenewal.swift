@@ -26,8 +26,8 @@ package final class LedgerRenewal: Sendable {
 
     /// Moves the ledger out of the way. Throws when that is impossible; then nothing, or some of it, has moved.
     package static func setAside(_ options: NodeOptions, because reason: String, _ logger: Logger) throws(LedgerError) {
-        let place = try LedgerQuarantine.setAside(directory: options.dataDirectory)
-        logger.critical("\(reason): the ledger was moved to \(place); rebuilding it from the other nodes")
+        let location = try LedgerQuarantine.setAside(directory: options.dataDirectory)
+        logger.critical("\(reason): the ledger was moved to \(location); rebuilding it from the other nodes")
     }
 
     /// Opens the ledger; a damaged one is set aside where others hold what it held.

@@ -4,14 +4,14 @@ import CloudMetadata
 
 /// Where to listen for notices, and what to keep of the time that they give.
 package struct CloudSettings: Sendable {
-    package var place: CloudPlace
+    package var metadata: MetadataEndpoint
     /// Time between two looks.
     package var poll = Duration.seconds(5)
     /// A drain ends so long before the machine does.
     package var margin = Duration.seconds(10)
 
-    package init(place: CloudPlace, poll: Duration = .seconds(5), margin: Duration = .seconds(10)) {
-        self.place = place
+    package init(metadata: MetadataEndpoint, poll: Duration = .seconds(5), margin: Duration = .seconds(10)) {
+        self.metadata = metadata
         self.poll = poll
         self.margin = margin
     }

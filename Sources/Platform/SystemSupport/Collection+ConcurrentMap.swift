@@ -10,10 +10,10 @@ extension Collection where Element: Sendable {
         try await withThrowingTaskGroup(of: (Int, Value).self) { group in
             var values: [Value?] = Array(repeating: nil, count: count)
             for (index, element) in enumerated() {
-                if index >= limit, let (place, value) = try await group.next() { values[place] = value }
+                if index >= limit, let (position, value) = try await group.next() { values[position] = value }
                 group.addTask { (index, try await transform(element)) }
             }
-            for try await (place, value) in group { values[place] = value }
+            for try await (position, value) in group { values[position] = value }
             return values.compactMap(\.self)
         }
     }

@@ -16,7 +16,7 @@ enum ALTOCorrections {
         var opensCell: Bool { !isWord && self["ID"].contains("_column_") }
 
         /// Where the first attribute of this name has its value. In content a quotation mark is an entity.
-        func place(of name: String) -> Range<Int>? {
+        func range(of name: String) -> Range<Int>? {
             guard let mark = bytes.firstRange(of: Array(" \(name)=\"".utf8)),
                 let end = bytes[mark.upperBound...].firstIndex(of: UInt8(ascii: "\""))
             else { return nil }
@@ -24,8 +24,8 @@ enum ALTOCorrections {
         }
 
         subscript(name: String) -> String {
-            get { place(of: name).map { String(decoding: bytes[$0], as: UTF8.self) } ?? "" }
-            set { if let place = place(of: name) { bytes.replaceSubrange(place, with: newValue.utf8) } }
+            get { range(of: name).map { String(decoding: bytes[$0], as: UTF8.self) } ?? "" }
+            set { if let range = range(of: name) { bytes.replaceSubrange(range, with: newValue.utf8) } }
         }
 
         /// The first and the last pixel of the word along "HPOS" and "WIDTH", or the like.
@@ -80,7 +80,7 @@ enum ALTOCorrections {
     private static func divide(_ word: inout Line, before rest: String) -> String? {
         var content: String = word["CONTENT"]
         guard let hyphen = content.popLast(), hyphens.contains(hyphen), content.last?.isLetter == true,
-            rest.first?.isLowercase == true, word.place(of: "SUBS_TYPE") == nil
+            rest.first?.isLowercase == true, word.range(of: "SUBS_TYPE") == nil
         else { return nil }
         word["CONTENT"] = content
         mark(&word, as: "HypPart1", of: content + rest)

@@ -7,7 +7,7 @@ import ClusterModel
 
 struct ArchiveIndex {
     /// Where a member is in the archive around it.
-    struct Place: Equatable {
+    struct Location: Equatable {
         let kind: ArchiveReader.Kind
         let index: Int
         let offset: Int?
@@ -17,7 +17,7 @@ struct ArchiveIndex {
     /// A member that has pages.
     struct Entry {
         /// Its place in the archive, and before that those of the inner archives that hold it.
-        let path: [Place]
+        let path: [Location]
         let name: String
         var pageCount: Int = 1
         /// Why it cannot be read. It then takes the place of one page.
@@ -84,7 +84,9 @@ struct ArchiveIndex {
         return "members that are not images (\(passedOver.count)): \(names)"
     }
 
-    private mutating func scan(_ bytes: UnsafeRawBufferPointer, as format: ImageFormat, path: [Place], prefix: String)
+    private mutating func scan(
+        _ bytes: UnsafeRawBufferPointer, as format: ImageFormat, path: [Location], prefix: String
+    )
         throws(Failure) -> [Entry]
     {
         let kind: ArchiveReader.Kind = try ArchiveReader.kind(of: bytes, as: format)
@@ -109,8 +111,8 @@ struct ArchiveIndex {
             }
             guard !member.isFolder, SideFile.kind(inKey: member.nameBytes) == nil else { continue }
             let name = String([prefix, member.name].filter { !$0.isEmpty }.joined(separator: "/").suffix(200))
-            let place = Place(kind: kind, index: member.index, offset: member.offset, byteCount: member.byteCount)
-            let entry = Entry(path: path + [place], name: name)
+            let location = Location(kind: kind, index: member.index, offset: member.offset, byteCount: member.byteCount)
+            let entry = Entry(path: path + [location], name: name)
             found.append((SourceOrder.pageKey(of: member.nameBytes), try pages(of: member, entry, reader)))
         }
         if reader.lacksEndMarker {

@@ -3,7 +3,7 @@
 import ClusterModel
 
 /// A member that has been unpacked.
-typealias OpenedMember = (place: ArchiveIndex.Place, content: MemberBytes)
+typealias OpenedMember = (location: ArchiveIndex.Location, content: MemberBytes)
 
 /// The pages of an archive. Holds the member that was asked for last.
 final class ArchivePages {
@@ -26,17 +26,18 @@ final class ArchivePages {
     /// The decoder of a member, valid until that of another one is asked for.
     func decoder(of entry: ArchiveIndex.Entry) throws(Failure) -> ImageDecoder {
         if let failure = entry.failure { throw failure }
-        if let decoder, opened.map(\.place) == entry.path { return decoder }
+        if let decoder, opened.map(\.location) == entry.path { return decoder }
         decoder = nil
-        opened.removeLast(opened.count - zip(opened, entry.path).prefix { $0.place == $1 }.count)
-        for place in entry.path.dropFirst(opened.count) {
+        opened.removeLast(opened.count - zip(opened, entry.path).prefix { $0.location == $1 }.count)
+        for location in entry.path.dropFirst(opened.count) {
             let outer: UnsafeRawBufferPointer = opened.last?.content.bytes ?? bytes
             // A ZIP member's own header may lack what the directory says of it.
-            let direct: MemberBytes? = place.offset == nil ? nil : try? content(at: place, in: outer, isDirect: true)
+            let direct: MemberBytes? =
+                location.offset == nil ? nil : try? content(at: location, in: outer, isDirect: true)
             if let direct {
-                opened.append((place, direct))
+                opened.append((location, direct))
             } else {
-                opened.append((place, try content(at: place, in: outer, isDirect: false)))
+                opened.append((location, try content(at: location, in: outer, isDirect: false)))
             }
         }
         let made = try ImageDecoder(
@@ -46,18 +47,19 @@ final class ArchivePages {
     }
 
     /// - Parameter isDirect: whether to begin at the member's header, instead of passing all before it.
-    private func content(at place: ArchiveIndex.Place, in outer: UnsafeRawBufferPointer, isDirect: Bool) throws(Failure)
+    private func content(at location: ArchiveIndex.Location, in outer: UnsafeRawBufferPointer, isDirect: Bool)
+        throws(Failure)
         -> MemberBytes
     {
         let reader = try ArchiveReader(
-            outer, as: place.kind, from: isDirect ? place.offset : nil,
+            outer, as: location.kind, from: isDirect ? location.offset : nil,
             checkpoints: opened.isEmpty ? index.checkpoints : nil)
         var member: ArchiveReader.Member?
-        repeat { member = try reader.next() } while !isDirect && member.map({ $0.index < place.index }) == true
+        repeat { member = try reader.next() } while !isDirect && member.map({ $0.index < location.index }) == true
         let (content, changed) = (MemberBytes(), Failure(.undecodable, "the archive has changed"))
         guard let member else { throw changed }
         try ArchiveIndex.read(member, from: reader, into: content, limits: limits)
-        guard content.count == place.byteCount ?? content.count else { throw changed }
+        guard content.count == location.byteCount ?? content.count else { throw changed }
         return content
     }
 }

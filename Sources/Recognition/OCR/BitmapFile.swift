@@ -107,7 +107,7 @@ struct BitmapFile {
     }
 
     /// Where the next stored row stands in the plain file, whose lowest row is the first.
-    private func place(_ row: Int, _ rowSize: Int) -> Int { (isTopFirst ? height - 1 - row : row) * rowSize }
+    private func offset(_ row: Int, _ rowSize: Int) -> Int { (isTopFirst ? height - 1 - row : row) * rowSize }
 
     /// Gives the number of rows that are there.
     private func copyRows(into pixels: UnsafeMutableRawBufferPointer, _ rowSize: Int) -> Int {
@@ -117,7 +117,7 @@ struct BitmapFile {
             let source = view.part(pixelOffset + row * storedSize, storedSize)
             // The last row's padding may be missing.
             guard source.count >= (width * depth + 7) / 8 else { return row }
-            var target = place(row, rowSize)
+            var target = offset(row, rowSize)
             for column in 0..<width {
                 switch depth {
                 case 1, 2, 4, 8:
@@ -149,13 +149,13 @@ struct BitmapFile {
         for index in pixels.indices { pixels[index] = 0 }
         var (row, column, position) = (0, 0, pixelOffset)
         func put(_ value: UInt8) {
-            if row < height, column < width { pixels[place(row, rowSize) + column] = value }
+            if row < height, column < width { pixels[offset(row, rowSize) + column] = value }
             column += 1
         }
         func nibble(_ byte: UInt8, _ index: Int) -> UInt8 { index % 2 == 0 ? byte >> 4 : byte & 15 }
         while row < height {
             guard let count = view.byte(position).map(Int.init), let value = view.byte(position + 1) else {
-                for index in pixels.indices where index / rowSize != place(row, rowSize) / rowSize {
+                for index in pixels.indices where index / rowSize != offset(row, rowSize) / rowSize {
                     let stored = isTopFirst ? height - 1 - index / rowSize : index / rowSize
                     if stored > row { pixels[index] = 0xFF }
                 }

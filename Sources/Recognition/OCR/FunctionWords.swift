@@ -7,13 +7,13 @@ enum FunctionWords {
     /// How much speaks for each of some languages: each word counts as much as the fewer languages have it. 0 for a language
     /// whose words are not known here.
     static func scores(of text: String, among languages: [String]) -> [Double] {
-        var places: [String: Int] = [:]
-        for (place, language) in languages.enumerated() { places[language] = place }
+        var positions: [String: Int] = [:]
+        for (position, language) in languages.enumerated() { positions[language] = position }
         var scores = [Double](repeating: 0, count: languages.count)
         for word in words(in: text) {
             guard let owners = owners[word] else { continue }
             for owner in owners {
-                if let place = places[owner] { scores[place] += 1 / Double(owners.count) }
+                if let position = positions[owner] { scores[position] += 1 / Double(owners.count) }
             }
         }
         return scores

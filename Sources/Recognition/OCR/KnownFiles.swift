@@ -26,7 +26,7 @@ struct KnownFiles {
     mutating func file(_ bytes: UnsafeRawBufferPointer, version: [Int64]?) -> File {
         let sha256: [UInt8] =
             files.first { version != nil && $0.version == version }?.sha256 ?? Array(SHA256.hash(data: bytes))
-        for place in files.indices where files[place].sha256 != sha256 { files[place].opened = [] }
+        for position in files.indices where files[position].sha256 != sha256 { files[position].opened = [] }
         var file: File = files.first { $0.sha256 == sha256 } ?? File(sha256: sha256)
         file.version = version ?? file.version
         if version != nil { remember(file) }

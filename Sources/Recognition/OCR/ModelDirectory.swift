@@ -27,12 +27,12 @@ package enum ModelDirectory {
     /// The most that is read of the settings inside a model.
     private static let settingsByteLimit: Int64 = 64 << 10
     /// Where the packages of Debian and Ubuntu put models.
-    private static let debianPlace: String = "/usr/share/tesseract-ocr/"
+    private static let debianDirectory: String = "/usr/share/tesseract-ocr/"
 
     /// Levels of folders in which models are looked for.
     private static let folderDepth: Int = 3
 
-    private static let usualPlaces = [
+    private static let standardDirectories = [
         "/usr/share/tesseract-ocr/5/tessdata", "/usr/share/tesseract-ocr/4.00/tessdata", "/usr/share/tessdata",
         "/usr/share/tesseract/tessdata", "/usr/local/share/tessdata",
     ]
@@ -54,7 +54,8 @@ package enum ModelDirectory {
 
     /// The directory that came with the program or the system, if it has models.
     static var standard: String? {
-        Installation.current.carried("tessdata").flatMap(withModels) ?? usualPlaces.lazy.compactMap(withModels).first
+        Installation.current.carried("tessdata").flatMap(withModels)
+            ?? standardDirectories.lazy.compactMap(withModels).first
     }
 
     /// The directory of the better models: `configured` if it is given, else `tessdata_best` beside the directory of the
@@ -125,7 +126,7 @@ package enum ModelDirectory {
     package static func installHint(for languages: [String], in directory: String?, replacing: Bool = false) -> String {
         let own: String = "`node models install fast \(languages.joined(separator: " "))`"
         let isDebian: Bool =
-            directory?.hasPrefix(debianPlace)
+            directory?.hasPrefix(debianDirectory)
             ?? (!Installation.current.isPortable && access("/usr/bin/apt-get", X_OK) == 0)
         guard isDebian else { return "run \(own), with `--from DIR` if the models are already in a folder" }
         let packages: String = languages.map(debianPackage).joined(separator: " ")

@@ -83,7 +83,7 @@ final class PageSurvey {
     }
 
     /// The lines of a reading of this page as `PageRegions` takes them.
-    func layout(of lines: [PlacedLine]) -> [LayoutLine] {
+    func layout(of lines: [PositionedLine]) -> [LayoutLine] {
         let level: PageMap = facts.to_level
         return lines.map { line in
             LayoutLine(

@@ -109,7 +109,7 @@ extension Recogniser {
             if extracts, let survey {
                 try reading.arrange(by: survey, of: page, number: job.number, profile: job.profile)
             }
-            let words: [PlacedWord] = overlay.lines.flatMap(\.words)
+            let words: [PositionedWord] = overlay.lines.flatMap(\.words)
             if extracts, words.contains(where: \.isTypeset) {
                 origin = words.allSatisfy(\.isTypeset) ? existing.origin : .mixed
             }

@@ -135,9 +135,9 @@ extension Recogniser {
         if close.count == 1, scores[first] >= Bounds.clearScore { return languages[first] }
         // Too close: whose dictionary has more of the words. The reader stays in the race, for a page of names.
         var winner = (language: languages[0], letters: reading.knownLetters)
-        for place in close where place != 0 {
-            let letters = try read(lineCount, of: page, sample, language: languages[place]).knownLetters
-            if letters > winner.letters { winner = (languages[place], letters) }
+        for position in close where position != 0 {
+            let letters = try read(lineCount, of: page, sample, language: languages[position]).knownLetters
+            if letters > winner.letters { winner = (languages[position], letters) }
         }
         return winner.language
     }

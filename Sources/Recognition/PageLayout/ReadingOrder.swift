@@ -204,8 +204,8 @@ extension PageRegions {
         }
         var blockers: [Int] = boxes.map { box in boxes.count { isAbove($0, box) } }
         var (waiting, sorted): ([Int], [Item]) = (Array(items.indices), [])
-        while let place = waiting.firstIndex(where: { blockers[$0] == 0 }) {
-            let next: Int = waiting.remove(at: place)
+        while let position = waiting.firstIndex(where: { blockers[$0] == 0 }) {
+            let next: Int = waiting.remove(at: position)
             for other in waiting where isAbove(boxes[next], boxes[other]) { blockers[other] -= 1 }
             sorted.append(items[next])
         }

@@ -75,8 +75,8 @@ struct AnswerShelf: Sendable {
             }
             let limit = Date(timeIntervalSinceNow: -Self.lifetime)
             let newest = dated.sorted { $0.date > $1.date }
-            for (place, entry) in newest.enumerated()
-            where entry.date < limit || place >= ReaderLimits.keptAnswerCount {
+            for (rank, entry) in newest.enumerated()
+            where entry.date < limit || rank >= ReaderLimits.keptAnswerCount {
                 try? manager.removeItem(atPath: entry.file)
             }
         }

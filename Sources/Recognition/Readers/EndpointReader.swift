@@ -214,8 +214,8 @@ final class EndpointReader: Sendable {
         let said = "HTTP \(reply.status) of \(url.origin)"
         switch reply.status {
         case 300...399:
-            let place = reply.hidden(reply.headers.first(name: "Location") ?? "another location")
-            return ReaderFailure(.unusable, "\(said): it points to \(place); set url to that", isOfReader: true)
+            let location = reply.hidden(reply.headers.first(name: "Location") ?? "another location")
+            return ReaderFailure(.unusable, "\(said): it points to \(location); set url to that", isOfReader: true)
         case 401, 403:
             return ReaderFailure(
                 .unusable,

@@ -41,23 +41,23 @@ struct PageClock {
 
     /// Why the page is to be ended; nil while it may go on, until `nextCheck`.
     ///
-    /// - Parameter place: "page 3".
-    mutating func verdict(on place: String) -> Failure? {
+    /// - Parameter location: "page 3".
+    mutating func verdict(on location: String) -> Failure? {
         let now = Moment(of: pid)
         let used = now.processor - start.processor
         if used >= limit {
             return Failure(
-                .timeout, "\(place) took longer than \(Self.text(limit)) of processor time ([limits] page_timeout)")
+                .timeout, "\(location) took longer than \(Self.text(limit)) of processor time ([limits] page_timeout)")
         }
         if now.wall - start.wall >= wallLimit {
             return Failure(
                 .workerKilled,
-                "\(place) was not read after \(Self.text(wallLimit)), in which the machine gave the worker "
+                "\(location) was not read after \(Self.text(wallLimit)), in which the machine gave the worker "
                     + "\(Self.text(used)) of processor time")
         }
         if now.wall - stretch.wall >= limit {
             guard now.processor - stretch.processor > limit / Self.leastShare else {
-                return Failure(.workerKilled, "the worker stalled for \(Self.text(limit)) at \(place)")
+                return Failure(.workerKilled, "the worker stalled for \(Self.text(limit)) at \(location)")
             }
             stretch = now
         }

@@ -74,7 +74,7 @@ package final class ConfidenceIndex: Sendable {
         let connection: SQLConnection
         var counts = Tallies()
         /// The last record that was looked at on the way round; nil between two rounds.
-        var place: Int64?
+        var position: Int64?
         /// Results that had gone when the present round began, and when the last complete one did.
         var goneAtStart: Int64 = 0
         var goneBefore: Int64 = -1
@@ -229,14 +229,14 @@ package final class ConfidenceIndex: Sendable {
     /// Looks at the next rows of a round, where results have gone since the last one.
     private func goRound(_ state: inout State) throws(LedgerError) {
         let metrics = try reader.resultCounters()
-        if state.place == nil {
+        if state.position == nil {
             guard metrics.gone != state.goneBefore else { return }
-            state.place = 0
+            state.position = 0
             state.goneAtStart = metrics.gone
         }
         let connection = state.connection
         let query = try connection.prepare("SELECT record, result FROM rated WHERE record > ? ORDER BY record LIMIT ?")
-        query.bind(1, state.place ?? 0)
+        query.bind(1, state.position ?? 0)
         query.bind(2, Self.roundCount)
         var rows: [(record: Int64, result: Int64)] = []
         while try query.step() { rows.append((query.integer(0), query.integer(1))) }
@@ -250,9 +250,9 @@ package final class ConfidenceIndex: Sendable {
             state.counts = counts
         }
         if rows.count == Self.roundCount {
-            state.place = rows.last?.record
+            state.position = rows.last?.record
         } else {
-            state.place = nil
+            state.position = nil
             state.goneBefore = state.goneAtStart
         }
     }
@@ -303,14 +303,14 @@ package final class ConfidenceIndex: Sendable {
     ///
     /// - Parameter batch: nil: of all but second passes.
     package func records(
-        below confidence: Float, batch: BatchID?, shards: ShardSet, after place: Int64, limit: Int
+        below confidence: Float, batch: BatchID?, shards: ShardSet, after position: Int64, limit: Int
     ) throws(LedgerError) -> [Int64] {
         let rows = Set(try reader.liveBatchRows(batch))
         let outcome = state.withLock { state in
             Result { () throws(LedgerError) -> [Int64] in
                 let query = try state.connection.prepare(
                     "SELECT record, batch, shard FROM rated WHERE record > ? AND lowest <= ? ORDER BY record")
-                query.bind(1, place)
+                query.bind(1, position)
                 query.bind(2, Self.thousandths(confidence))
                 var found: [Int64] = []
                 while found.count < limit, try query.step() {

@@ -24,10 +24,10 @@ extension LedgerReader {
     }
 
     /// The places among the next `limit` records in order of arrival; nil when there are no more.
-    fileprivate func places(
+    fileprivate func sortKeys(
         _ batch: BatchID, _ shards: ShardSet?, _ after: ExportPosition?, _ order: SourceOrder, afterSequence: Int64,
         limit: Int
-    ) throws(LedgerError) -> (places: [ExportPlace], lastSequence: Int64)? {
+    ) throws(LedgerError) -> (sortKeys: [ExportSortKey], lastSequence: Int64)? {
         try read { snapshot, names in
             guard let index = names.index[batch] else { throw LedgerError.invalid("batch \(batch) is not known") }
             // A whole file sorts as pages 0 to 0, as it does in `PageRange`.
@@ -40,25 +40,25 @@ extension LedgerReader {
             query.bind(2, names.books[index].lastSequence)
             query.bind(3, index + 1)
             query.bind(4, limit)
-            var places: [ExportPlace] = []
+            var sortKeys: [ExportSortKey] = []
             var last: Int64?
             while try query.step() {
                 last = query.integer(4)
                 guard let key = query.bits(3) else { throw LedgerError.corrupt("a record has a damaged key") }
                 if let shards, !shards.contains(JobKey(key)) { continue }
-                let place = ExportPlace(
+                let sortKey = ExportSortKey(
                     source: order.key(of: query.bytes(0)), firstPage: query.integer(1), lastPage: query.integer(2),
                     key: key,
                     sequence: query.integer(4))
-                if let after, !(after < place.position) { continue }
-                places.append(place)
+                if let after, !(after < sortKey.position) { continue }
+                sortKeys.append(sortKey)
             }
-            return last.map { (places, $0) }
+            return last.map { (sortKeys, $0) }
         }
     }
 }
 
-private struct ExportPlace: Sendable {
+private struct ExportSortKey: Sendable {
     /// As it is sorted.
     let source: [UInt8]
     let firstPage: Int64
@@ -105,18 +105,18 @@ package final class ExportOrder {
         }
         var count = 0
         var last: Int64 = 0
-        while let page = try reader.places(batch, shards, after, order, afterSequence: last, limit: Self.pageCount) {
+        while let page = try reader.sortKeys(batch, shards, after, order, afterSequence: last, limit: Self.pageCount) {
             try connection.transaction { () throws(LedgerError) in
-                for place in page.places {
-                    insert.bind(1, place.source)
-                    insert.bind(2, place.firstPage)
-                    insert.bind(3, place.lastPage)
-                    insert.bind(4, place.key)
-                    insert.bind(5, place.sequence)
+                for sortKey in page.sortKeys {
+                    insert.bind(1, sortKey.source)
+                    insert.bind(2, sortKey.firstPage)
+                    insert.bind(3, sortKey.lastPage)
+                    insert.bind(4, sortKey.key)
+                    insert.bind(5, sortKey.sequence)
                     try insert.run()
                 }
             }
-            count += page.places.count
+            count += page.sortKeys.count
             last = page.lastSequence
         }
         let columns = "source, first_page, last_page, key"

@@ -13,17 +13,17 @@ extension LedgerReader {
     ///
     /// - Parameter after: nil: from the first.
     package func sampledKeys(
-        of batches: [BatchID], shards: ShardSet, after: SamplePlace? = nil, limit: Int
+        of batches: [BatchID], shards: ShardSet, after: SampleRank? = nil, limit: Int
     ) throws(LedgerError) -> [JobKey] {
-        var places = FirstPlaces(limit: max(1, limit), after: after)
+        var ranks = LowestRanks(limit: max(1, limit), after: after)
         for batch in batches {
             var last: Int64 = 0
             while let page = try doneKeys(batch, afterSequence: last) {
-                for key in page.keys where shards.contains(key) { places.add(SamplePlace(key)) }
+                for key in page.keys where shards.contains(key) { ranks.add(SampleRank(key)) }
                 last = page.lastSequence
             }
         }
-        return places.sorted.map(\.key)
+        return ranks.sorted.map(\.key)
     }
 
     /// Those of the done ones among the next records in order of arrival; nil when there are no more records.
@@ -55,25 +55,25 @@ extension LedgerReader {
 }
 
 /// The first places of a stream that is in no order.
-private struct FirstPlaces {
+private struct LowestRanks {
     private let limit: Int
-    private let after: SamplePlace?
+    private let after: SampleRank?
     /// At most twice the limit.
-    private var kept: [SamplePlace] = []
+    private var kept: [SampleRank] = []
     /// Nothing behind it is among the first.
-    private var bound: SamplePlace?
+    private var bound: SampleRank?
 
-    init(limit: Int, after: SamplePlace?) {
+    init(limit: Int, after: SampleRank?) {
         self.limit = limit
         self.after = after
     }
 
-    var sorted: [SamplePlace] { Array(kept.sorted().prefix(limit)) }
+    var sorted: [SampleRank] { Array(kept.sorted().prefix(limit)) }
 
-    mutating func add(_ place: SamplePlace) {
-        if let after, !(after < place) { return }
-        if let bound, !(place < bound) { return }
-        kept.append(place)
+    mutating func add(_ rank: SampleRank) {
+        if let after, !(after < rank) { return }
+        if let bound, !(rank < bound) { return }
+        kept.append(rank)
         if kept.count == 2 * limit {
             kept = sorted
             bound = kept.last

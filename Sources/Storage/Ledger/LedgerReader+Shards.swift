@@ -36,18 +36,18 @@ extension LedgerReader {
     }
 
     /// The places of a batch's jobs that `damaged` counts, in order of arrival. Takes time and memory with their number.
-    package func damagedPlaces(batch: BatchID, shards: ShardSet) throws(LedgerError) -> [Int64] {
+    package func damagedPositions(batch: BatchID, shards: ShardSet) throws(LedgerError) -> [Int64] {
         try read { snapshot, names in
             guard let index = names.index[batch] else { return [] }
             let query = try snapshot.prepare(
                 "SELECT sequence, key FROM records WHERE \(Schema.isDamaged) AND batch = ?")
             query.bind(1, index + 1)
-            var places: [Int64] = []
+            var positions: [Int64] = []
             while try query.step() {
                 guard let key = query.bits(1) else { throw LedgerError.corrupt("a record has a damaged key") }
-                if shards.contains(JobKey(key)) { places.append(query.integer(0)) }
+                if shards.contains(JobKey(key)) { positions.append(query.integer(0)) }
             }
-            return places.sorted()
+            return positions.sorted()
         }
     }
 

@@ -125,21 +125,21 @@ extension SQLiteLedger {
     @discardableResult
     package func owe(_ key: JobKey, to target: NodeID) throws(LedgerError) -> Int64 {
         try writing { () throws(LedgerError) in
-            guard let place = try place(of: key) else { throw .invalid("job \(key) is owed, but not here") }
+            guard let location = try location(of: key) else { throw .invalid("job \(key) is owed, but not here") }
             let targetRow = try nodeRow(target)
-            statements.deleteOwed.bind(1, place.sequence)
+            statements.deleteOwed.bind(1, location.sequence)
             statements.deleteOwed.bind(2, targetRow)
             try statements.deleteOwed.run()
             let isNew = connection.changeCount == 0
             let sequence = books.nextOwed
             statements.insertOwed.bind(1, sequence)
-            statements.insertOwed.bind(2, place.sequence)
+            statements.insertOwed.bind(2, location.sequence)
             statements.insertOwed.bind(3, targetRow)
             statements.insertOwed.bind(
-                4, OutboxRow.checksum(sequence: sequence, record: place.sequence, target: targetRow))
+                4, OutboxRow.checksum(sequence: sequence, record: location.sequence, target: targetRow))
             try statements.insertOwed.run()
             books.nextOwed += 1
-            if isNew { books.owe(batch: place.batch, to: Int(targetRow) - 1, by: 1) }
+            if isNew { books.owe(batch: location.batch, to: Int(targetRow) - 1, by: 1) }
             return sequence
         }
     }
@@ -166,15 +166,15 @@ extension SQLiteLedger {
 
     package func acknowledge(_ entry: OutboxEntry) throws(LedgerError) -> Bool {
         try writing { () throws(LedgerError) in
-            guard let place = try place(of: entry.key), let target = books.nodeIndex[entry.target] else {
+            guard let location = try location(of: entry.key), let target = books.nodeIndex[entry.target] else {
                 return false
             }
             statements.acknowledgeOwed.bind(1, entry.sequence)
-            statements.acknowledgeOwed.bind(2, place.sequence)
+            statements.acknowledgeOwed.bind(2, location.sequence)
             statements.acknowledgeOwed.bind(3, target + 1)
             try statements.acknowledgeOwed.run()
             guard connection.changeCount > 0 else { return false }
-            books.owe(batch: place.batch, to: target, by: -1)
+            books.owe(batch: location.batch, to: target, by: -1)
             return true
         }
     }
@@ -195,8 +195,8 @@ extension SQLiteLedger {
 
     package func creditors(of key: JobKey) throws(LedgerError) -> [NodeID] {
         try reading { () throws(LedgerError) in
-            guard let place = try place(of: key) else { return [] }
-            return try owed(place.sequence, batch: place.batch).map { books.nodes[Int($0.target) - 1] }.sorted()
+            guard let location = try location(of: key) else { return [] }
+            return try owed(location.sequence, batch: location.batch).map { books.nodes[Int($0.target) - 1] }.sorted()
         }
     }
 
@@ -217,14 +217,14 @@ extension SQLiteLedger {
         return entries
     }
 
-    private func place(of key: JobKey) throws(LedgerError) -> RecordPlace? {
-        if let place = places[key] { return place }
+    private func location(of key: JobKey) throws(LedgerError) -> RecordLocation? {
+        if let location = locations[key] { return location }
         statements.locate.bind(1, key.bits)
         defer { statements.locate.reset() }
         guard try statements.locate.step() else { return nil }
         let batch = Int(statements.locate.integer(1)) - 1
         guard books.batches.indices.contains(batch) else { throw .corrupt("job \(key) belongs to no batch") }
-        return RecordPlace(sequence: statements.locate.integer(0), batch: batch)
+        return RecordLocation(sequence: statements.locate.integer(0), batch: batch)
     }
 
     /// The row of `nodes` of a node, made where it is missing.

@@ -52,7 +52,7 @@ extension SQLiteLedger {
             shards.add(row.record)
         }
         books.divergentCount = Int64(kept.count { $0.row.isDivergent })
-        places.removeAll(keepingCapacity: true)
+        locations.removeAll(keepingCapacity: true)
         for index in removed { try resetCounters(of: index) }
     }
 

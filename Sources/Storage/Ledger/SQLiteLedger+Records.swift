@@ -37,7 +37,7 @@ extension SQLiteLedger {
                 try insert(new, batch: batch)
             }
             try note(decision, new, batch: batch)
-            remember(incoming.key, RecordPlace(sequence: new.sequence, batch: batch))
+            remember(incoming.key, RecordLocation(sequence: new.sequence, batch: batch))
             return MergeEffect(
                 old: old?.record, new: new.record,
                 position: QueuePosition(priority: new.record.specification.priority, sequence: new.sequence))
@@ -50,16 +50,16 @@ extension SQLiteLedger {
     }
 
     private func noteAbsent(_ key: JobKey) {
-        if absentKeys.count >= Self.rememberedPlaceCount { absentKeys.removeAll(keepingCapacity: true) }
+        if absentKeys.count >= Self.cachedLocationCount { absentKeys.removeAll(keepingCapacity: true) }
         absentKeys.insert(key)
     }
 
     func row(_ key: JobKey) throws(LedgerError) -> RecordRow? {
         // Who finds that a job is not there is about to add it.
         if absentKeys.contains(key) { return nil }
-        let place = places[key]
-        let statement = place == nil ? statements.recordByKey : statements.recordBySequence
-        if let place { statement.bind(1, place.sequence) } else { statement.bind(1, key.bits) }
+        let location = locations[key]
+        let statement = location == nil ? statements.recordByKey : statements.recordBySequence
+        if let location { statement.bind(1, location.sequence) } else { statement.bind(1, key.bits) }
         defer { statement.reset() }
         guard try statement.step() else {
             noteAbsent(key)
@@ -159,7 +159,7 @@ extension SQLiteLedger {
         try setUndelivered(row, batch: batch, false)
         count(batch: batch, from: row.record, to: nil)
         if row.isDivergent { books.divergentCount -= 1 }
-        places[row.record.key] = nil
+        locations[row.record.key] = nil
     }
 
     /// Deletes the result of a record of a removed batch. The record becomes pending: if the batch is created again elsewhere,
@@ -211,7 +211,7 @@ extension SQLiteLedger {
                 while try statement.step() {
                     let row = try RecordRow(columnsOf: statement, names: books)
                     if let batch = books.batchIndex[row.record.specification.batch] {
-                        remember(row.record.key, RecordPlace(sequence: row.sequence, batch: batch))
+                        remember(row.record.key, RecordLocation(sequence: row.sequence, batch: batch))
                     }
                     found.append(
                         QueuedRecord(

@@ -67,7 +67,7 @@ package struct LedgerOpening: Hashable, Sendable {
 }
 
 /// Where a record lies: its row, and its batch's index in the books.
-struct RecordPlace {
+struct RecordLocation {
     let sequence: Int64
     let batch: Int
 }
@@ -105,7 +105,7 @@ package final class SQLiteLedger: Ledger {
     var failure: LedgerError?
     /// Where the records lie that were touched or queued lately. A job is looked up again when it is claimed, finished
     /// and owed; without this each time costs a page of the key index, which is too large for the cache.
-    var places: [JobKey: RecordPlace] = [:]
+    var locations: [JobKey: RecordLocation] = [:]
     /// Jobs that were looked for lately and are not there.
     var absentKeys: Set<JobKey> = []
     /// The batch that was made last, since this ledger was opened, with the keys of its records. While a new batch is filled,
@@ -254,7 +254,7 @@ package final class SQLiteLedger: Ledger {
     }
 
     package func rollback() {
-        places.removeAll(keepingCapacity: true)
+        locations.removeAll(keepingCapacity: true)
         absentKeys.removeAll(keepingCapacity: true)
         youngest = nil
         failure = nil
@@ -283,12 +283,12 @@ package final class SQLiteLedger: Ledger {
     }
 
     /// Remembers where a record lies, for a bounded number of records.
-    func remember(_ key: JobKey, _ place: RecordPlace) {
-        if places.count >= Self.rememberedPlaceCount { places.removeAll(keepingCapacity: true) }
-        places[key] = place
+    func remember(_ key: JobKey, _ location: RecordLocation) {
+        if locations.count >= Self.cachedLocationCount { locations.removeAll(keepingCapacity: true) }
+        locations[key] = location
     }
 
-    static let rememberedPlaceCount = 16_384
+    static let cachedLocationCount = 16_384
 
     /// Runs a call inside the open transaction; after an error of the disk nothing works until `rollback`.
     func writing<Value>(_ body: () throws(LedgerError) -> Value) throws(LedgerError) -> Value {

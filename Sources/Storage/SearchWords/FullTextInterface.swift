@@ -36,14 +36,14 @@ struct TokenOutput {
     }
 
     /// - Parameter isColocated: whether it stands at the place of the last one, as another word for it.
-    mutating func send(_ token: ArraySlice<UInt8>, _ place: Range<Int>, isColocated: Bool = false) {
-        token.withUnsafeBytes { send($0, place, isColocated: isColocated) }
+    mutating func send(_ token: ArraySlice<UInt8>, _ range: Range<Int>, isColocated: Bool = false) {
+        token.withUnsafeBytes { send($0, range, isColocated: isColocated) }
     }
 
-    mutating func send(_ token: UnsafeRawBufferPointer, _ place: Range<Int>, isColocated: Bool) {
+    mutating func send(_ token: UnsafeRawBufferPointer, _ range: Range<Int>, isColocated: Bool) {
         guard code == SQLITE_OK, !token.isEmpty else { return }
         code = taker(
             context, isColocated ? FTS5_TOKEN_COLOCATED : 0, token.baseAddress?.assumingMemoryBound(to: CChar.self),
-            Int32(token.count), Int32(place.lowerBound), Int32(place.upperBound))
+            Int32(token.count), Int32(range.lowerBound), Int32(range.upperBound))
     }
 }

@@ -31,7 +31,7 @@ package struct NearQuery: Sendable {
     /// For each `~` that is not applied as written, a sentence that says so.
     package private(set) var gaps: [String] = []
     /// The bytes of each `~` with its number, and the index of its word if it is applied.
-    private var marks: [(place: Range<Int>, word: Int?)] = []
+    private var marks: [(range: Range<Int>, word: Int?)] = []
 
     package init(_ query: String) {
         let isNear: Bool = query.contains { $0 == "~" || $0 == "～" }
@@ -47,21 +47,21 @@ package struct NearQuery: Sendable {
         let excluded: [Range<Int>] = QueryText.exclusions(in: bytes)
         for word in QueryWord.all(in: bytes) {
             guard let mark = word.mark else { continue }
-            let typed = String(decoding: bytes[word.place], as: UTF8.self)
+            let typed = String(decoding: bytes[word.range], as: UTF8.self)
             if let obstacle = obstacle(to: word) {
                 gaps.append("'\(typed.prefix(Self.letterLimit))' was matched exactly, because \(obstacle)")
-                marks.append((mark.place, nil))
+                marks.append((mark.range, nil))
                 continue
             }
             let wanted: Int = mark.editCount ?? (word.letterCount < Self.longWordLetterCount ? 1 : 2)
             if wanted > Self.greatestEditLimit {
                 gaps.append("'\(typed)' was matched within \(Self.greatestEditLimit) edits, the most that ~ allows")
             }
-            marks.append((mark.place, words.count))
+            marks.append((mark.range, words.count))
             words.append(
                 Word(
                     text: typed, forms: word.forms, editLimit: min(wanted, Self.greatestEditLimit),
-                    isExcluded: excluded.contains { $0.overlaps(word.place) }))
+                    isExcluded: excluded.contains { $0.overlaps(word.range) }))
         }
     }
 
@@ -76,9 +76,9 @@ package struct NearQuery: Sendable {
     /// - Parameter synonyms: for each of `words`, the words of an index that may stand for it.
     package func pattern(synonyms: [[[UInt8]]]) -> String {
         var bytes: [UInt8] = Array(text.utf8)
-        for (place, word) in marks.reversed() {
+        for (range, word) in marks.reversed() {
             let others: [[UInt8]] = word.flatMap { synonyms.dropFirst($0).first } ?? []
-            bytes.replaceSubrange(place, with: WordTokenizer.synonyms(others))
+            bytes.replaceSubrange(range, with: WordTokenizer.synonyms(others))
         }
         return String(decoding: bytes, as: UTF8.self)
     }
@@ -102,8 +102,8 @@ package struct NearQuery: Sendable {
             guard isNew else { continue }
             // A word that a line end parts is given whole, so that it can be searched for.
             var whole: [UInt8] = match
-            for word in QueryWord.all(in: match).reversed() where match[word.place].contains(UInt8(ascii: "\n")) {
-                whole.replaceSubrange(word.place, with: word.forms.first ?? [])
+            for word in QueryWord.all(in: match).reversed() where match[word.range].contains(UInt8(ascii: "\n")) {
+                whole.replaceSubrange(word.range, with: word.forms.first ?? [])
             }
             matches.append(
                 whole.split { $0 <= .space }.map { String(decoding: $0, as: UTF8.self) }.joined(separator: " "))
@@ -117,15 +117,15 @@ package struct NearQuery: Sendable {
         let excluded: [Range<Int>] = QueryText.exclusions(in: bytes)
         let marked = Set(NearQuery(query).words.map(\.text))
         let loose: [QueryWord] = QueryWord.all(in: bytes).filter { word in
-            let typed = String(decoding: bytes[word.place], as: UTF8.self)
+            let typed = String(decoding: bytes[word.range], as: UTF8.self)
             let endsTerm: Bool =
-                bytes[word.place.upperBound...].first.map { $0 <= .space || "\"),.".utf8.contains($0) } ?? true
+                bytes[word.range.upperBound...].first.map { $0 <= .space || "\"),.".utf8.contains($0) } ?? true
             return endsTerm && !word.isPrefix && !word.forms.isEmpty && !marked.contains(typed)
                 && (shortestLoosenedWord...letterLimit).contains(word.letterCount) && typed.contains(where: \.isLetter)
-                && !["AND", "NOT", "NEAR"].contains(typed) && !excluded.contains { $0.overlaps(word.place) }
+                && !["AND", "NOT", "NEAR"].contains(typed) && !excluded.contains { $0.overlaps(word.range) }
         }
         let kept: ArraySlice<QueryWord> = loose.prefix(max(0, wordLimit - NearQuery(query).words.count))
-        for word in kept.reversed() { bytes.insert(.tilde, at: word.place.upperBound) }
+        for word in kept.reversed() { bytes.insert(.tilde, at: word.range.upperBound) }
         return kept.isEmpty ? nil : String(decoding: bytes, as: UTF8.self)
     }
 
@@ -157,9 +157,9 @@ package struct NearQuery: Sendable {
             for (index, part) in parts.enumerated() {
                 bytes += part
                 guard let mark, index == parts.count - 1 || part.count >= shortestLoosenedWord else { continue }
-                bytes += query[mark.place].prefix(part.last?.isDigit == true ? 1 : mark.place.count)
+                bytes += query[mark.range].prefix(part.last?.isDigit == true ? 1 : mark.range.count)
             }
-            rest = rest.drop { $0.startIndex < mark?.place.upperBound ?? 0 }
+            rest = rest.drop { $0.startIndex < mark?.range.upperBound ?? 0 }
             bytes += [.quote] + (rest.first?.first == .quote ? [.space] : [])
         }
         return bytes
@@ -178,14 +178,14 @@ package struct NearQuery: Sendable {
                 bytes += token
                 continue
             }
-            rest = rest.drop { $0.startIndex < mark.place.upperBound }
+            rest = rest.drop { $0.startIndex < mark.range.upperBound }
             var quoted: [UInt8] = isPhrase ? Array(token) : [.quote] + token + [.quote]
             let all: [QueryWord] = QueryWord.all(in: quoted)
             let spaced: [QueryWord] = all.filter { !$0.forms.isEmpty }
             for word in (spaced.isEmpty ? all.suffix(1) : spaced).reversed() where word.mark == nil {
                 // Between digits, a ~ would be punctuation.
-                let length: Int = quoted[word.place.upperBound - 1].isDigit ? 1 : mark.place.count
-                quoted.insert(contentsOf: query[mark.place].prefix(length), at: word.place.upperBound)
+                let length: Int = quoted[word.range.upperBound - 1].isDigit ? 1 : mark.range.count
+                quoted.insert(contentsOf: query[mark.range].prefix(length), at: word.range.upperBound)
             }
             // Two quotes in a row would be one string.
             let (before, behind): (Bool, Bool) = (!isPhrase && bytes.last == .quote, rest.first?.first == .quote)
@@ -197,21 +197,21 @@ package struct NearQuery: Sendable {
 
 /// `~` at the end of a word, and the number of edits if one follows it. In `10~20` and `a~b` it is punctuation.
 private struct NearMark {
-    let place: Range<Int>
+    let range: Range<Int>
     let editCount: Int?
 
     init?(at index: Int, in bytes: [UInt8]) {
         guard index > 0, bytes[index] == .tilde else { return nil }
         let behind: ArraySlice<UInt8> = bytes[(index + 1)...].prefix(while: QueryText.isBare)
         guard behind.isEmpty || behind.allSatisfy(\.isDigit) && !bytes[index - 1].isDigit else { return nil }
-        place = index..<index + 1 + behind.count
+        range = index..<index + 1 + behind.count
         editCount = behind.isEmpty ? nil : Int(String(decoding: behind, as: UTF8.self)) ?? .max
     }
 }
 
 /// A word of a query, or one character of a script without spaces.
 private struct QueryWord {
-    let place: Range<Int>
+    let range: Range<Int>
     /// None for such a character.
     let forms: [[UInt8]]
     var mark: NearMark?
@@ -223,11 +223,11 @@ private struct QueryWord {
         var words: [QueryWord] = []
 
         mutating func take(_ word: FoundWord) {
-            words.append(QueryWord(place: word.place, forms: [word.folded] + [word.spelledOut].filter { !$0.isEmpty }))
+            words.append(QueryWord(range: word.range, forms: [word.folded] + [word.spelledOut].filter { !$0.isEmpty }))
         }
 
-        mutating func take(character: [UInt8], place: Range<Int>, continues: Bool) {
-            words.append(QueryWord(place: place, forms: []))
+        mutating func take(character: [UInt8], range: Range<Int>, continues: Bool) {
+            words.append(QueryWord(range: range, forms: []))
         }
     }
 
@@ -239,13 +239,13 @@ private struct QueryWord {
         var words: [QueryWord] = []
         while var word = rest.popFirst() {
             func punctuation(from start: Int) -> ArraySlice<UInt8> {
-                bytes[start..<max(start, rest.first?.place.lowerBound ?? bytes.count)].prefix { $0 > .space }
+                bytes[start..<max(start, rest.first?.range.lowerBound ?? bytes.count)].prefix { $0 > .space }
             }
-            word.mark = punctuation(from: word.place.upperBound).firstIndex(of: .tilde).flatMap {
+            word.mark = punctuation(from: word.range.upperBound).firstIndex(of: .tilde).flatMap {
                 NearMark(at: $0, in: bytes)
             }
-            if let mark = word.mark { rest = rest.drop { $0.place.lowerBound < mark.place.upperBound } }
-            word.isPrefix = punctuation(from: word.place.upperBound).contains(.star)
+            if let mark = word.mark { rest = rest.drop { $0.range.lowerBound < mark.range.upperBound } }
+            word.isPrefix = punctuation(from: word.range.upperBound).contains(.star)
             words.append(word)
         }
         return words

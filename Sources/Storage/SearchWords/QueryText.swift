@@ -6,7 +6,7 @@ package enum QueryText {
     package static func withoutExclusions(_ query: String) -> String? {
         var bytes: [UInt8] = Array(query.utf8)
         let excluded: [Range<Int>] = exclusions(in: bytes)
-        for place in excluded.reversed() { bytes.removeSubrange(place) }
+        for range in excluded.reversed() { bytes.removeSubrange(range) }
         return excluded.isEmpty ? nil : String(decoding: bytes, as: UTF8.self)
     }
 
@@ -15,20 +15,20 @@ package enum QueryText {
     /// NOT binds tighter than AND and OR, but not as tightly as a run of phrases. Its operand therefore ends at the next
     /// operator or closing parenthesis of its own level.
     static func exclusions(in bytes: [UInt8]) -> [Range<Int>] {
-        var places: [Range<Int>] = []
+        var ranges: [Range<Int>] = []
         var depth = 0
         var open: (depth: Int, start: Int)?
         for token in tokens(of: bytes) {
             let text = String(decoding: token, as: UTF8.self)
             if let last = open, last.depth == depth, ["AND", "OR", ")"].contains(text) {
-                places.append(last.start..<token.startIndex)
+                ranges.append(last.start..<token.startIndex)
                 open = nil
             }
             if text == "NOT", open == nil { open = (depth, token.startIndex) }
             if text == "(" { depth += 1 }
             if text == ")" { depth -= 1 }
         }
-        return places + (open.map { [$0.start..<bytes.count] } ?? [])
+        return ranges + (open.map { [$0.start..<bytes.count] } ?? [])
     }
 
     /// Quoted strings, barewords and single other bytes; together they are the whole query.

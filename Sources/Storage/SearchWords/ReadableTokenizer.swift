@@ -93,12 +93,12 @@ private final class TokenizerInstance {
 
 /// The words that FTS5's own tokenizer finds, in their order.
 struct OriginalWords {
-    private(set) var places: [Range<Int32>] = []
+    private(set) var ranges: [Range<Int32>] = []
     private var ends: [Int] = []
     private var bytes: [UInt8] = []
 
-    mutating func add(_ word: UnsafeRawBufferPointer, _ place: Range<Int>) {
-        places.append(Int32(place.lowerBound)..<Int32(place.upperBound))
+    mutating func add(_ word: UnsafeRawBufferPointer, _ range: Range<Int>) {
+        ranges.append(Int32(range.lowerBound)..<Int32(range.upperBound))
         bytes += word
         ends.append(bytes.count)
     }
@@ -107,7 +107,7 @@ struct OriginalWords {
 
     /// The word that a byte of the text belongs to, looked for from `index` on; `index` ends at it or behind the byte.
     func word(at byte: Int, from index: inout Int) -> Int? {
-        while index < places.count, places[index].upperBound <= byte { index += 1 }
-        return index < places.count && places[index].lowerBound <= byte ? index : nil
+        while index < ranges.count, ranges[index].upperBound <= byte { index += 1 }
+        return index < ranges.count && ranges[index].lowerBound <= byte ? index : nil
     }
 }

@@ -7,7 +7,7 @@ import SystemSupport
 struct ReadableTokens: WordTaker {
     /// A character of a script without spaces.
     private struct Letter {
-        let place: Range<Int>
+        let range: Range<Int>
         let word: Int
         let isPhonetic: Bool
     }
@@ -42,14 +42,14 @@ struct ReadableTokens: WordTaker {
 
     mutating func take(_ word: FoundWord) {
         endRow()
-        guard let first = words.word(at: word.place.lowerBound, from: &current) else { return }
+        guard let first = words.word(at: word.range.lowerBound, from: &current) else { return }
         var last = first
-        while last + 1 < words.places.count, words.places[last + 1].lowerBound < word.place.upperBound { last += 1 }
+        while last + 1 < words.ranges.count, words.ranges[last + 1].lowerBound < word.range.upperBound { last += 1 }
         // For the original such a sign ends a word, also in a question.
         if !word.hasMarks {
             var forms = [word.folded]
             if !word.spelledOut.isEmpty { forms.append(word.spelledOut) }
-            if first < last, word.lineEnds.isEmpty { forms.append(withoutPoints(word.place)) }
+            if first < last, word.lineEnds.isEmpty { forms.append(withoutPoints(word.range)) }
             for form in forms where first < last || form[...] != words[first] {
                 add(form, first, last)
             }
@@ -59,22 +59,22 @@ struct ReadableTokens: WordTaker {
     }
 
     /// A word as people write it who leave its points out; otherwise than in `folded`, letters stay what they are.
-    private func withoutPoints(_ place: Range<Int>) -> [UInt8] {
-        String(decoding: text[place], as: UTF8.self).unicodeScalars
+    private func withoutPoints(_ range: Range<Int>) -> [UInt8] {
+        String(decoding: text[range], as: UTF8.self).unicodeScalars
             .filter { CharacterTable.shared.kind($0.value) != .ignored }
             .flatMap { Array(String($0).utf8) }
     }
 
-    mutating func take(character: [UInt8], place: Range<Int>, continues: Bool) {
+    mutating func take(character: [UInt8], range: Range<Int>, continues: Bool) {
         if !continues || row.count >= Self.rowLimit { endRow() }
-        var start = place.lowerBound
-        while start < place.upperBound {
+        var start = range.lowerBound
+        while start < range.upperBound {
             var end = start + 1
-            while end < place.upperBound, text[end] & 0xC0 == 0x80 { end += 1 }
+            while end < range.upperBound, text[end] & 0xC0 == 0x80 { end += 1 }
             if let word = words.word(at: start, from: &current) {
                 let value = String(decoding: text[start..<end], as: UTF8.self).unicodeScalars.first?.value ?? 0
                 row.append(
-                    Letter(place: start..<end, word: word, isPhonetic: !CharacterTable.isHanOrHiragana(value)))
+                    Letter(range: start..<end, word: word, isPhonetic: !CharacterTable.isHanOrHiragana(value)))
             } else {
                 // A vowel sign, at which the original parts words.
                 endRow()
@@ -92,7 +92,7 @@ struct ReadableTokens: WordTaker {
             for end in first..<min(row.count, first + Self.longestPhoneticWord) {
                 isPhonetic = isPhonetic && row[end].isPhonetic
                 guard isPhonetic || end - first < Self.longestWord else { break }
-                word += text[row[end].place]
+                word += text[row[end].range]
                 if word[...] != words[row[first].word] { add(word, row[first].word, row[end].word) }
             }
         }
@@ -113,13 +113,13 @@ struct ReadableTokens: WordTaker {
         additions.sort { $0.word != $1.word ? $0.word < $1.word : $0.bytes.lexicographicallyPrecedes($1.bytes) }
         var next = 0
         while unsent < end {
-            let place = Int(words.places[unsent].lowerBound)..<Int(words.places[unsent].upperBound)
-            output.send(words[unsent], place)
+            let range = Int(words.ranges[unsent].lowerBound)..<Int(words.ranges[unsent].upperBound)
+            output.send(words[unsent], range)
             var sent: [UInt8] = []
             while next < additions.count, additions[next].word == unsent {
                 if additions[next].bytes != sent {
                     sent = additions[next].bytes
-                    output.send(sent[...], place, isColocated: true)
+                    output.send(sent[...], range, isColocated: true)
                 }
                 next += 1
             }
@@ -131,7 +131,7 @@ struct ReadableTokens: WordTaker {
     /// Sends what is left. Returns SQLite's code.
     mutating func finish() -> Int32 {
         endRow()
-        send(before: words.places.count)
+        send(before: words.ranges.count)
         return output.code
     }
 }

@@ -16,7 +16,7 @@ struct FoundWord {
     /// Where lines end within it: lengths of both forms.
     var lineEnds: [(folded: Int, spelledOut: Int)] = []
     /// Its bytes in the text.
-    var place = 0..<0
+    var range = 0..<0
 
     /// Gives its forms, none of them empty; `isFirst` for the folded one.
     ///
@@ -62,10 +62,10 @@ protocol WordTaker {
     mutating func take(_ word: FoundWord)
     /// - Parameters:
     ///   - character: folded, with the marks that are read with it.
-    ///   - place: its bytes in the text.
+    ///   - range: its bytes in the text.
     ///   - continues: whether nothing but the end of a line, or a space that means nothing, is between it and the
     ///     last one.
-    mutating func take(character: [UInt8], place: Range<Int>, continues: Bool)
+    mutating func take(character: [UInt8], range: Range<Int>, continues: Bool)
 }
 
 /// Reads the words of UTF-8 text. What is none ends a word.
@@ -105,7 +105,7 @@ struct WordReader {
                 }
                 let start = reader.position
                 reader.readCharacter(&word.folded)
-                taker.take(character: word.folded, place: start..<reader.position, continues: reader.continues)
+                taker.take(character: word.folded, range: start..<reader.position, continues: reader.continues)
                 reader.continues = true
             }
         }
@@ -177,7 +177,7 @@ struct WordReader {
             position += count
             end = position
         }
-        word.place = start..<end
+        word.range = start..<end
     }
 
     /// Reads a run of ASCII letters and digits, which most text consists of, without the table. Returns the last of them.

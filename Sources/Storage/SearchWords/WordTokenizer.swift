@@ -67,7 +67,7 @@ private struct WordTokens: WordTaker {
     private let recent: RecentWords?
     /// The last character of a script without spaces: its pair with the next one is not known yet.
     private var character: [UInt8] = []
-    private var place = 0..<0
+    private var range = 0..<0
 
     init(output: TokenOutput, isQuestion: Bool, recent: RecentWords?) {
         self.output = output
@@ -78,7 +78,7 @@ private struct WordTokens: WordTaker {
     mutating func take(_ word: FoundWord) {
         endCharacters()
         word.forEachForm(withParts: !isQuestion) { form, isFirst in
-            output.send(form, word.place, isColocated: !isFirst)
+            output.send(form, word.range, isColocated: !isFirst)
             recent?.note(form)
         }
     }
@@ -98,23 +98,23 @@ private struct WordTokens: WordTaker {
         }
     }
 
-    mutating func take(character next: [UInt8], place nextPlace: Range<Int>, continues: Bool) {
+    mutating func take(character next: [UInt8], range nextRange: Range<Int>, continues: Bool) {
         if continues, !character.isEmpty {
-            if !isQuestion { output.send(character[...], place) }
+            if !isQuestion { output.send(character[...], range) }
             character += next
-            output.send(character[...], place, isColocated: !isQuestion)
+            output.send(character[...], range, isColocated: !isQuestion)
         } else {
             endCharacters()
         }
         character.removeAll(keepingCapacity: true)
         character += next
-        place = nextPlace
+        range = nextRange
     }
 
     /// Sends the last character of a row.
     mutating func endCharacters() {
         guard !character.isEmpty else { return }
-        output.send(character[...], place)
+        output.send(character[...], range)
         character.removeAll(keepingCapacity: true)
     }
 }

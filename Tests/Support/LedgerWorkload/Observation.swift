@@ -126,9 +126,9 @@ package struct Observation: Hashable, Sendable {
                 Mirror(reflecting: value).children.map { String(reflecting: $0.value) }
             }
             guard elements[0] != elements[1] else { return nil }
-            let place = zip(elements[0], elements[1]).prefix { $0 == $1 }.count
-            let found = elements.map { place < $0.count ? $0[place] : "nothing" }
-            return "\(mine.label ?? "") \(place): \(found[0]) for \(found[1])"
+            let position = zip(elements[0], elements[1]).prefix { $0 == $1 }.count
+            let found = elements.map { position < $0.count ? $0[position] : "nothing" }
+            return "\(mine.label ?? "") \(position): \(found[0]) for \(found[1])"
         }
     }
 

@@ -96,7 +96,7 @@ extension ClusterWorld {
     private func submit(_ task: SubmissionTask, to batch: Batch, through node: ClusterNode) {
         task.batch = batch
         var entries: [Submission] = []
-        for (place, number) in task.numbers.enumerated() {
+        for (position, number) in task.numbers.enumerated() {
             let key = JobBook.key(batch.id, number)
             let first = batch.improves.map { JobBook.key($0, number) }
             // Only who has a result has a poor one; the node that is asked finds those of the nodes that it can ask.
@@ -110,7 +110,7 @@ extension ClusterWorld {
                 priority: 0, fingerprint: SourceFingerprint(byteCount: 1, modifiedNanoseconds: task.version))
             jobs.add(
                 SimulatedJob(
-                    key: key, batch: batch.id, conduct: task.conducts[place], duration: task.durations[place],
+                    key: key, batch: batch.id, conduct: task.conducts[position], duration: task.durations[position],
                     language: task.language, first: first,
                     mayBeGone: client.removals.contains(batch.id)
                         || batch.improves.map(client.removals.contains) ?? false),

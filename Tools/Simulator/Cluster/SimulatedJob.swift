@@ -117,11 +117,11 @@ struct JobBook {
     subscript(key: JobKey) -> SimulatedJob? { index[key].map { jobs[$0] } }
 
     mutating func edit(_ key: JobKey, _ body: (inout SimulatedJob) -> Void) {
-        if let place = index[key] { body(&jobs[place]) }
+        if let position = index[key] { body(&jobs[position]) }
     }
 
     mutating func editAll(_ body: (inout SimulatedJob) -> Void) {
-        for place in jobs.indices { body(&jobs[place]) }
+        for position in jobs.indices { body(&jobs[position]) }
     }
 
     /// Adds it unless it is there.

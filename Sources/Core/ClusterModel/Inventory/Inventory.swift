@@ -108,8 +108,8 @@ package struct Inventory: Hashable, Sendable {
     private static func digest(_ cell: InventoryCell, _ marks: CellMarks) -> UInt64 {
         var digest: UInt64 = 0
         for mark in marks.marks {
-            let place = InventoryHash.of(UInt64(cell.rawValue), UInt64(mark.cohort) << 32 | UInt64(mark.revision))
-            digest ^= InventoryHash.of(place &+ UInt64(mark.tally.count), mark.tally.checksum)
+            let cellHash = InventoryHash.of(UInt64(cell.rawValue), UInt64(mark.cohort) << 32 | UInt64(mark.revision))
+            digest ^= InventoryHash.of(cellHash &+ UInt64(mark.tally.count), mark.tally.checksum)
         }
         return digest
     }

@@ -158,10 +158,10 @@ package struct DeliveryPlanner: Sendable {
         for shard in entry.shards {
             if snapshot.primaryShards.contains(shard.index) {
                 own.add(shard)
-            } else if let place = placement.replicas(of: shard.index).filter(placement.alive.contains).firstIndex(
+            } else if let rank = placement.replicas(of: shard.index).filter(placement.alive.contains).firstIndex(
                 of: node)
             {
-                let standby = Standby(batch: id, primary: placement.primary(of: shard.index), rank: max(place, 1))
+                let standby = Standby(batch: id, primary: placement.primary(of: shard.index), rank: max(rank, 1))
                 others[standby, default: Backlog(shards: ShardSet(layout: placement.layout))].add(shard)
             }
         }

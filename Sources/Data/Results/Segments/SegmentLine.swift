@@ -72,7 +72,7 @@ package struct SegmentRecord: Hashable, Sendable {
 }
 
 /// Where a line belongs, and whether it counts; read without the text.
-struct SegmentPlace: Decodable {
+struct SegmentSortKey: Decodable {
     let job: String
     let source: String
     let outcome: String

@@ -18,11 +18,11 @@ package final class SegmentMerge {
     private let database: SQLConnection
     private var reader: SegmentReader?
     private var page: [(line: [UInt8], readings: [UInt8]?)] = []
-    private var last: Place?
+    private var last: SortKey?
     private let order: SourceOrder
     private let batch: BatchID?
 
-    private struct Place {
+    private struct SortKey {
         let source: [UInt8]
         let firstPage: Int
         let lastPage: Int
@@ -82,19 +82,19 @@ package final class SegmentMerge {
     }
 
     private func take(_ line: [UInt8]) throws(ExportError) {
-        let place = try SegmentPlace(line)
-        guard let rank = place.rank else { throw ExportError("the line of job \(place.job) is damaged") }
+        let sortKey = try SegmentSortKey(line)
+        guard let rank = sortKey.rank else { throw ExportError("the line of job \(sortKey.job) is damaged") }
         let packed = [UInt8](unsafeUninitializedCapacity: zstandard_bound(line.count)) { buffer, count in
             count = zstandard_pack(line, line.count, buffer.baseAddress, buffer.count)
         }
         lineCount += 1
-        let reference = SourceReference(text: place.source)
+        let reference = SourceReference(text: sortKey.source)
         let source = order.key(of: reference.bytes)
-        let (first, last) = (place.firstPage ?? 0, place.lastPage ?? 0)
+        let (first, last) = (sortKey.firstPage ?? 0, sortKey.lastPage ?? 0)
         let pages: PageRange = first == 0 ? .all : .pages(first: first, last: last)
         let checksum = batch.map { KeyTally(JobKeys.key(batch: $0, source: reference, pages: pages)).checksum } ?? 0
         do {
-            if let epoch = place.readingsEpoch {
+            if let epoch = sortKey.readingsEpoch {
                 try database.query(
                     """
                     INSERT INTO readings(source, first_page, last_page, epoch, line) VALUES (?, ?, ?, ?, ?)
@@ -113,7 +113,7 @@ package final class SegmentMerge {
                     WHERE excluded.rank > lines.rank
                     """,
                     [
-                        source, first, last, Int64(bitPattern: checksum), place.pages ?? 0, rank,
+                        source, first, last, Int64(bitPattern: checksum), sortKey.pages ?? 0, rank,
                         packed,
                     ]
                 ).run()
@@ -191,7 +191,7 @@ package final class SegmentMerge {
                 }
             var byteCount = 0
             while byteCount < Limits.segmentReadByteCount, try row.step() {
-                last = Place(source: row.bytes(0), firstPage: Int(row.integer(1)), lastPage: Int(row.integer(2)))
+                last = SortKey(source: row.bytes(0), firstPage: Int(row.integer(1)), lastPage: Int(row.integer(2)))
                 let readings = row.isNull(4) ? nil : row.bytes(4)
                 page.append((row.bytes(3), readings))
                 byteCount += page.last?.line.count ?? 0

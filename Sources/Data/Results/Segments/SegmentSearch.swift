@@ -26,7 +26,7 @@ package final class SegmentSearch {
                 let end = rest.indices.first(where: {
                     rest[$0] == Self.sourceEnd[0] && rest[$0...].starts(with: Self.sourceEnd)
                 }),
-                sources.contains(Array(rest[..<end])), try SegmentPlace(line).readingsEpoch == nil
+                sources.contains(Array(rest[..<end])), try SegmentSortKey(line).readingsEpoch == nil
             else { return }
             let read = try SegmentRecord(line: line)
             if let digest = read.digest, let result = read.record.result { results[digest] = result }

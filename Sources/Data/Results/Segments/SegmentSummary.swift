@@ -35,7 +35,7 @@ extension SinkEntry {
 
     /// The job of a line whose segment has no summary. Nil for a line without a text of its own.
     init?(line: [UInt8]) throws(ExportError) {
-        guard try SegmentPlace(line).readingsEpoch == nil else { return nil }
+        guard try SegmentSortKey(line).readingsEpoch == nil else { return nil }
         let read = try SegmentRecord(line: line)
         let job = read.record
         let damaged = ExportError("the line of job \(job.job) is damaged")

@@ -11,8 +11,8 @@ package struct PageAnswer: Encodable, Hashable, Sendable {
     /// Of the whole file; nil while it is not known.
     @Known package var pageCount: Int?
     /// The neighbours in the file, which may belong to other jobs; nil at its ends.
-    @Known package var previous: PagePlace?
-    @Known package var next: PagePlace?
+    @Known package var previous: PageLocation?
+    @Known package var next: PageLocation?
     package var text: String
     /// The lines of `text` that are rows of tables.
     package var tables: [TableLines] = []
@@ -95,7 +95,7 @@ package struct TableLines: Encodable, Hashable, Sendable {
 }
 
 /// Where a page is to be had.
-package struct PagePlace: Encodable, Hashable, Sendable {
+package struct PageLocation: Encodable, Hashable, Sendable {
     /// 32 hexadecimal digits.
     package var job: String
     /// As in the whole file, from 1.
@@ -166,7 +166,7 @@ package struct Picture: Hashable, Sendable {
         /// Nil for all others, TIFF, PDF and JPEG 2000 among them.
         package init?(firstBytes bytes: some Sequence<UInt8>) {
             let head = Array(bytes.prefix(12))
-            func has(_ mark: [UInt8], at place: Int = 0) -> Bool { head.dropFirst(place).starts(with: mark) }
+            func has(_ mark: [UInt8], at offset: Int = 0) -> Bool { head.dropFirst(offset).starts(with: mark) }
             if has([0xFF, 0xD8, 0xFF]) {
                 self = .jpeg
             } else if has([0x89, 0x50, 0x4E, 0x47, 0x0D, 0x0A, 0x1A, 0x0A]) {

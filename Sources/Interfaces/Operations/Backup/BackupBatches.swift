@@ -37,16 +37,16 @@ enum BatchSelection {
     ///
     /// - Parameters:
     ///   - names: empty for all.
-    ///   - place: "the cluster" or a file, for errors.
+    ///   - location: "the cluster" or a file, for errors.
     ///   - identity: the name of a batch, and that of the one it improves.
     static func ordered<Item>(
-        _ all: [Item], named names: [String], in place: String, identity: (Item) -> (name: String, improves: String?)
+        _ all: [Item], named names: [String], in location: String, identity: (Item) -> (name: String, improves: String?)
     ) throws(OperationError) -> [Item] {
         let known = Set(all.map { identity($0).name })
         func isFirstPass(_ item: Item) -> Bool { identity(item).improves.map { !known.contains($0) } ?? true }
         for name in names {
             guard let item = all.first(where: { identity($0).name == name }) else {
-                throw .notFound("\(place) has no batch \(HumanText.printable(name))")
+                throw .notFound("\(location) has no batch \(HumanText.printable(name))")
             }
             if let first = identity(item).improves, !isFirstPass(item), !names.contains(first) {
                 throw .badUsage(

@@ -10,24 +10,25 @@ enum CloudCheck {
     static func finding(
         _ settings: NodeConfiguration.CloudService, environment: [String: String], machine: MachineIdentity
     ) async -> Finding {
-        let place: CloudPlace
+        let metadata: MetadataEndpoint
         do {
-            guard let found = try NodeSettings.cloud(settings, environment: environment, machine: machine)?.place else {
+            guard let found = try NodeSettings.cloud(settings, environment: environment, machine: machine)?.metadata
+            else {
                 let why =
                     settings.provider == .none || environment["NODE_CLOUD_PROVIDER"] == "none"
                     ? "interruption notices are disabled"
                     : "no known cloud provider detected: the metadata service is not polled"
                 return Finding("cloud", .ok, why)
             }
-            place = found
+            metadata = found
         } catch let failure as OperationError {
             return Finding("cloud", .fail, failure.message, fix: failure.hint)
         } catch {
             return Finding("cloud", .fail, "\(error)")
         }
-        let name = "\(place.cloud.title) (\(place.evidence)), \(place.endpoint)"
-        var reader = NoticeReader(cloud: place.cloud, interval: settings.poll)
-        let (changes, _) = await NoticeWatch.round(&reader, MetadataService(place), NoticeWatch.systemTime())
+        let name = "\(metadata.cloud.title) (\(metadata.evidence)), \(metadata.endpoint)"
+        var reader = NoticeReader(cloud: metadata.cloud, interval: settings.poll)
+        let (changes, _) = await NoticeWatch.round(&reader, MetadataService(metadata), NoticeWatch.systemTime())
         for change in changes {
             switch change {
             case .unanswered(let why):

@@ -11,11 +11,11 @@ enum ReaderChecks {
                 try await SecondReader(definition, directory: nil, conditions: ReaderSettings.conditions(environment))
                     .check()
                 let pages = definition.parallelCount == 1 ? "one page" : "\(definition.parallelCount) pages"
-                findings.append(Finding(check, .ok, "\(definition.place), \(pages) at a time"))
+                findings.append(Finding(check, .ok, "\(definition.location), \(pages) at a time"))
             } catch {
                 findings.append(
                     Finding(
-                        check, .warn, "\(definition.place): \(error.message)",
+                        check, .warn, "\(definition.location): \(error.message)",
                         fix:
                             "pages wait for it or go to other nodes; test it: node readers test \(definition.name) PAGE.png"
                     ))

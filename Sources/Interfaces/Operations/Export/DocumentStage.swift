@@ -25,7 +25,7 @@ final class DocumentStage: @unchecked Sendable {
     /// The documents whose rows may still come, outermost folder first.
     private var open: [(name: SourceReference, rows: HeldRecords)] = []
     /// The document of a manifest, and the places of its sources.
-    private var listed: (name: SourceReference, places: [SourceReference: [Int]])?
+    private var listed: (name: SourceReference, positions: [SourceReference: [Int]])?
     /// Sources of the manifest that had a row in this pass.
     private var joinedCount: Int = 0
     private var scratch: ScratchFolder?
@@ -66,11 +66,11 @@ final class DocumentStage: @unchecked Sendable {
             }
             return sources
         }
-        let places: [SourceReference: [Int]] = Dictionary(grouping: sources.indices) { sources[$0] }
+        let positions: [SourceReference: [Int]] = Dictionary(grouping: sources.indices) { sources[$0] }
         guard sources.count <= Limits.filePageCount else {
             throw Self.tooLong(SourceReference(bytes: path).withoutSecrets)
         }
-        listed = (SourceReference(bytes: try SourceFeed.absolute(path)).withoutSecrets, places)
+        listed = (SourceReference(bytes: try SourceFeed.absolute(path)).withoutSecrets, positions)
     }
 
     private static func tooLong(_ name: SourceReference) -> OperationError {
@@ -86,11 +86,11 @@ final class DocumentStage: @unchecked Sendable {
         while let last = open.last, last.name != name, !mayContinue(last.name, after: row.source) {
             try await close(open.removeLast(), forward)
         }
-        let place: Int = open.lastIndex { $0.name == name } ?? open.count
-        while open.count > place + 1 { try await close(open.removeLast(), forward) }
-        if place == open.count { open.append((name, HeldRecords())) }
-        guard open[place].rows.summaries.count < Limits.filePageCount else { throw Self.tooLong(name) }
-        try open[place].rows.add(row)
+        let position: Int = open.lastIndex { $0.name == name } ?? open.count
+        while open.count > position + 1 { try await close(open.removeLast(), forward) }
+        if position == open.count { open.append((name, HeldRecords())) }
+        guard open[position].rows.summaries.count < Limits.filePageCount else { throw Self.tooLong(name) }
+        try open[position].rows.add(row)
     }
 
     /// Passes on what is left, after the last row.
@@ -102,9 +102,9 @@ final class DocumentStage: @unchecked Sendable {
     ///
     /// - Parameter acceptsPartial: only warns.
     func requireListed(acceptsPartial: Bool) throws {
-        guard let listed, joinedCount < listed.places.count else { return }
+        guard let listed, joinedCount < listed.positions.count else { return }
         let problem: String =
-            "the batch lacks \(listed.places.count - joinedCount) of the files that \(listed.name.text) names"
+            "the batch lacks \(listed.positions.count - joinedCount) of the files that \(listed.name.text) names"
         guard acceptsPartial else {
             throw OperationError(problem, hint: "submit them with --manifest", kind: .incomplete)
         }
@@ -114,7 +114,7 @@ final class DocumentStage: @unchecked Sendable {
     private func document(of source: SourceReference) -> SourceReference {
         switch join {
         case nil: return source
-        case .manifest: return listed.flatMap { $0.places[source] == nil ? nil : $0.name } ?? source
+        case .manifest: return listed.flatMap { $0.positions[source] == nil ? nil : $0.name } ?? source
         case .folder:
             let path: ArraySlice<UInt8> = source.bytes.prefix {
                 source.isPath || source.isInBucket || $0 != UInt8(ascii: "?")
@@ -135,9 +135,9 @@ final class DocumentStage: @unchecked Sendable {
         if let listed, name == listed.name {
             joinedCount += Set(sources.map(\.source)).count
             sources = sources.flatMap { source in
-                (listed.places[source.source] ?? []).map { (place: $0, source: source) }
+                (listed.positions[source.source] ?? []).map { (position: $0, source: source) }
             }
-            .sorted { $0.place < $1.place }.map(\.source)
+            .sorted { $0.position < $1.position }.map(\.source)
         } else if isJoined {
             sources = sources.map { (key: SourceOrder.pageKey(of: $0.source.bytes), source: $0) }
                 .sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.source)
@@ -157,7 +157,8 @@ final class DocumentStage: @unchecked Sendable {
                 var row: ExportRecord = try rows.record(index)
                 row.pdf = pdf
                 if isJoined {
-                    row.joined = JoinedPlace(document: name, offset: offset, pageCount: pageCount, isRepeat: isRepeat)
+                    row.joined = JoinedPosition(
+                        document: name, offset: offset, pageCount: pageCount, isRepeat: isRepeat)
                 }
                 if let failure = failures[source.source], row.result != nil {
                     row.end(as: .failed, failure)

@@ -42,16 +42,16 @@ struct SinkResults {
                 throw SinkError("'\(text)' is not a sink", hint: "specify a folder or s3://bucket/prefix")
             }
             let stores = try StoreAccess.stores(try context.configuration(), environment: context.environment)
-            let (place, label) = try await Self.find(batch, in: try Sink.storage(sink, stores))
+            let (storage, label) = try await Self.find(batch, in: try Sink.storage(sink, stores))
             try check(label)
             // Before the listing: every segment that the inventory covers exists by then.
-            let found: SinkProof? = label.options == nil ? nil : try await place.proof()
+            let found: SinkProof? = label.options == nil ? nil : try await storage.proof()
             let recorded: SinkProof? = expected == nil ? found : nil
             let keys = recorded?.inventory.map { BatchID(name: label.batch, generation: $0.generation) }
             let merge = try SegmentMerge(isNatural: isNatural, batch: keys)
-            try await place.names { names in
+            try await storage.names { names in
                 for name in names where name.hasSuffix(SegmentWriter.nameEnding) {
-                    try await Self.read(name, of: place, into: merge)
+                    try await Self.read(name, of: storage, into: merge)
                 }
             }
             // The cluster's count stands for an inventory.
@@ -64,8 +64,8 @@ struct SinkResults {
             self.merge = merge
             count = try merge.finish()
             isChecked = proof != nil
-            var problem = try proof.flatMap { Self.problem($0, try merge.holdings(), place.text) }
-            if problem != nil, let json = try await place.contents(SinkStall.name, limit: SinkStall.byteLimit),
+            var problem = try proof.flatMap { Self.problem($0, try merge.holdings(), storage.text) }
+            if problem != nil, let json = try await storage.contents(SinkStall.name, limit: SinkStall.byteLimit),
                 let stall = SinkStall.decoded(json), stall.token == recorded?.token,
                 stall.token != recorded?.inventory?.token
             {
@@ -78,7 +78,7 @@ struct SinkResults {
     }
 
     /// Why the segments cannot be called the whole batch, and what to do; nil where they can.
-    private static func problem(_ proof: SinkProof, _ held: SinkHoldings, _ place: String) -> (String, String)? {
+    private static func problem(_ proof: SinkProof, _ held: SinkHoldings, _ storage: String) -> (String, String)? {
         let found = HumanText.count(UInt64(held.keys.count))
         let accept = "use --partial to export what is there"
         switch proof.completeness(of: held) {
@@ -86,12 +86,12 @@ struct SinkResults {
             return nil
         case .short(let count):
             return (
-                "\(place) is short by \(HumanText.count(UInt64(count))) \(count == 1 ? "job" : "jobs"); it has \(found)",
+                "\(storage) is short by \(HumanText.count(UInt64(count))) \(count == 1 ? "job" : "jobs"); it has \(found)",
                 "restore the segments that were removed, or submit again; \(accept)"
             )
         case .unknown(.inventoryStale):
             return (
-                "\(place) has \(found) jobs, more than were recorded for its batch, so others may be missing",
+                "\(storage) has \(found) jobs, more than were recorded for its batch, so others may be missing",
                 "run `node wait` on its cluster, or \(accept)"
             )
         case .unknown:
@@ -99,20 +99,20 @@ struct SinkResults {
             let again =
                 Ocr_V1_CompletenessStatus.list(commands) + (commands.isEmpty ? "" : " and the same --sink and options")
             return (
-                "\(place) has \(found) jobs, and its batch is not known to have finished",
+                "\(storage) has \(found) jobs, and its batch is not known to have finished",
                 "stop its watches and run `node wait`; if the cluster is gone, resume with \(again); or \(accept)"
             )
         }
     }
 
-    private static func read(_ name: String, of place: any SinkStorage, into merge: SegmentMerge) async throws {
+    private static func read(_ name: String, of storage: any SinkStorage, into merge: SegmentMerge) async throws {
         do {
             try merge.beginSegment()
-            try await place.read(name) { try merge.add($0) }
+            try await storage.read(name) { try merge.add($0) }
             try merge.endSegment()
         } catch let error as ExportError {
             throw SinkError(
-                "\(place.text)/\(name): \(error.message)",
+                "\(storage.text)/\(name): \(error.message)",
                 hint: error.hint.isEmpty ? "restore the segment, or delete it and submit again" : error.hint)
         }
     }

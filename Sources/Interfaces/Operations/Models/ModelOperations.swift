@@ -66,7 +66,7 @@ extension OperationContext {
     {
         ModelInstaller(
             context: self, folder: folder, defaultLanguage: configuration.ocr.language,
-            places: NodeSettings.optionalModels(configuration, tessdata: tessdata),
+            locations: NodeSettings.optionalModels(configuration, tessdata: tessdata),
             workers: NodeSettings.workers(configuration, slotCount: 1, tessdata: tessdata),
             client: StoreClient(try StoreAccess.publicOptions(configuration, environment: environment)))
     }
@@ -80,7 +80,7 @@ private struct ModelInstaller: Sendable {
     /// That of `--from`.
     let folder: String?
     let defaultLanguage: String
-    let places: OptionalModels
+    let locations: OptionalModels
     let workers: WorkerPoolConfiguration
     let client: StoreClient
     let disk = BlockingQueue("install-models")
@@ -104,7 +104,8 @@ private struct ModelInstaller: Sendable {
                 "\(folder) has neither a model nor a runtime",
                 hint: "it needs inference.onnx with inference.yml, and the onnxruntime wheel or libonnxruntime.so")
         }
-        let summary: String = try await staged(in: places.installDirectory, keeping: LineModelFiles.name) { staging in
+        let summary: String = try await staged(in: locations.installDirectory, keeping: LineModelFiles.name) {
+            staging in
             var files: [String: [UInt8]] = try await modelFiles(model, among: names)
             files[LineModelFiles.runtimeFile] = try await runtimeLibrary(runtime)
             context.report(.detail("reading a test line"))
@@ -119,7 +120,7 @@ private struct ModelInstaller: Sendable {
                 return summary
             }
         }
-        return "\(summary) in \(places.installDirectory)/\(LineModelFiles.name)"
+        return "\(summary) in \(locations.installDirectory)/\(LineModelFiles.name)"
     }
 
     /// The only candidate, or the only one of the first preference that has one; nil without candidates.
@@ -210,8 +211,8 @@ private struct ModelInstaller: Sendable {
             let bytes: [UInt8] = try await model(language, of: target.set, isOptional: user != nil)
             if let user, bytes.isEmpty {
                 guard await disk.run({ !target.has(language) }) else { continue }
-                let place: String = folder ?? "tessdata_\(target.set.rawValue)"
-                context.report(.warning("\(user) also loads \(language), which \(place) lacks; it runs without it"))
+                let location: String = folder ?? "tessdata_\(target.set.rawValue)"
+                context.report(.warning("\(user) also loads \(language), which \(location) lacks; it runs without it"))
                 continue
             }
             let dependencies: [String] = try await disk.run {

@@ -8,7 +8,7 @@ struct PlanSample<Element>: Sendable where Element: Sendable {
     /// Of the whole stream.
     private(set) var count = 0
     /// The sample, each with its place in the stream; in no order.
-    private var kept: [(place: Int, element: Element)] = []
+    private var kept: [(position: Int, element: Element)] = []
     private let limit: Int
     private var generator: SeededGenerator
 
@@ -22,12 +22,12 @@ struct PlanSample<Element>: Sendable where Element: Sendable {
         if kept.count < limit {
             kept.append((count, element))
         } else {
-            let place = Int.random(in: 0...count, using: &generator)
-            if place < limit { kept[place] = (count, element) }
+            let position = Int.random(in: 0...count, using: &generator)
+            if position < limit { kept[position] = (count, element) }
         }
         count += 1
     }
 
     /// The sample in the order of the stream.
-    var elements: [Element] { kept.sorted { $0.place < $1.place }.map(\.element) }
+    var elements: [Element] { kept.sorted { $0.position < $1.position }.map(\.element) }
 }

@@ -100,9 +100,9 @@ struct TruthFolder {
         guard let name = parts.last else { return nil }
         let names: [Substring] = [name, name[..<(name.lastIndex(of: ".") ?? name.endIndex)]]
         for depth in (0..<min(parts.count, Self.depthLimit + 1)).reversed() {
-            for (place, name) in names.enumerated() {
+            for (nameIndex, name) in names.enumerated() {
                 let path: String = (parts.dropLast().suffix(depth) + [name]).joined(separator: "/")
-                if let index = byPath[path] { return (index, 2 * depth + 2 - place) }
+                if let index = byPath[path] { return (index, 2 * depth + 2 - nameIndex) }
             }
         }
         return names.compactMap { byName[String($0)] }.first { $0.count == 1 }.map { ($0[0], 0) }

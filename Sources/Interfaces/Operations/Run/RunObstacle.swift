@@ -14,7 +14,7 @@ struct RunObstacle {
     /// Whether some job runs: then others may only wait for their turn.
     private let isBusy: Bool
     /// The place that is named: the first that is known to fail, else the first.
-    private(set) var place: String?
+    private(set) var origin: String?
     /// Whether every place fails from which something is to come.
     private(set) var isCertain = true
 
@@ -29,19 +29,19 @@ struct RunObstacle {
         let folder = reasons.keys.filter { source.text.hasPrefix($0 + "/") }.min()
         guard let host = source.host ?? folder else { return false }
         let isFailing = reasons[host] != nil
-        if isFailing, place.map({ reasons[$0] == nil }) ?? true { place = host }
+        if isFailing, origin.map({ reasons[$0] == nil }) ?? true { origin = host }
         if !isFailing {
             guard !isBusy else { return false }
             isCertain = false
         }
-        place = place ?? host
+        origin = origin ?? host
         return true
     }
 
     /// "connection refused", with the file and the server; empty before the first source.
     var text: String {
-        guard let place else { return "" }
-        return HumanText.printable(reasons[place] ?? "no data from \(place) yet")
+        guard let origin else { return "" }
+        return HumanText.printable(reasons[origin] ?? "no data from \(origin) yet")
     }
 }
 
@@ -111,7 +111,7 @@ struct RunObstacles: Sendable {
                 (ended, since, said) = (now, .now, nil)
                 continue
             }
-            let reason = obstacle.isCertain ? obstacle.place : ""
+            let reason = obstacle.isCertain ? obstacle.origin : ""
             if said != reason { report(.waiting(obstacle.text)) }
             said = reason
             if obstacle.isCertain, ContinuousClock.now - since >= patience { return .unavailable(obstacle.text) }
@@ -149,7 +149,7 @@ struct RunObstacles: Sendable {
             for try await line in response.messages {
                 guard obstacle.add(SourceReference(bytes: Array(line.source))) else { return nil }
             }
-            return obstacle.place == nil ? nil : obstacle
+            return obstacle.origin == nil ? nil : obstacle
         }
     }
 }

@@ -48,7 +48,7 @@ private final class RunOperation: Sendable {
     init(request: RunRequest, context: OperationContext) {
         self.request = request
         self.context = context
-        clientID = context.server == nil ? nil : request.folder.flatMap(RunPlace.clientID)
+        clientID = context.server == nil ? nil : request.folder.flatMap(RunDirectory.clientID)
     }
 
     static let stopped = OperationError(
@@ -57,13 +57,13 @@ private final class RunOperation: Sendable {
     private static let answerPatience: Duration = .seconds(5)
 
     func run(_ stream: any ByteOutput) async throws -> RunResult {
-        let place = try RunPlace(
+        let runDirectory = try RunDirectory(
             folder: request.folder, named: request.privateDirectory, environment: context.environment)
         // A temporary data directory is there for as long as this value.
-        defer { withExtendedLifetime(place) {} }
+        defer { withExtendedLifetime(runDirectory) {} }
         let input = try RunInput(request.list.sources, manifest: request.list.manifest) {
             try StandardInput(
-                byteLimit: { try context.configuration().limits.maxByteCount }, directory: place.imageFolder)
+                byteLimit: { try context.configuration().limits.maxByteCount }, directory: runDirectory.imageFolder)
         }
         try checkNames(input)
         let writer: RunWriter
@@ -73,8 +73,8 @@ private final class RunOperation: Sendable {
             throw OperationError(error.message, hint: error.hint, kind: .refused)
         }
         defer { writer.abandon() }
-        if let clientID, let folder = request.folder { RunPlace.keep(clientID: clientID, in: folder) }
-        let worker: Worker = try await worker(for: input, place)
+        if let clientID, let folder = request.folder { RunDirectory.keep(clientID: clientID, in: folder) }
+        let worker: Worker = try await worker(for: input, runDirectory)
         // Without a folder a run leaves nothing in a running node, nor a batch that no later run could find.
         let isPassing: Bool = request.folder == nil && (worker.own == nil || input.hasImage || input.isList)
         let passing: String? = isPassing ? "run-" + String(UInt64.random(in: 0 ..< .max), radix: 36) : nil
@@ -161,7 +161,7 @@ private final class RunOperation: Sendable {
     }
 
     /// The remote node, or the running node if it can do the work as asked, or else a new one.
-    private func worker(for input: RunInput, _ place: RunPlace) async throws -> Worker {
+    private func worker(for input: RunInput, _ runDirectory: RunDirectory) async throws -> Worker {
         if context.server != nil {
             if request.workers != nil {
                 context.report(.warning("--workers is ignored, because a remote node does the work"))
@@ -187,14 +187,14 @@ private final class RunOperation: Sendable {
         var flags = context.configurationFile.map { ["--config", DataDirectories.absolute($0)] } ?? []
         if let workers = request.workers { flags += ["--workers", "\(workers)"] }
         try Task.checkCancellation()
-        let directory = try place.makeDirectory()
-        if place.isScratch { flags.append("--scratch") }
+        let directory = try runDirectory.makeDirectory()
+        if runDirectory.isScratch { flags.append("--scratch") }
         let path = String(decoding: directory, as: UTF8.self)
         let own = try await PrivateNode.start(at: path, flags: flags, context: context)
-        place.noteNode()
+        runDirectory.noteNode()
         return Worker(
-            directory: directory, node: .temporary(state: place.isScratch ? nil : path), own: own,
-            isExclusive: place.isForRunsOnly)
+            directory: directory, node: .temporary(state: runDirectory.isScratch ? nil : path), own: own,
+            isExclusive: runDirectory.isForRunsOnly)
     }
 
     private func remove(_ batch: String, _ worker: Worker) async {

@@ -8,17 +8,17 @@ import SystemSupport
 
 /// The three lists of `[api]`. Every check throws an error with the code "forbidden".
 package struct CallerRules: Sendable {
-    package let sources: AllowedPlaces
-    private let sinks: AllowedPlaces
-    private let webhooks: AllowedPlaces
+    package let sources: LocationAllowlist
+    private let sinks: LocationAllowlist
+    private let webhooks: LocationAllowlist
     /// Resolving a path may hang on a network mount.
     private let queue = BlockingQueue("allowed-places")
 
     /// Throws for an entry that is no folder, prefix or host.
     package init(_ lists: NodeConfiguration.API) throws(OperationError) {
-        sources = try AllowedPlaces(lists.sources, key: "[api] sources")
-        sinks = try AllowedPlaces(lists.sinks, key: "[api] sinks")
-        webhooks = try AllowedPlaces(lists.webhooks, key: "[api] webhooks")
+        sources = try LocationAllowlist(lists.sources, key: "[api] sources")
+        sinks = try LocationAllowlist(lists.sinks, key: "[api] sinks")
+        webhooks = try LocationAllowlist(lists.webhooks, key: "[api] webhooks")
     }
 
     /// Whether callers may read each of the sources.
@@ -33,24 +33,24 @@ package struct CallerRules: Sendable {
 
     /// Throws unless callers may write to the folder or prefix.
     package func check(sink: String) async throws(OperationError) {
-        let place = SourceReference(path: sink.hasSuffix("/") ? sink : sink + "/")
-        guard place.isPath || place.isInBucket, await queue.run({ [sinks] in sinks.allows(place) }) else {
+        let location = SourceReference(path: sink.hasSuffix("/") ? sink : sink + "/")
+        guard location.isPath || location.isInBucket, await queue.run({ [sinks] in sinks.allows(location) }) else {
             throw Self.refusal(SourceReference(path: sink), "sinks")
         }
     }
 
     /// Throws unless callers may have the URL notified.
     package func check(webhook: String) throws(OperationError) {
-        let place = SourceReference(path: webhook)
-        guard place.remoteScheme == .http || place.remoteScheme == .https, webhooks.allows(place) else {
-            throw Self.refusal(place, "webhooks")
+        let location = SourceReference(path: webhook)
+        guard location.remoteScheme == .http || location.remoteScheme == .https, webhooks.allows(location) else {
+            throw Self.refusal(location, "webhooks")
         }
     }
 
-    private static func refusal(_ place: SourceReference, _ key: String) -> OperationError {
-        let slash: String = place.isInBucket && key == "sources" ? "; end a prefix with a slash" : ""
+    private static func refusal(_ location: SourceReference, _ key: String) -> OperationError {
+        let slash: String = location.isInBucket && key == "sources" ? "; end a prefix with a slash" : ""
         return .refused(
-            "forbidden", "API callers may not use \(HumanText.printable(place.text))",
+            "forbidden", "API callers may not use \(HumanText.printable(location.text))",
             hint: "add its folder, bucket or host to [api] \(key) in the node's configuration\(slash)")
     }
 }

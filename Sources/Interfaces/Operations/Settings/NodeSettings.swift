@@ -76,13 +76,13 @@ package enum NodeSettings {
         case .gcp: cloud = .gcp
         case .azure: cloud = .azure
         }
-        guard let place = CloudPlace.find(named: cloud, endpoint: endpoint, machine: machine) else {
+        guard let metadata = MetadataEndpoint.find(named: cloud, endpoint: endpoint, machine: machine) else {
             guard let endpoint else { return nil }
             throw OperationError(
                 "[cloud] metadata_endpoint is \(endpoint), but no cloud provider was detected",
                 hint: "set provider = \"ec2\", \"gcp\" or \"azure\"", kind: .configuration)
         }
-        return CloudSettings(place: place, poll: settings.poll, margin: settings.margin)
+        return CloudSettings(metadata: metadata, poll: settings.poll, margin: settings.margin)
     }
 
     /// The directory of the installed models. Throws where there is none.

@@ -114,7 +114,7 @@ package enum ReaderSettings {
 
 extension ReaderDefinition {
     /// "program /opt/read", "model qwen at http://127.0.0.1:8000/v1".
-    package var place: String {
+    package var location: String {
         switch access {
         case .command(let command): "program \(command.arguments.first ?? "")"
         case .endpoint(let endpoint): "model \(endpoint.model) at \(endpoint.url)"

@@ -103,7 +103,7 @@ package enum StoreAccess {
     static func addressing(
         _ configuration: NodeConfiguration, _ context: CredentialContext
     ) throws -> S3Addressing {
-        func first(_ configured: String, _ names: String...) -> (text: String, place: String)? {
+        func first(_ configured: String, _ names: String...) -> (text: String, location: String)? {
             if !configured.isEmpty { return (configured, "[s3] endpoint") }
             for name in names {
                 if let text = context.environment[name], !text.isEmpty { return (text, name) }
@@ -111,10 +111,11 @@ package enum StoreAccess {
             return nil
         }
         var addressing = S3Addressing()
-        if let (text, place) = first(configuration.s3.endpoint, "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL") {
+        if let (text, location) = first(configuration.s3.endpoint, "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL") {
             guard let url = StoreURL(text) else {
                 throw OperationError(
-                    "\(place) '\(text)' is not a valid object store endpoint", hint: "expected http(s)://HOST[:PORT]",
+                    "\(location) '\(text)' is not a valid object store endpoint",
+                    hint: "expected http(s)://HOST[:PORT]",
                     kind: .configuration)
             }
             addressing.endpoint = url
@@ -154,7 +155,7 @@ package enum StoreAccess {
         _ configuration: NodeConfiguration, environment: [String: String]
     ) throws -> CredentialContext {
         let cloud = try NodeSettings.cloud(configuration.cloud, environment: environment, machine: MachineIdentity())
-        return CredentialContext(environment: environment, instance: cloud?.place)
+        return CredentialContext(environment: environment, instance: cloud?.metadata)
     }
 }
 

@@ -46,7 +46,7 @@ struct ReadersListCommand: AsyncParsableCommand {
             if json {
                 let readers = definitions.map { definition in
                     JSONValue.object([
-                        ("reader", .text(definition.name)), ("place", .text(definition.place)),
+                        ("reader", .text(definition.name)), ("place", .text(definition.location)),
                         ("parallel", JSONValue(definition.parallelCount)),
                         ("languages", .array(definition.languages.sorted().map { .text($0) })),
                     ])
@@ -58,7 +58,7 @@ struct ReadersListCommand: AsyncParsableCommand {
                 let languages =
                     definition.languages.isEmpty ? "all languages" : "\(definition.languages.count) languages"
                 Output.resultLine(
-                    "\(definition.name): \(definition.place), \(definition.parallelCount) at a time, \(languages)")
+                    "\(definition.name): \(definition.location), \(definition.parallelCount) at a time, \(languages)")
             }
             if definitions.isEmpty {
                 Output.message(

@@ -134,7 +134,8 @@ package struct RunCommand: AsyncParsableCommand {
     }
 
     private func request() throws -> RunRequest {
-        let list: SourceList = try recognition.byPath.list(places, manifest: manifest, isNullSeparated: isNullSeparated)
+        let list: SourceList = try recognition.byPath.list(
+            locations, manifest: manifest, isNullSeparated: isNullSeparated)
         let isOneFile: Bool =
             list.sources.count == 1 && manifest == nil && list.sources[0].last != UInt8(ascii: "/")
             && FileStatus(list.sources[0])?.isFolder != true
@@ -162,7 +163,7 @@ package struct RunCommand: AsyncParsableCommand {
     }
 
     /// The sources. A "-" behind others is standard output, as `ocrmypdf` and `tesseract` have it.
-    private var places: [String] {
+    private var locations: [String] {
         output.isStream && sources.count > 1 && sources.last == "-" ? sources.dropLast() : sources
     }
 

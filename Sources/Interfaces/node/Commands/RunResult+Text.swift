@@ -32,14 +32,14 @@ extension RunResult {
             parts.append("\(HumanText.count(folder.stale.count)) stale")
             if folder.pruned > 0 { parts.append("\(HumanText.count(folder.pruned)) pruned") }
         }
-        let place: String
+        let location: String
         switch node {
-        case .temporary(let state): place = "a temporary node" + (state.map { " (state in \($0))" } ?? "")
+        case .temporary(let state): location = "a temporary node" + (state.map { " (state in \($0))" } ?? "")
         case .running(let name):
             let others: Int = summary.nodes.subtracting([name]).count
-            place = "the running node \(name)" + (others > 0 ? " and \(others) more of its cluster" : "")
+            location = "the running node \(name)" + (others > 0 ? " and \(others) more of its cluster" : "")
         }
-        return "\(parts.joined(separator: ", ")); on \(HumanText.printable(place))"
+        return "\(parts.joined(separator: ", ")); on \(HumanText.printable(location))"
     }
 
     /// "7 done, 0 failed; 3 new or changed documents in text".

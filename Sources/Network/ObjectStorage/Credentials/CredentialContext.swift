@@ -11,7 +11,7 @@ import SystemSupport
 package struct CredentialContext: Sendable {
     package var environment: [String: String]
     /// EC2's metadata service; nil where there is none: then it is never asked.
-    package var instance: CloudPlace?
+    package var instance: MetadataEndpoint?
     /// Seconds since 1970.
     package var now: @Sendable () -> Int64
 
@@ -21,7 +21,7 @@ package struct CredentialContext: Sendable {
     /// - Parameters:
     ///   - instance: what the machine's firmware, or an operator, says; only EC2 counts.
     package init(
-        environment: [String: String] = ProcessInfo.processInfo.environment, instance: CloudPlace? = nil,
+        environment: [String: String] = ProcessInfo.processInfo.environment, instance: MetadataEndpoint? = nil,
         now: @escaping @Sendable () -> Int64 = { Int64(Date().timeIntervalSince1970) }
     ) {
         self.environment = environment
@@ -86,20 +86,20 @@ struct CredentialDocument: Decodable {
     }
 
     /// Throws an error that says what is missing, and repeats nothing of the document.
-    static func credentials(_ bytes: [UInt8], from place: String) throws(CredentialError) -> Credentials {
+    static func credentials(_ bytes: [UInt8], from location: String) throws(CredentialError) -> Credentials {
         guard bytes.count <= CredentialContext.byteCount,
             let document = try? JSONDecoder().decode(Self.self, from: Data(bytes))
-        else { throw CredentialError("\(place): the answer is not the JSON that was expected") }
+        else { throw CredentialError("\(location): the answer is not the JSON that was expected") }
         if let code = document.code, code != "Success" {
-            throw CredentialError("\(place): the answer's code is \(MetadataLimits.shown(code))")
+            throw CredentialError("\(location): the answer's code is \(MetadataLimits.shown(code))")
         }
         guard let id = document.accessKeyID, let secret = document.secretAccessKey, !id.isEmpty, !secret.isEmpty else {
-            throw CredentialError("\(place): the answer has no AccessKeyId or no SecretAccessKey")
+            throw CredentialError("\(location): the answer has no AccessKeyId or no SecretAccessKey")
         }
         var expiry: Int64?
         if let text = document.expiration {
             guard let time = WallTime(text) else {
-                throw CredentialError("\(place): Expiration \"\(MetadataLimits.shown(text))\" is not a time")
+                throw CredentialError("\(location): Expiration \"\(MetadataLimits.shown(text))\" is not a time")
             }
             expiry = time.seconds
         }

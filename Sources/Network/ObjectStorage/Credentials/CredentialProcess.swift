@@ -13,25 +13,25 @@ enum CredentialProcess {
     static func run(
         _ command: String, _ context: CredentialContext, profile: String, patience: Duration = patience
     ) async throws(CredentialError) -> Credentials {
-        let place = "credential_process of profile \(profile)"
+        let location = "credential_process of profile \(profile)"
         let environment = context.environment
-        let bytes = try await output(of: command, environment, place, patience)
-        let credentials = try CredentialDocument.credentials(bytes, from: place)
+        let bytes = try await output(of: command, environment, location, patience)
+        let credentials = try CredentialDocument.credentials(bytes, from: location)
         if (try? JSONDecoder().decode(CredentialDocument.self, from: Data(bytes)))?.version != 1 {
-            throw CredentialError("\(place): the answer lacks \"Version\": 1")
+            throw CredentialError("\(location): the answer lacks \"Version\": 1")
         }
         return credentials
     }
 
     private static func output(
-        of command: String, _ environment: [String: String], _ place: String, _ patience: Duration
+        of command: String, _ environment: [String: String], _ location: String, _ patience: Duration
     ) async throws(CredentialError) -> [UInt8] {
         let (process, output): (SpawnedProcess, FileDescriptor)
         do throws(Errno) {
             (process, output) = try SpawnedProcess.piping(
                 "/bin/sh", arguments: ["sh", "-c", command], environment: environment)
         } catch {
-            throw CredentialError("\(place) cannot be started: \(error.reason)")
+            throw CredentialError("\(location) cannot be started: \(error.reason)")
         }
         defer { output.release() }
         let queue = BlockingQueue("credential-process")
@@ -40,10 +40,12 @@ enum CredentialProcess {
         guard let bytes, let status = try? await process.exitStatus(within: .seconds(2)) else {
             process.killAll()
             _ = await queue.run { process.wait() }
-            if case .failure(let error) = read { throw CredentialError("\(place) \(error.text)") }
-            throw CredentialError("\(place) closed its output but did not exit")
+            if case .failure(let error) = read { throw CredentialError("\(location) \(error.text)") }
+            throw CredentialError("\(location) closed its output but did not exit")
         }
-        guard status == 0 else { throw CredentialError("\(place) failed (exit \(status)): run it manually to see why") }
+        guard status == 0 else {
+            throw CredentialError("\(location) failed (exit \(status)): run it manually to see why")
+        }
         return bytes
     }
 

@@ -25,11 +25,11 @@ package enum RegionSearch {
     /// Throws for a file that cannot be read, or an instance's metadata service that does not answer.
     package static func region(_ context: CredentialContext) async throws(CredentialError) -> FoundRegion? {
         if let configured = try configured(context) { return configured }
-        guard let place = context.instance else { return nil }
+        guard let metadata = context.instance else { return nil }
         let source = "EC2 instance"
         let answer: MetadataAnswer
         do throws(MetadataError) {
-            answer = try await MetadataService(place).get("/latest/dynamic/instance-identity/document")
+            answer = try await MetadataService(metadata).get("/latest/dynamic/instance-identity/document")
         } catch {
             throw CredentialError("region of the \(source): \(error.text)")
         }

@@ -23,7 +23,7 @@ package struct StoreClientOptions: Sendable {
     package var stallTimeout = Duration.seconds(30)
     package var maximumRedirects = 5
     /// Where the URLs of API callers may redirect to, besides their own host.
-    package var callerRedirects = AllowedPlaces()
+    package var callerRedirects = LocationAllowlist()
     /// Passwords and headers for web servers.
     package var credentials = HostCredentials()
     package var retry = RetryPolicy()

@@ -63,12 +63,12 @@ final class WebRequest: RequestOrigin {
     private let state: Mutex<State>
     private let maximumRedirects: Int
     /// Nil follows redirects to any host.
-    private let allowed: AllowedPlaces?
+    private let allowed: LocationAllowlist?
     /// The secret headers for a server.
     private let credentials: @Sendable (StoreURL) -> [HostCredentials.Header]
 
     init(
-        _ url: WebURL, name: String, maximumRedirects: Int, allowed: AllowedPlaces? = nil,
+        _ url: WebURL, name: String, maximumRedirects: Int, allowed: LocationAllowlist? = nil,
         credentials: @escaping @Sendable (StoreURL) -> [HostCredentials.Header] = { _ in [] }
     ) {
         self.credentials = credentials

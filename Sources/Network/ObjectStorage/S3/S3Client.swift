@@ -126,7 +126,7 @@ package final class S3Client: Sendable {
         let (addressing, provider, region) =
             location.scheme == .gs
             ? (google.addressing, google.credentials, google.addressing.region) : (addressing, provider, region)
-        let (base, path) = addressing.place(location, region: region)
+        let (base, path) = addressing.address(location, region: region)
         var request = SignatureV4.Request(
             method: method, path: path, query: query, headers: [(name: "Host", value: base.authority)] + headers)
         if !body.isEmpty { request.payloadHash = HexText.text(SHA256.hash(data: body)) }

@@ -72,7 +72,7 @@ package struct S3Addressing: Hashable, Sendable {
     }
 
     /// Host and encoded path of a bucket (and key), in a region.
-    func place(_ location: S3Location, region: String) -> (base: StoreURL, path: String) {
+    func address(_ location: S3Location, region: String) -> (base: StoreURL, path: String) {
         let amazon = "s3.\(region).\(AmazonRegion.domain(of: region))"
         var base = endpoint ?? StoreURL(scheme: .https, host: amazon, port: nil, path: "")
         let key = PercentEncoding.encode(location.key, keepsSlash: true)

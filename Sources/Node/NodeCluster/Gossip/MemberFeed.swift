@@ -117,7 +117,7 @@ package final class MemberFeed: Sendable {
     package func endpoint(of id: NodeID) -> Endpoint? { state.withLock { $0.views[id]?.facts.endpoint } }
 
     /// Where a node can be asked for files.
-    package func place(of id: NodeID) -> PeerPlace {
+    package func location(of id: NodeID) -> PeerLocation {
         guard let view = state.withLock({ $0.views[id] }) else { return .gone("it is not known here") }
         switch view.status {
         case .alive, .suspect: return .at(view.facts.endpoint)

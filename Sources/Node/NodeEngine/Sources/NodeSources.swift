@@ -139,7 +139,7 @@ struct ReferencedSourcePeers: SourcePeers, SpoolPeers {
 
     private var calls: SourcePeerCalls? {
         guard let cluster = cluster.value else { return nil }
-        return SourcePeerCalls(cluster.clients) { [feed = cluster.feed] in feed.place(of: $0) }
+        return SourcePeerCalls(cluster.clients) { [feed = cluster.feed] in feed.location(of: $0) }
     }
 
     private static let starting = "this node is starting"

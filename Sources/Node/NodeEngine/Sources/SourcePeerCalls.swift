@@ -18,19 +18,19 @@ final class SourcePeerCalls: SourcePeers, SpoolPeers {
     static let offerTimeout = Duration.seconds(60)
 
     private let clients: PeerClients
-    private let place: @Sendable (NodeID) -> PeerPlace
+    private let location: @Sendable (NodeID) -> PeerLocation
 
-    /// - Parameter place: called on any thread, must not wait.
-    init(_ clients: PeerClients, place: @escaping @Sendable (NodeID) -> PeerPlace) {
+    /// - Parameter location: called on any thread, must not wait.
+    init(_ clients: PeerClients, location: @escaping @Sendable (NodeID) -> PeerLocation) {
         self.clients = clients
-        self.place = place
+        self.location = location
     }
 
     func readSource(
         _ request: SourceRequest, from node: NodeID, cancellation: SourceCancellation, into consumer: any SourceConsumer
     ) -> SourceReadEnd {
         let endpoint: Endpoint
-        switch place(node) {
+        switch location(node) {
         case .at(let found): endpoint = found
         case .gone(let why): return .unreachable(why)
         }
@@ -73,7 +73,7 @@ final class SourcePeerCalls: SourcePeers, SpoolPeers {
         _ offers: [SpoolOffer], to node: NodeID, cancellation: SourceCancellation
     ) -> Result<[SpoolAnswer], SpoolUnreachable> {
         let endpoint: Endpoint
-        switch place(node) {
+        switch location(node) {
         case .at(let found): endpoint = found
         case .gone(let why): return .failure(SpoolUnreachable(why))
         }
@@ -109,7 +109,7 @@ final class SourcePeerCalls: SourcePeers, SpoolPeers {
         next: @escaping @Sendable () -> Result<[UInt8]?, Failure>
     ) -> SpoolWriteEnd {
         let endpoint: Endpoint
-        switch place(node) {
+        switch location(node) {
         case .at(let found): endpoint = found
         case .gone(let why): return .unreachable(why)
         }
@@ -163,7 +163,7 @@ final class SourcePeerCalls: SourcePeers, SpoolPeers {
     func lookUp(
         _ keys: [JobKey], on node: NodeID, withResult: Bool, timeout: Duration, cancellation: SourceCancellation
     ) -> [Ocr_V1_JobDetail]? {
-        guard case .at(let endpoint) = place(node) else { return nil }
+        guard case .at(let endpoint) = location(node) else { return nil }
         var message = Ocr_V1_PeerLookUpRequest()
         message.keys = keys.map { Data($0.bits.bytes) }
         message.withResult = withResult

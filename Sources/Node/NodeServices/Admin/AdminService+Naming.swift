@@ -30,7 +30,7 @@ extension AdminService {
         let origin = facts.id.bits.bytes
         let key = await own.reads.run {
             SubmissionKeys.text(
-                of: sources.map { ($0, $0.isPath ? MountedPlace.text(of: $0.bytes) ?? origin : []) })
+                of: sources.map { ($0, $0.isPath ? MountLocation.text(of: $0.bytes) ?? origin : []) })
         }
         let earlier = live.filter { Self.isNamed($0.id.name, by: key) }.sorted {
             ($0.createdSeconds, $0.id) > ($1.createdSeconds, $1.id)

@@ -81,14 +81,14 @@ extension AdminService {
     private func sinkContents(of batch: Batch) async throws -> SinkContents? {
         guard let sink = batch.sink else { return nil }
         return try await sinks.using(sink) { root in
-            let place = try root.child(batch.id.name)
-            guard try await place.label()?.differences(from: batch.profile, language: batch.language).isEmpty == true
+            let storage = try root.child(batch.id.name)
+            guard try await storage.label()?.differences(from: batch.profile, language: batch.language).isEmpty == true
             else {
                 throw OperationError.refused(
-                    "sink", "its results are in the sink \(place.text), which is missing or holds another batch",
+                    "sink", "its results are in the sink \(storage.text), which is missing or holds another batch",
                     hint: "make the sink available on all nodes, or choose other batches with --batch")
             }
-            return try await sinks.indexes.contents(of: place, isFresh: true)
+            return try await sinks.indexes.contents(of: storage, isFresh: true)
         }
     }
 

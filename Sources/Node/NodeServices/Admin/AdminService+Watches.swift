@@ -35,7 +35,8 @@ extension AdminService {
                 languageRules: rules, priority: Int(header.priority),
                 intervalSeconds: request.intervalSeconds == 0
                     ? Limits.watchIntervalDefaultSeconds : request.intervalSeconds,
-                queueURL: request.queueURL, origin: facts.id, folder: try await place(source, request.queueURL),
+                queueURL: request.queueURL, origin: facts.id,
+                folder: try await folderIdentity(source, request.queueURL),
                 writer: facts.id, createdSeconds: Int64(Date().timeIntervalSince1970))
             if let complaint = draft.complaint { throw OperationError.refused("watch-refused", complaint) }
             drafts.append(draft)
@@ -53,7 +54,7 @@ extension AdminService {
     }
 
     /// The folder that a source names, nil of a prefix. What cannot be watched is refused before anything is changed.
-    private func place(_ source: SourceReference, _ queue: String) async throws -> FolderIdentity? {
+    private func folderIdentity(_ source: SourceReference, _ queue: String) async throws -> FolderIdentity? {
         guard source.isPath else {
             try await checkPrefix(source, queue)
             return nil

@@ -39,15 +39,15 @@ extension NodeAnswers {
         while try await !ratings.run({ try confidence.catchUp(within: Self.catchUpPatience) }) {}
         let batches: [Batch] = try await self.batches(named: nil)
         var sent: UInt64 = 0
-        var place: Int64 = 0
+        var position: Int64 = 0
         while true {
-            let after = place
+            let after = position
             let found = try await ratings.run {
                 try confidence.records(
                     below: limit, batch: batch, shards: shards, after: after, limit: Self.lookupChunkCount)
             }
             guard let last = found.last else { return }
-            place = last
+            position = last
             let lines = try await reads.run {
                 // One after the other: with outputs, results have megabytes.
                 try found.compactMap {

@@ -29,7 +29,7 @@ extension NodeAnswers {
         if let form = JobFormatter.Form(request.form) {
             return try await printHere(wanted, outcome, shards, request, form, write)
         }
-        let places = failingPlaces
+        let origins = failingOrigins
         var sent: UInt64 = 0
         for batch in wanted {
             var after: Int64 = 0
@@ -45,14 +45,14 @@ extension NodeAnswers {
                 after = last.sequence
                 for record in page.map(\.record) {
                     if request.limit > 0, sent >= request.limit { return }
-                    try await write(Self.line(places.explaining(record)))
+                    try await write(Self.line(origins.explaining(record)))
                     sent += 1
                 }
             }
         }
     }
 
-    private var failingPlaces: FailingPlaces { FailingPlaces(loop.snapshot?.waits ?? [], at: facts.id) }
+    private var failingOrigins: FailingOrigins { FailingOrigins(loop.snapshot?.waits ?? [], at: facts.id) }
 
     /// What a request names as the outcome to get the done jobs that have a damaged page.
     static let damagedOutcome = "damaged"
@@ -69,13 +69,13 @@ extension NodeAnswers {
         let reader = reader
         var sent: UInt64 = 0
         for batch in wanted {
-            for place in try await reads.run({ try reader.damagedPlaces(batch: batch, shards: shards) }) {
+            for position in try await reads.run({ try reader.damagedPositions(batch: batch, shards: shards) }) {
                 if request.limit > 0, sent >= request.limit { return }
                 let found = try await reads.run {
-                    try reader.records(batch: batch, outcome: nil, afterSequence: place - 1, limit: 1)
+                    try reader.records(batch: batch, outcome: nil, afterSequence: position - 1, limit: 1)
                 }
                 // It may have been begun again since.
-                guard let entry = found.first, entry.sequence == place, entry.record.damage != nil else { continue }
+                guard let entry = found.first, entry.sequence == position, entry.record.damage != nil else { continue }
                 try await write(Self.line(entry.record))
                 sent += 1
             }
@@ -101,7 +101,7 @@ extension NodeAnswers {
                     limit: min(count, Limits.printedPageCount), shards: shards)
             }
         }
-        let places = failingPlaces
+        let origins = failingOrigins
         var left = request.limit == 0 ? Int.max : Int(clamping: request.limit)
         for batch in batches {
             var current = try await page(of: batch, after: 0, left)
@@ -110,7 +110,7 @@ extension NodeAnswers {
                 // The next page is read while this one is printed and sent.
                 let rest = left
                 async let next = page(of: batch, after: last, rest)
-                let records = current.map { places.explaining($0.record) }
+                let records = current.map { origins.explaining($0.record) }
                 for message in formatter.messages(records) { try await write(message) }
                 current = try await next
             }
@@ -149,12 +149,12 @@ extension NodeAnswers {
         guard keys.count <= Limits.lookUpCount else {
             throw OperationError.badUsage("at most \(Limits.lookUpCount) jobs can be looked up at once")
         }
-        let (reader, places) = (reader, failingPlaces)
+        let (reader, origins) = (reader, failingOrigins)
         let entries = try await reads.run { try reader.records(keys) }
         return entries.map { entry in
             let record = entry.record
             var detail = Ocr_V1_JobDetail()
-            detail.line = Self.line(places.explaining(record))
+            detail.line = Self.line(origins.explaining(record))
             detail.shard = UInt64(facts.layout.shard(of: record.key).rawValue)
             if let signed = record.specification.signedURL { detail.signedURL = Data(signed.stored) }
             if let fingerprint = record.specification.fingerprint {

@@ -202,10 +202,10 @@ extension NodeAnswers {
         case .reader(let name):
             status.kind = "reader"
             status.what = name
-        case .place(.host(let name)):
+        case .origin(.host(let name)):
             status.kind = "place"
             status.what = name
-        case .place(.node(let id)):
+        case .origin(.node(let id)):
             status.kind = "place"
             status.what = nodeName(id)
         }

@@ -16,12 +16,12 @@ extension NodeAnswers {
         guard (1...Limits.sampledJobCount).contains(limit) else {
             throw OperationError.badUsage("a node gives 1 to \(Limits.sampledJobCount) jobs of a sample at once")
         }
-        var after: SamplePlace?
+        var after: SampleRank?
         if request.hasAfter {
             guard let bits = Bits128(bytes: request.after) else {
                 throw OperationError.badUsage("the position from which to resume the sample is invalid")
             }
-            after = SamplePlace(JobKey(bits))
+            after = SampleRank(JobKey(bits))
         }
         let batches =
             request.hasBatch
@@ -73,7 +73,7 @@ extension NodeAnswers {
 extension LedgerReader {
     /// Recognised jobs of a sample behind a place; those whose results repeat another one's are passed over, and counted.
     fileprivate func samplePage(
-        of batches: [BatchID], shards: ShardSet, after: SamplePlace?, limit: Int
+        of batches: [BatchID], shards: ShardSet, after: SampleRank?, limit: Int
     ) throws -> SamplePage {
         var page = SamplePage(jobs: [], reusedAfter: 0, isLast: false)
         var after = after
@@ -96,7 +96,7 @@ extension LedgerReader {
                 page.reusedAfter = 0
                 if page.jobs.count == limit { return page }
             }
-            after = keys.last.map { SamplePlace($0) }
+            after = keys.last.map { SampleRank($0) }
             if keys.count < Limits.sampledKeyCount {
                 page.isLast = true
                 return page

@@ -60,8 +60,8 @@ package struct PDFAssembly {
                 throw Failure(.sourceChanged, "the original changed while its PDF was written")
             }
         }
-        for (place, source) in sources.enumerated() {
-            let isLastSource: Bool = place == sources.count - 1
+        for (position, source) in sources.enumerated() {
+            let isLastSource: Bool = position == sources.count - 1
             func addEmptyPages(_ count: Int, isLast: Bool) throws(Failure) {
                 guard count > 0 else { return }
                 try perform(

@@ -41,9 +41,10 @@ package final class CloudNotices: Service {
     /// Polls until the group stops it.
     package func run() async {
         guard let settings else { return }
-        let place = settings.place
-        logger.info("polling \(place.cloud.title) for interruption notices at \(place.endpoint) (\(place.evidence))")
-        let watch = NoticeWatch(settings.place, interval: settings.poll, seed: seed)
+        let metadata = settings.metadata
+        logger.info(
+            "polling \(metadata.cloud.title) for interruption notices at \(metadata.endpoint) (\(metadata.evidence))")
+        let watch = NoticeWatch(settings.metadata, interval: settings.poll, seed: seed)
         let time = NoticeWatch.systemTime()
         await runUntilShutdown { [self] in
             await watch.run(now: time) { await take($0, settings, at: time().instant) }

@@ -93,10 +93,11 @@ package final class IdleExit: Sendable {
             logger.warning("batch \(batch.id) cannot progress: \(reason)", metadata: ["batch": "\(batch.id.name)"])
             do {
                 if let sink = batch.sink {
-                    let place = try Sink.storage(sink, service.stores).child(batch.id.name)
+                    let storage = try Sink.storage(sink, service.stores).child(batch.id.name)
                     let stall = SinkStall(
-                        token: try await place.proof().token, time: Int64(Date().timeIntervalSince1970), reason: reason)
-                    try await place.write(SinkStall.name, stall.json)
+                        token: try await storage.proof().token, time: Int64(Date().timeIntervalSince1970),
+                        reason: reason)
+                    try await storage.write(SinkStall.name, stall.json)
                 }
                 state.withLock { $0.reasons[batch.id] = reason }
             } catch {

@@ -132,9 +132,9 @@ extension ClusterQuestions {
         let files = hits.map {
             [UInt8(clamping: $0.distance)] + FileFilter.position(source: $0.source, batch: $0.batch)
         }
-        let places = Dictionary(zip(files, files.indices), uniquingKeysWith: min)
-        return zip(files, hits).map { (place: places[$0] ?? 0, hit: $1) }
-            .sorted { ($0.place, $0.hit.page) < ($1.place, $1.hit.page) }.map(\.hit)
+        let ranks = Dictionary(zip(files, files.indices), uniquingKeysWith: min)
+        return zip(files, hits).map { (rank: ranks[$0] ?? 0, hit: $1) }
+            .sorted { ($0.rank, $0.hit.page) < ($1.rank, $1.hit.page) }.map(\.hit)
     }
 
     /// The answer of each node, in the order of the nodes.

@@ -13,14 +13,14 @@ struct ExportStream: Sendable {
 /// The first row of each stream, in order.
 struct ExportMerge {
     private struct Head {
-        let place: ExportPlace
+        let sortKey: ExportSortKey
         let row: Ocr_V1_ExportRow
         let stream: ExportStream
     }
 
     /// In descending order: the next row is the last.
     private var heads: [Head] = []
-    private var last: ExportPlace?
+    private var last: ExportSortKey?
     private let order: SourceOrder
 
     /// - Parameter order: in which the streams have their sources.
@@ -29,13 +29,13 @@ struct ExportMerge {
     /// Takes the next row of a stream in.
     mutating func advance(_ stream: ExportStream) async throws {
         guard let row = try await stream.rows.next() else { return }
-        let place = ExportPlace(row, order)
+        let sortKey = ExportSortKey(row, order)
         var (low, high) = (0, heads.count)
         while low < high {
             let middle = (low + high) / 2
-            if place < heads[middle].place { low = middle + 1 } else { high = middle }
+            if sortKey < heads[middle].sortKey { low = middle + 1 } else { high = middle }
         }
-        heads.insert(Head(place: place, row: row, stream: stream), at: low)
+        heads.insert(Head(sortKey: sortKey, row: row, stream: stream), at: low)
     }
 
     /// The next row and the stream that it came from; nil at the end.
@@ -44,20 +44,20 @@ struct ExportMerge {
     /// there once.
     mutating func takeFirst() throws -> (row: Ocr_V1_ExportRow, stream: ExportStream)? {
         guard let head = heads.popLast() else { return nil }
-        if let last, !(last < head.place) {
+        if let last, !(last < head.sortKey) {
             throw OperationError(
                 "the export of node \(head.stream.name) is out of order",
                 hint: order == .natural
                     ? "it may run an older version without --order natural: upgrade it"
                     : "rerun the command; `node status` shows whether shards are being moved", code: "export-order")
         }
-        last = head.place
+        last = head.sortKey
         return (head.row, head.stream)
     }
 }
 
 /// `ExportPosition`, as a row tells it.
-struct ExportPlace: Comparable {
+struct ExportSortKey: Comparable {
     /// As it is sorted.
     let source: SourceReference
     let first: UInt32
@@ -71,7 +71,7 @@ struct ExportPlace: Comparable {
         job = row.job
     }
 
-    static func < (left: ExportPlace, right: ExportPlace) -> Bool {
+    static func < (left: ExportSortKey, right: ExportSortKey) -> Bool {
         if left.source != right.source { return left.source < right.source }
         return (left.first, left.last, left.job) < (right.first, right.last, right.job)
     }

@@ -31,16 +31,16 @@ extension BatchSinks {
     }
 
     private func adopt(
-        _ entries: [Submission], of batch: Batch, from place: any SinkStorage, isDryRun: Bool
+        _ entries: [Submission], of batch: Batch, from storage: any SinkStorage, isDryRun: Bool
     ) async throws -> AdoptedChunk {
-        let contents = try await indexes.contents(of: place, isFresh: false)
+        let contents = try await indexes.contents(of: storage, isFresh: false)
         var chunk = AdoptedChunk(entries: [])
         while chunk.entries.count < entries.count {
             let rest = entries.dropFirst(chunk.entries.count)
             let adoptions = try await indexes.queue.run { try Self.adoptions(of: rest, contents) }
             if !isDryRun {
                 try await indexes.append(
-                    adoptions.compactMap(\.acceptance), to: contents.journal, in: place, index: contents.index)
+                    adoptions.compactMap(\.acceptance), to: contents.journal, in: storage, index: contents.index)
                 try await changes.admitAll(adoptions.flatMap(\.parts))
                 try await admitToReader(adoptions.flatMap(\.unread), of: batch)
             }

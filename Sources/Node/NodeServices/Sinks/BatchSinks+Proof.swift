@@ -31,15 +31,15 @@ extension BatchSinks {
             let reasons = SinkKeeper.Reasons(submissions: Self.listed(inventory), watches: watches(of: id))
             guard !keeper.isOpened(id, for: reasons) else { return }
             try await using(sink) { root in
-                let place = try root.child(id.name)
-                let inherited = try await self.inherited(from: place, by: inventory)
+                let storage = try root.child(id.name)
+                let inherited = try await self.inherited(from: storage, by: inventory)
                 guard inherited.isEmpty else {
                     return try await changes.announce(ClusterModel.Inventory(submissions: inherited), in: id)
                 }
                 let token = Bits128(high: .random(in: 0 ... .max), low: .random(in: 0 ... .max)).hex
-                try await place.write(
+                try await storage.write(
                     SinkOpening.name, SinkOpening(token: token, submissions: reasons.submissions).json)
-                try await correctLabel(of: batch, in: place)
+                try await correctLabel(of: batch, in: storage)
                 keeper.noteOpened(id, for: reasons)
             }
         }
@@ -87,16 +87,16 @@ extension BatchSinks {
 
     /// What an earlier cluster left unfinished and this one has not been given, as interrupted submissions. Any real run of
     /// one supersedes it.
-    private func inherited(from place: any SinkStorage, by inventory: ClusterModel.Inventory) async throws
+    private func inherited(from storage: any SinkStorage, by inventory: ClusterModel.Inventory) async throws
         -> [SubmissionRecord]
     {
         // A batch that has forgotten submissions would take its own for those of another cluster.
         guard inventory.horizon == 0 else { return [] }
-        let proof = try await place.proof()
+        let proof = try await storage.proof()
         var unfinished = proof.unfinished
         let known = Set(Self.listed(inventory).map(\.id))
         if proof.inventory?.submissions.allSatisfy({ known.contains($0.id) }) == false {
-            let index = try await indexes.contents(of: place, isFresh: true).index
+            let index = try await indexes.contents(of: storage, isFresh: true).index
             unfinished = proof.unfinished(holding: try await indexes.queue.run { try index.counts() })
         }
         return unfinished.compactMap { submission in
@@ -107,13 +107,13 @@ extension BatchSinks {
     }
 
     /// Replaces the label of an earlier release, or that of a simultaneous submission whose options were refused.
-    private func correctLabel(of batch: Batch, in place: any SinkStorage) async throws {
-        let found = try await place.label()
+    private func correctLabel(of batch: Batch, in storage: any SinkStorage) async throws {
+        let found = try await storage.label()
         var label = SinkLabel(
             batch: batch.id.name, created: found?.created ?? batch.createdSeconds, profile: batch.profile,
             language: batch.language)
         (label.resumed, label.journal) = (found?.resumed, found?.journal)
-        if label != found { try await place.write(SinkLabel.name, label.json) }
+        if label != found { try await storage.write(SinkLabel.name, label.json) }
     }
 
     // MARK: Closing
@@ -182,7 +182,7 @@ extension BatchSinks {
     }
 
     private struct SinkState {
-        let place: any SinkStorage
+        let storage: any SinkStorage
         let proof: SinkProof
     }
 
@@ -195,9 +195,9 @@ extension BatchSinks {
             keeper.noteClosed(entry)
             return nil
         }
-        let place = try Sink.storage(sink, stores).child(batch.id.name)
-        guard try await place.label()?.options != nil else { return nil }
-        return SinkState(place: place, proof: try await place.proof())
+        let storage = try Sink.storage(sink, stores).child(batch.id.name)
+        guard try await storage.label()?.options != nil else { return nil }
+        return SinkState(storage: storage, proof: try await storage.proof())
     }
 
     /// Returns why the sink stays open.
@@ -216,22 +216,22 @@ extension BatchSinks {
         (inventory.files, inventory.segments) = (state.proof.inventory?.files, state.proof.inventory?.segments)
         inventory.epochs = state.proof.inventory?.epochs
         guard inventory != state.proof.inventory else { return nil }
-        inventory.segments = try await state.place.segmentCount()
-        let index = try await indexes.contents(of: state.place, isFresh: true).index
+        inventory.segments = try await state.storage.segmentCount()
+        let index = try await indexes.contents(of: state.storage, isFresh: true).index
         let (counts, epochs) = try await indexes.queue.run { (try index.counts(), try index.epochSum()) }
         let agrees: Bool = counts.agrees(withJobCount: total)
         let hasPasses: Bool = try await !own.secondPasses(of: [batch.id]).isEmpty
         // Counts cannot tell an older line of a job from its newest.
         if !agrees || epochs > 0 || hasPasses {
             do {
-                if let obstacle = try await reconcile(batch, with: state.place, index, token: inventory.token) {
+                if let obstacle = try await reconcile(batch, with: state.storage, index, token: inventory.token) {
                     return obstacle
                 }
             } catch let error as OperationError where agrees && error.code == "older-node" {}
         }
         guard !entry.isWatched, own.watchCounts[batch.id, default: 0] == 0 else { return nil }
         (inventory.files, inventory.epochs) = (counts.files, epochs)
-        try await state.place.write(SinkInventory.name, inventory.json)
+        try await state.storage.write(SinkInventory.name, inventory.json)
         return nil
     }
 
@@ -242,14 +242,14 @@ extension BatchSinks {
             guard let sink = batch.sink, let total = survey.counts[batch.id]?.total else { continue }
             let isShort: Bool
             do {
-                let place = try Sink.storage(sink, stores).child(batch.id.name)
-                let proof: SinkProof = try await place.proof()
+                let storage = try Sink.storage(sink, stores).child(batch.id.name)
+                let proof: SinkProof = try await storage.proof()
                 if let closed = proof.inventory, closed.token == proof.token,
-                    try await place.segmentCount() >= closed.segments ?? 0
+                    try await storage.segmentCount() >= closed.segments ?? 0
                 {
                     continue
                 }
-                let index = try await indexes.contents(of: place, isFresh: true).index
+                let index = try await indexes.contents(of: storage, isFresh: true).index
                 let (counts, epochs) = try await indexes.queue.run { (try index.counts(), try index.epochSum()) }
                 isShort = counts.undelivered > 0 || counts.jobs < total || epochs < proof.inventory?.epochs ?? 0
             } catch {

@@ -23,7 +23,7 @@ extension BatchSinks {
     /// - Parameters:
     ///   - index: from a listing that was made after the batch had finished.
     ///   - token: that of the sink's opening.
-    func reconcile(_ batch: Batch, with place: any SinkStorage, _ index: SinkIndex, token: String) async throws
+    func reconcile(_ batch: Batch, with storage: any SinkStorage, _ index: SinkIndex, token: String) async throws
         -> String?
     {
         let restoring = "restoring the jobs of batch \(batch.id.name) that only its sink has"
@@ -39,9 +39,9 @@ extension BatchSinks {
         guard !lost.isEmpty else { return nil }
         let isAll = lost.count < Self.repeatedLimit
         // A job that has ended since the listing is not lost.
-        lost = try await lacking(lost, in: try await indexes.contents(of: place, isFresh: true).index)
+        lost = try await lacking(lost, in: try await indexes.contents(of: storage, isFresh: true).index)
         guard !lost.isEmpty else { return nil }
-        let loss = "\(place.text) has lost \(HumanText.count(UInt64(lost.count))) results that were delivered to it"
+        let loss = "\(storage.text) has lost \(HumanText.count(UInt64(lost.count))) results that were delivered to it"
         let kept: [JobKey: StoredResult] = try await improvements(of: lost, in: batch)
         guard let repetitions = keeper.repetitions(of: lost, kept: kept, in: batch.id, token: token, isAll: isAll)
         else {
@@ -92,9 +92,9 @@ extension BatchSinks {
         restored: ([(key: JobKey, pages: PageRange)]) -> Void
     ) async throws {
         guard let sink = batch.sink else { return }
-        let place = try Sink.storage(sink, stores).child(batch.id.name)
+        let storage = try Sink.storage(sink, stores).child(batch.id.name)
         let index: SinkIndex =
-            if let listed { listed } else { try await indexes.contents(of: place, isFresh: true).index }
+            if let listed { listed } else { try await indexes.contents(of: storage, isFresh: true).index }
         var last: SourceReference?
         while true {
             let page = try await indexes.queue.run { [last] in
@@ -174,8 +174,9 @@ extension BatchSinks {
                     isReopened = true
                     try await reopenSink(of: batch.id)
                 }
-                let place = try Sink.storage(sink, stores).child(batch.id.name)
-                try await indexes.append(ordered, to: SinkJournal(of: try await place.label()), in: place, index: nil)
+                let storage = try Sink.storage(sink, stores).child(batch.id.name)
+                try await indexes.append(
+                    ordered, to: SinkJournal(of: try await storage.label()), in: storage, index: nil)
             }
             do {
                 switch selection {

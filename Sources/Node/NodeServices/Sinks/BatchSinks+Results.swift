@@ -22,12 +22,12 @@ extension BatchSinks {
         guard let sink = batch.sink, results.contains(where: { !$0.isWhole }) else { return results }
         let lines: [Ocr_V1_JobLine] = jobs.map(\.line)
         do {
-            let place = try Sink.storage(sink, stores).child(batch.id.name)
-            guard try await place.label() != nil else {
-                throw SinkError("\(place.text) has no \(SinkLabel.name)", hint: "check that the sink is mounted")
+            let storage = try Sink.storage(sink, stores).child(batch.id.name)
+            guard try await storage.label() != nil else {
+                throw SinkError("\(storage.text) has no \(SinkLabel.name)", hint: "check that the sink is mounted")
             }
             for isFresh in [false, true] where results.contains(where: { !$0.isWhole }) {
-                let index: SinkIndex = try await indexes.contents(of: place, isFresh: isFresh).index
+                let index: SinkIndex = try await indexes.contents(of: storage, isFresh: isFresh).index
                 var segments: [String: [Int]] = [:]
                 for number in results.indices where !results[number].isWhole {
                     let line: Ocr_V1_JobLine = lines[number]
@@ -40,7 +40,7 @@ extension BatchSinks {
                     let sources = numbers.map { SourceReference(bytes: Array(lines[$0].source)) }
                     // An index that is not fresh may name a segment that is gone.
                     let found: [Bits128: JobResult]
-                    do { found = try await search(name, in: place, for: sources) } catch  where !isFresh { continue }
+                    do { found = try await search(name, in: storage, for: sources) } catch  where !isFresh { continue }
                     for number in numbers { results[number].complete(from: found) }
                 }
             }
@@ -56,10 +56,10 @@ extension BatchSinks {
         return results
     }
 
-    private func search(_ segment: String, in place: any SinkStorage, for sources: [SourceReference]) async throws
+    private func search(_ segment: String, in storage: any SinkStorage, for sources: [SourceReference]) async throws
         -> [Bits128: JobResult]
     {
-        let bytes: [UInt8] = try await SinkIndexes.bytes(of: segment, in: place)
+        let bytes: [UInt8] = try await SinkIndexes.bytes(of: segment, in: storage)
         return try await BlockingQueue("sink-search").run {
             let search = try SegmentSearch(for: sources)
             try search.add(bytes)

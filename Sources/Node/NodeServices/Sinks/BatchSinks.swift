@@ -40,9 +40,9 @@ package struct BatchSinks: ClusterUser {
     }
 
     func sinkDiffers(_ existing: Batch) -> OperationError {
-        let place = existing.sink.map { "its results go to \($0)" } ?? "its results stay in the cluster"
+        let storage = existing.sink.map { "its results go to \($0)" } ?? "its results stay in the cluster"
         return OperationError.refused(
-            "sink-differs", "the batch \(existing.id.name) exists, and \(place)",
+            "sink-differs", "the batch \(existing.id.name) exists, and \(storage)",
             hint: "submit without --sink, or to another --batch")
     }
 
@@ -62,39 +62,40 @@ package struct BatchSinks: ClusterUser {
     func beginSink(_ draft: BatchDraft, existing: Batch?, isDryRun: Bool = false) async throws {
         guard let sink = draft.sink, BatchName.complaint(about: draft.name) == nil else { return }
         try await using(sink) { root in
-            let place = try root.child(draft.name)
+            let storage = try root.child(draft.name)
             var label = SinkLabel(
                 batch: draft.name, created: draft.createdSeconds, profile: draft.profile, language: draft.language)
             if existing != nil {
                 // Each upload is a submission and adds a journal file, so it must not list the whole sink as well.
-                let journal = SinkJournal(of: try await place.label())
-                if try await indexes.contents(of: place, isFresh: false).journal != journal {
-                    _ = try await indexes.contents(of: place, isFresh: true)
+                let journal = SinkJournal(of: try await storage.label())
+                if try await indexes.contents(of: storage, isFresh: false).journal != journal {
+                    _ = try await indexes.contents(of: storage, isFresh: true)
                 }
                 return
             }
-            let (found, reader) = (try await place.label(), own.reader)
-            let files = found == nil ? [] : try await place.jobFiles(SinkJournal(of: found))
+            let (found, reader) = (try await storage.label(), own.reader)
+            let files = found == nil ? [] : try await storage.jobFiles(SinkJournal(of: found))
             let removed = try await own.reads.run { try reader.batches() }
                 .filter { $0.isRemoved && $0.id.name == draft.name && $0.sink == sink }
             label.journal = removed.isEmpty ? found?.journal : Self.journal(after: removed)
             // Whoever removes a batch and submits it again may want new results.
             guard removed.isEmpty || !files.contains(where: { $0.hasSuffix(SegmentWriter.nameEnding) }) else {
                 throw OperationError.refused(
-                    "sink-taken", "\(place.text) has the results of an earlier batch \(draft.name), which was removed",
+                    "sink-taken",
+                    "\(storage.text) has the results of an earlier batch \(draft.name), which was removed",
                     hint: "submit to another --batch or --sink, or remove them")
             }
             if let found, found.journal == label.journal, !files.isEmpty {
-                try await checkTakeOver(of: place, found, draft)
+                try await checkTakeOver(of: storage, found, draft)
                 label.created = found.created
                 label.resumed = true
             }
             if !isDryRun {
                 // Before the label, which says that this was done.
-                if let found, found.journal != label.journal { try await forgetSubmissions(in: place) }
-                try await place.begin(label.json, name: SinkLabel.name)
+                if let found, found.journal != label.journal { try await forgetSubmissions(in: storage) }
+                try await storage.begin(label.json, name: SinkLabel.name)
             }
-            _ = try await indexes.contents(of: place, isFresh: true)
+            _ = try await indexes.contents(of: storage, isFresh: true)
         }
     }
 
@@ -110,17 +111,17 @@ package struct BatchSinks: ClusterUser {
     }
 
     /// Keeps a new batch from inheriting the submissions of a removed one.
-    private func forgetSubmissions(in place: any SinkStorage) async throws {
-        try await place.write(SinkOpening.name, SinkOpening(token: "removed", submissions: []).json)
+    private func forgetSubmissions(in storage: any SinkStorage) async throws {
+        try await storage.write(SinkOpening.name, SinkOpening(token: "removed", submissions: []).json)
         let none = SinkInventory(token: "", generation: 0, jobs: 0, checksum: nil, submissions: [])
-        try await place.write(SinkInventory.name, none.json)
+        try await storage.write(SinkInventory.name, none.json)
     }
 
     /// Throws unless a new batch may continue the jobs that a place has.
-    private func checkTakeOver(of place: any SinkStorage, _ found: SinkLabel, _ draft: BatchDraft) async throws {
+    private func checkTakeOver(of storage: any SinkStorage, _ found: SinkLabel, _ draft: BatchDraft) async throws {
         var differences = found.differences(from: draft.profile, language: draft.language)
         if differences.isEmpty, found.options == nil {
-            let index = try await indexes.contents(of: place, isFresh: true).index
+            let index = try await indexes.contents(of: storage, isFresh: true).index
             var profile = draft.profile
             profile.reader = nil
             let wanted = profile
@@ -131,7 +132,7 @@ package struct BatchSinks: ClusterUser {
         guard differences.isEmpty else {
             throw OperationError.refused(
                 "sink-taken",
-                "\(place.text) has the jobs of an earlier batch \(draft.name) with other options "
+                "\(storage.text) has the jobs of an earlier batch \(draft.name) with other options "
                     + "(\(differences.joined(separator: "; ")))",
                 hint: "submit with the same options to resume it, or to another --batch or --sink")
         }

@@ -55,8 +55,8 @@ package actor SinkIndexes {
     /// What the place of a batch holds.
     ///
     /// - Parameter isFresh: whether every segment that exists now must be in it. Otherwise it may be some seconds old.
-    func contents(of place: any SinkStorage, isFresh: Bool) async throws -> SinkContents {
-        let name = place.text
+    func contents(of storage: any SinkStorage, isFresh: Bool) async throws -> SinkContents {
+        let name = storage.text
         let life = max(Self.listingLife, (entries[name]?.listingTime ?? .zero) * Self.listingLifeFactor)
         let oldest = ContinuousClock.now - (isFresh ? .zero : life)
         while true {
@@ -64,7 +64,7 @@ package actor SinkIndexes {
             if let contents = entries[name]?.contents, let listed = entries[name]?.listed, listed >= oldest {
                 return contents
             }
-            let update = entries[name]?.update ?? Task { try await self.update(place) }
+            let update = entries[name]?.update ?? Task { try await self.update(storage) }
             entries[name]?.update = update
             try await update.value
         }
@@ -74,12 +74,12 @@ package actor SinkIndexes {
     ///
     /// - Parameter index: gets them too, so that they need not be read back.
     nonisolated func append(
-        _ records: [Record], to journal: SinkJournal, in place: any SinkStorage, index: SinkIndex?
+        _ records: [Record], to journal: SinkJournal, in storage: any SinkStorage, index: SinkIndex?
     ) async throws {
         guard !records.isEmpty else { return }
         let name = journal.name(Bits128(high: .random(in: 0 ... .max), low: .random(in: 0 ... .max)))
         let bytes = try await queue.run { try SinkJournal.bytes(of: records) }
-        try await place.write(name, bytes)
+        try await storage.write(name, bytes)
         _ = try await queue.run { try index?.add(name, summary: bytes, isListed: false) }
     }
 
@@ -91,18 +91,18 @@ package actor SinkIndexes {
         }
     }
 
-    private func update(_ place: any SinkStorage) async throws {
-        let name = place.text
+    private func update(_ storage: any SinkStorage) async throws {
+        let name = storage.text
         defer {
             entries[name]?.update = nil
             removeUnused()
         }
         let begin = ContinuousClock.now
-        let label = try await place.label()
-        let files = try await place.jobFiles(SinkJournal(of: label))
+        let label = try await storage.label()
+        let files = try await storage.jobFiles(SinkJournal(of: label))
         entries[name]?.listingTime = .now - begin
         do {
-            let contents = try await add(files, of: place, label, to: entries[name]?.contents)
+            let contents = try await add(files, of: storage, label, to: entries[name]?.contents)
             entries[name]?.contents = contents
             entries[name]?.listed = begin
         } catch let error as SinkError {
@@ -114,14 +114,14 @@ package actor SinkIndexes {
     }
 
     private func add(
-        _ files: [String], of place: any SinkStorage, _ label: SinkLabel?, to known: SinkContents?
+        _ files: [String], of storage: any SinkStorage, _ label: SinkLabel?, to known: SinkContents?
     ) async throws -> SinkContents {
         let (journal, created) = (SinkJournal(of: label), label?.created ?? 0)
         // The jobs of files that somebody has removed must not be adopted.
         if let known, known.journal == journal,
             let missing = try await queue.run({ try known.index.missing(of: files) })
         {
-            try await read(missing, of: place, into: known.index)
+            try await read(missing, of: storage, into: known.index)
             return SinkContents(index: known.index, createdSeconds: created, journal: journal)
         }
         let (directory, path) = (directory, "\(directory)/\(nextNumber).sqlite")
@@ -132,15 +132,15 @@ package actor SinkIndexes {
         }
         let contents = SinkContents(index: index, createdSeconds: created, journal: journal)
         // What was read before a transfer fails is not read again.
-        entries[place.text]?.contents = contents
-        entries[place.text]?.listed = nil
-        try await read(files, of: place, into: index)
+        entries[storage.text]?.contents = contents
+        entries[storage.text]?.listed = nil
+        try await read(files, of: storage, into: index)
         return contents
     }
 
-    private func read(_ segments: [String], of place: any SinkStorage, into index: SinkIndex) async throws {
+    private func read(_ segments: [String], of storage: any SinkStorage, into index: SinkIndex) async throws {
         if segments.count >= Self.manySegmentCount {
-            logger.info("reading which jobs \(segments.count) files of \(place.text) hold")
+            logger.info("reading which jobs \(segments.count) files of \(storage.text) hold")
         }
         let queue = queue
         var unsummarised: [String] = []
@@ -151,7 +151,7 @@ package actor SinkIndexes {
                 }
                 group.addTask {
                     let file = name.hasSuffix(SinkJournal.nameEnding) ? name : SegmentSummary.name(ofSegment: name)
-                    guard let summary = try await place.contents(file, limit: SegmentSummary.byteLimit) else {
+                    guard let summary = try await storage.contents(file, limit: SegmentSummary.byteLimit) else {
                         return name
                     }
                     return try await queue.run { try index.add(name, summary: summary) } ? nil : name
@@ -165,29 +165,29 @@ package actor SinkIndexes {
         for name in unsummarised {
             guard !name.hasSuffix(SinkJournal.nameEnding) else {
                 throw SinkError(
-                    "\(place.text)/\(name) is damaged",
+                    "\(storage.text)/\(name) is damaged",
                     hint: "restore the file, or remove it and repeat the submissions of the batch")
             }
-            let segment = try await Self.bytes(of: name, in: place)
+            let segment = try await Self.bytes(of: name, in: storage)
             do {
                 try await queue.run { try index.add(name, segment: segment) }
             } catch let error as ExportError {
-                entries[place.text]?.contents = nil
-                entries[place.text]?.listed = nil
+                entries[storage.text]?.contents = nil
+                entries[storage.text]?.listed = nil
                 throw SinkError(
-                    "\(place.text)/\(name): \(error.message)",
+                    "\(storage.text)/\(name): \(error.message)",
                     hint: "restore the file, or remove it to have its jobs recognised again")
             }
         }
     }
 
     /// A whole segment.
-    static func bytes(of name: String, in place: any SinkStorage) async throws -> [UInt8] {
+    static func bytes(of name: String, in storage: any SinkStorage) async throws -> [UInt8] {
         var bytes: [UInt8] = []
-        try await place.read(name) { piece in
+        try await storage.read(name) { piece in
             bytes += piece
             guard bytes.count <= Limits.segmentByteCount + Limits.segmentLineByteCount else {
-                throw SinkError("\(place.text)/\(name) is too large to be a segment")
+                throw SinkError("\(storage.text)/\(name) is too large to be a segment")
             }
         }
         return bytes

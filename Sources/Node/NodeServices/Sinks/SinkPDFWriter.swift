@@ -37,7 +37,7 @@ package struct SinkPDFWriter: Sendable {
     /// Does what the ends of some parts of one file mean for its PDF.
     ///
     /// - Throws: `Failure` where the fault is with the file, and other errors where it is with the sink or the cluster.
-    func write(_ parts: [ReadRecord], of batch: Batch, to place: any SinkStorage) async throws {
+    func write(_ parts: [ReadRecord], of batch: Batch, to storage: any SinkStorage) async throws {
         var own: [PageRange: JobResult] = [:]
         var concerned: [ReadRecord] = []
         for part in parts {
@@ -49,13 +49,13 @@ package struct SinkPDFWriter: Sendable {
         guard var job = concerned.first?.record.specification else { return }
         job.pages = .all
         if let whole = own[.all], whole.filePageCount == nil {
-            return try await write([(.all, whole)], of: job, to: place)
+            return try await write([(.all, whole)], of: job, to: storage)
         }
         for part in concerned where part.result != nil || part.record.specification.pages != .all {
             // Release 0.2 also waits for the parts without a result, which are empty objects.
             let file: OpenFile = try (part.result?.body ?? []).withUnsafeBytes { try OpenFile.holding($0) }
             let name: String = Self.layerName(job, part.record.specification.pages)
-            try await place.write(["layers", name].map { Array($0.utf8) }, from: file)
+            try await storage.write(["layers", name].map { Array($0.utf8) }, from: file)
         }
         var pdfDigests: [String]?
         for _ in 0...Self.roundCount {
@@ -66,9 +66,9 @@ package struct SinkPDFWriter: Sendable {
             case .retry: throw Failure(.sourceUnreachable, "some of its parts are not in the cluster")
             }
             guard let file, file.jobs.map(\.resultDigest) != pdfDigests,
-                let layers = try await layers(of: file, own, in: place)
+                let layers = try await layers(of: file, own, in: storage)
             else { return }
-            try await write(layers, of: JobSpecification(file.jobs[0], batch: batch.id), to: place)
+            try await write(layers, of: JobSpecification(file.jobs[0], batch: batch.id), to: storage)
             // Another node may have written a newer PDF before this one arrived.
             pdfDigests = file.jobs.map(\.resultDigest)
         }
@@ -95,7 +95,7 @@ package struct SinkPDFWriter: Sendable {
     }
 
     /// The results of a file's done parts. Nil if it has none, or if the node of one has yet to store it.
-    private func layers(of file: FileJobs, _ own: [PageRange: JobResult], in place: any SinkStorage) async throws
+    private func layers(of file: FileJobs, _ own: [PageRange: JobResult], in storage: any SinkStorage) async throws
         -> [Layer]?
     {
         var layers: [Layer] = []
@@ -104,7 +104,7 @@ package struct SinkPDFWriter: Sendable {
             let job = JobSpecification(part, batch: file.batch.id)
             var result: JobResult? = own[job.pages]
             if result == nil,
-                let body = try await place.contents(
+                let body = try await storage.contents(
                     "layers/" + Self.layerName(job, job.pages), limit: Limits.resultByteCount)
             {
                 result = try? ResultCodec.decode(body)
@@ -130,7 +130,7 @@ package struct SinkPDFWriter: Sendable {
         return layers.isEmpty ? nil : layers.reversed()
     }
 
-    private func write(_ layers: [Layer], of job: JobSpecification, to place: any SinkStorage) async throws {
+    private func write(_ layers: [Layer], of job: JobSpecification, to storage: any SinkStorage) async throws {
         let key: JobKey = JobKeys.key(batch: job.batch, source: job.source, pages: .all)
         let rows: [ExportRecord] = layers.map { pages, result in
             ExportRecord(
@@ -147,9 +147,9 @@ package struct SinkPDFWriter: Sendable {
         if !warnings.isEmpty {
             let text: [UInt8] = Array(warnings.map { "\(job.source.text): \($0)\n" }.joined().utf8)
             let file: OpenFile = try text.withUnsafeBytes { try OpenFile.holding($0) }
-            try await place.write([Array("pdf-warnings".utf8), Array("\(key).txt".utf8)], from: file)
+            try await storage.write([Array("pdf-warnings".utf8), Array("\(key).txt".utf8)], from: file)
         }
-        try await place.write([Array("pdf".utf8)] + job.source.pdfPath(job: key.description), from: document)
+        try await storage.write([Array("pdf".utf8)] + job.source.pdfPath(job: key.description), from: document)
     }
 
     /// The document in a file that has no name any more, and the warnings about it. Blocks.

@@ -15,22 +15,22 @@ struct SinkPrefix: SinkStorage {
 
     var text: String { location.source.text }
 
-    private func place(_ name: String) -> S3Location {
+    private func objectLocation(_ name: String) -> S3Location {
         let slash = location.key.isEmpty ? [] : [UInt8(ascii: "/")]
         return location.with(key: location.key + slash + Array(name.utf8))
     }
 
     func child(_ name: String) throws(SinkError) -> any SinkStorage {
-        let place = place(name)
-        guard place.key.count <= S3Location.keyByteCount / 2 else {
-            throw SinkError("\(place.source.text) is too long for an object key", hint: "use a shorter prefix")
+        let objectLocation = objectLocation(name)
+        guard objectLocation.key.count <= S3Location.keyByteCount / 2 else {
+            throw SinkError("\(objectLocation.source.text) is too long for an object key", hint: "use a shorter prefix")
         }
-        return SinkPrefix(s3: s3, location: place, stores: stores)
+        return SinkPrefix(s3: s3, location: objectLocation, stores: stores)
     }
 
     func children(limit: Int) async throws(SinkError) -> [String] {
         var names: [String] = []
-        let base = place("")
+        let base = objectLocation("")
         var after: [UInt8]?
         // One question for each: behind all keys of the one before.
         while names.count < limit {
@@ -50,7 +50,7 @@ struct SinkPrefix: SinkStorage {
     }
 
     func names(_ body: ([String]) async throws -> Void) async throws {
-        let base = place("")
+        let base = objectLocation("")
         var token: String?
         var after: [UInt8]?
         while true {
@@ -73,7 +73,7 @@ struct SinkPrefix: SinkStorage {
     func contents(_ name: String, limit: Int) async throws(SinkError) -> [UInt8]? {
         var bytes: [UInt8] = []
         do throws(StoreError) {
-            let transfer = try stores.transfer(place(name).source, expected: nil)
+            let transfer = try stores.transfer(objectLocation(name).source, expected: nil)
             _ = try await transfer.open()
             while bytes.count <= limit, let piece = try await transfer.next() { bytes += piece }
         } catch {
@@ -85,7 +85,7 @@ struct SinkPrefix: SinkStorage {
 
     func read(_ name: String, _ body: ([UInt8]) throws -> Void) async throws {
         do {
-            let transfer = try stores.transfer(place(name).source, expected: nil)
+            let transfer = try stores.transfer(objectLocation(name).source, expected: nil)
             _ = try await transfer.open()
             while let piece = try await transfer.next() { try body(piece) }
         } catch let error as StoreError {
@@ -94,11 +94,11 @@ struct SinkPrefix: SinkStorage {
     }
 
     func write(_ name: String, _ bytes: [UInt8]) async throws(SinkError) {
-        do throws(StoreError) { try await s3.put(place(name), bytes) } catch { throw SinkError(error.text) }
+        do throws(StoreError) { try await s3.put(objectLocation(name), bytes) } catch { throw SinkError(error.text) }
     }
 
     func write(_ components: [[UInt8]], from file: OpenFile) async throws {
-        let key: [UInt8] = place("").key + components.joined(separator: [UInt8(ascii: "/")])
+        let key: [UInt8] = objectLocation("").key + components.joined(separator: [UInt8(ascii: "/")])
         guard key.count <= S3Location.keyByteCount else {
             throw Failure(
                 .unsupportedFormat, "its name in the sink would be longer than \(S3Location.keyByteCount) bytes")

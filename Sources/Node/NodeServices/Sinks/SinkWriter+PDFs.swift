@@ -24,11 +24,11 @@ extension SinkWriter {
     /// Writes the PDFs that are due in some shards. Returns why some are left, and whether the sink is to blame.
     func writePDFs(_ batch: Batch, _ shards: ShardSet, _ pdfWriter: SinkPDFWriter) async -> (String?, backsOff: Bool) {
         guard let sink = batch.sink else { return (nil, false) }
-        let place: any SinkStorage
+        let storage: any SinkStorage
         let files: [[Int64]]
         let begin = ContinuousClock.now
         do {
-            place = try Sink.storage(sink, stores).child(batch.id.name)
+            storage = try Sink.storage(sink, stores).child(batch.id.name)
             files = try await BlockingQueue("sink-owed").run { [self] in try dueFiles(batch, shards) }
         } catch {
             return ("\(error)", true)
@@ -43,7 +43,7 @@ extension SinkWriter {
             for (number, sequences) in files.enumerated() {
                 if number >= pdfWriter.concurrency { note(await group.next()) }
                 guard refusals.count < Self.refusalLimit, !Task.isCancelled else { break }
-                group.addTask { [self] in await attempt(sequences, of: batch, place, pdfWriter) }
+                group.addTask { [self] in await attempt(sequences, of: batch, storage, pdfWriter) }
             }
             while let attempt = await group.next() { note(attempt) }
         }
@@ -72,7 +72,7 @@ extension SinkWriter {
         return files.values.sorted { $0[0] < $1[0] }
     }
 
-    private func attempt(_ sequences: [Int64], of batch: Batch, _ place: any SinkStorage, _ pdfWriter: SinkPDFWriter)
+    private func attempt(_ sequences: [Int64], of batch: Batch, _ storage: any SinkStorage, _ pdfWriter: SinkPDFWriter)
         async
         -> Attempt
     {
@@ -82,7 +82,7 @@ extension SinkWriter {
             }
             var settled: [ReadRecord] = parts
             do {
-                try await pdfWriter.write(parts, of: batch, to: place)
+                try await pdfWriter.write(parts, of: batch, to: storage)
             } catch let failure as Failure where !Task.isCancelled {
                 let now: Instant = loop.now
                 let isFinal: Bool = withBook(of: batch) { book in

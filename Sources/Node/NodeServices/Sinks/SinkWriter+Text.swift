@@ -29,7 +29,7 @@ extension SinkWriter {
         guard let sink = batch.sink else { return nil }
         var problem: String?
         do {
-            let place = try Sink.storage(sink, stores).child(batch.id.name)
+            let storage = try Sink.storage(sink, stores).child(batch.id.name)
             var gone: Set<RecordStamp> = withBook(of: batch) { $0.stamps }
             var afterSequence: Int64 = 0
             while !Task.isCancelled {
@@ -43,13 +43,13 @@ extension SinkWriter {
                 gone.subtract(segment.seen)
                 if !segment.lines.isEmpty {
                     let name = nextSegmentName()
-                    try await place.write(SegmentSummary.name(ofSegment: name), segment.summary)
-                    try await place.write(name, segment.lines)
+                    try await storage.write(SegmentSummary.name(ofSegment: name), segment.summary)
+                    try await storage.write(name, segment.lines)
                 }
                 withBook(of: batch) { $0.noteWritten(segment.owed) }
                 if !segment.receipts.isEmpty {
                     let random = Bits128(high: .random(in: 0 ... .max), low: .random(in: 0 ... .max))
-                    try await place.write(SinkJournal(of: try await place.label()).name(random), segment.receipts)
+                    try await storage.write(SinkJournal(of: try await storage.label()).name(random), segment.receipts)
                 }
                 try await tell(segment.delivered)
                 withBook(of: batch) { $0.forget(segment.delivered) }

@@ -193,8 +193,8 @@ final class SubmissionTasks: Sendable {
                 state.running[key] = Running(run: record.run, task: Task { await run(record, key, admissions) })
             }
             return orphaned.compactMap { key, record in
-                let place: Int = DutyPolicy.rank(of: node, for: key.id, among: serving) ?? 0
-                guard state.orphans.isTurn(key, rank: place + 1, at: now) else { return nil }
+                let rank: Int = DutyPolicy.rank(of: node, for: key.id, among: serving) ?? 0
+                guard state.orphans.isTurn(key, rank: rank + 1, at: now) else { return nil }
                 state.orphans.succeed(key)
                 return (key, record)
             }

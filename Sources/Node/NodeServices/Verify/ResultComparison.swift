@@ -99,13 +99,13 @@ struct ResultComparison: Hashable, Sendable {
 
     private static func excerpt(of text: String, besides other: String) -> String {
         let scalars = text.unicodeScalars
-        var place = scalars.startIndex
+        var position = scalars.startIndex
         for scalar in other.unicodeScalars {
-            guard place < scalars.endIndex, scalars[place] == scalar else { break }
-            scalars.formIndex(after: &place)
+            guard position < scalars.endIndex, scalars[position] == scalar else { break }
+            scalars.formIndex(after: &position)
         }
-        let start = scalars.index(place, offsetBy: -before, limitedBy: scalars.startIndex) ?? scalars.startIndex
-        let end = scalars.index(place, offsetBy: behind, limitedBy: scalars.endIndex) ?? scalars.endIndex
+        let start = scalars.index(position, offsetBy: -before, limitedBy: scalars.startIndex) ?? scalars.startIndex
+        let end = scalars.index(position, offsetBy: behind, limitedBy: scalars.endIndex) ?? scalars.endIndex
         return (start == scalars.startIndex ? "" : "…") + String(scalars[start..<end])
             + (end == scalars.endIndex ? "" : "…")
     }

@@ -14,20 +14,20 @@ struct SamplePage: Sendable {
 
 struct SampleFeed: Sendable {
     /// Asks a node for its next jobs behind a place; nil: from the first.
-    typealias Fetch = @Sendable (SamplePlace?) async throws -> SamplePage
+    typealias Fetch = @Sendable (SampleRank?) async throws -> SamplePage
 
     private struct Part: Sendable {
         let fetch: Fetch
         /// The next one is the last.
         var jobs: [SampledJob] = []
-        var last: SamplePlace?
+        var last: SampleRank?
         var reusedAfter: UInt64 = 0
         var isAtEnd = false
     }
 
     private var parts: [Part]
     /// The latest job that was taken.
-    private(set) var last: SamplePlace?
+    private(set) var last: SampleRank?
     /// Results that were passed over so far.
     private(set) var reusedCount: UInt64 = 0
 
@@ -40,15 +40,15 @@ struct SampleFeed: Sendable {
     mutating func next() async throws -> SampledJob? {
         try await refill()
         let heads = parts.indices.compactMap { index in
-            parts[index].jobs.last.map { (index: index, place: SamplePlace($0.key)) }
+            parts[index].jobs.last.map { (index: index, rank: SampleRank($0.key)) }
         }
-        guard let first = heads.min(by: { $0.place < $1.place }), let job = parts[first.index].jobs.popLast() else {
+        guard let first = heads.min(by: { $0.rank < $1.rank }), let job = parts[first.index].jobs.popLast() else {
             reusedCount += parts.reduce(0) { $0 + $1.reusedAfter }
             for index in parts.indices { parts[index].reusedAfter = 0 }
             return nil
         }
         reusedCount += job.reusedBefore
-        last = SamplePlace(job.key)
+        last = SampleRank(job.key)
         return job
     }
 
@@ -63,7 +63,7 @@ struct SampleFeed: Sendable {
             return try await group.reduce(into: [(Int, SamplePage)]()) { $0.append($1) }
         }
         for (index, page) in pages {
-            parts[index].last = page.jobs.last.map { SamplePlace($0.key) } ?? parts[index].last
+            parts[index].last = page.jobs.last.map { SampleRank($0.key) } ?? parts[index].last
             parts[index].jobs = page.jobs.reversed()
             parts[index].reusedAfter = page.reusedAfter
             parts[index].isAtEnd = page.isLast

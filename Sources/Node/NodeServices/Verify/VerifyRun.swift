@@ -87,7 +87,7 @@ struct VerifyRun: Sendable {
                         }
                         taken += 1
                         underWay += 1
-                        group.addTask { [taken] in try await verify(job, place: taken) }
+                        group.addTask { [taken] in try await verify(job, position: taken) }
                     } catch {
                         try Task.checkCancellation()
                         attempts -= 1
@@ -129,9 +129,9 @@ struct VerifyRun: Sendable {
 
     // MARK: One job
 
-    private func verify(_ job: SampledJob, place: Int) async throws -> Ocr_V1_VerifiedJob {
+    private func verify(_ job: SampledJob, position: Int) async throws -> Ocr_V1_VerifiedJob {
         var answer = Ocr_V1_VerifiedJob()
-        answer.place = UInt64(place)
+        answer.place = UInt64(position)
         answer.job = job.key.description
         answer.source = Data(job.specification.source.bytes)
         answer.batch = job.specification.batch.name

@@ -99,9 +99,9 @@ package final class WatchSupervisor: Sendable {
             let role = WatchPlacement.role(of: node, in: watch, serving: snapshot.servingNodes)
             switch role {
             case .runs: begin(watch, admissions)
-            case .mayTakeOver(let place):
+            case .mayTakeOver(let rank):
                 orphaned.insert(watch.id)
-                considerTakeOver(watch, place)
+                considerTakeOver(watch, rank)
             case .stands: break
             }
         }
@@ -193,10 +193,10 @@ package final class WatchSupervisor: Sendable {
 
     // MARK: Taking over
 
-    private func considerTakeOver(_ watch: Watch, _ place: Int) {
+    private func considerTakeOver(_ watch: Watch, _ rank: Int) {
         guard let wanted = watch.folder else { return }
         let now: Instant = loop.now
-        guard state.withLock({ !$0.isStopped && $0.orphans.begin(watch.id, rank: place + 1, at: now) }) else { return }
+        guard state.withLock({ !$0.isStopped && $0.orphans.begin(watch.id, rank: rank + 1, at: now) }) else { return }
         Task { [self] in
             // On a file system whose server is away this may take long.
             let found = try? await folders.run { try FolderFacts.identity(of: watch.source.bytes) }

@@ -124,8 +124,8 @@ struct ControlGroups {
             let isSecond = kind[0] == "cgroup2"
             let own = paths.first { isSecond ? $0.controllers.isEmpty : !$0.controllers.isDisjoint(with: options) }
             guard let own else { continue }
-            let place = root + KernelText.unescaped(mount[4])
-            for folder in Self.folders(of: own.path, mounted: KernelText.unescaped(mount[3]), at: place) {
+            let mountPoint = root + KernelText.unescaped(mount[4])
+            for folder in Self.folders(of: own.path, mounted: KernelText.unescaped(mount[3]), at: mountPoint) {
                 if isSecond { readSecond(folder) } else { readFirst(folder) }
             }
         }
@@ -133,13 +133,13 @@ struct ControlGroups {
 
     /// A group's folder and those above it, as far as they can be seen. Of a group that is not below what is mounted, as in a
     /// container, that is what is mounted.
-    private static func folders(of path: String, mounted top: String, at place: String) -> [String] {
+    private static func folders(of path: String, mounted top: String, at mountPoint: String) -> [String] {
         let parts = path.split(separator: "/")
         let above = top.split(separator: "/")
-        guard !parts.contains(".."), !above.contains(".."), parts.starts(with: above) else { return [place] }
+        guard !parts.contains(".."), !above.contains(".."), parts.starts(with: above) else { return [mountPoint] }
         let below = parts.dropFirst(above.count)
         return (0...min(below.count, depthLimit)).map {
-            ([place] + below.prefix($0).map(String.init)).joined(separator: "/")
+            ([mountPoint] + below.prefix($0).map(String.init)).joined(separator: "/")
         }
     }
 

@@ -130,23 +130,24 @@ struct FontCheck {
         let word: TypesetWord = words[index]
         guard word.trust != .refuted else { return }
         var own: [Segment] = []
-        for (place, glyph) in word.glyphs.enumerated() {
+        for (position, glyph) in word.glyphs.enumerated() {
             let facts: GlyphSorter.Facts = sorter.facts(glyph.scalar)
             let way: Segment.Way = facts.kind == .bulk ? .asFont : facts.kind == .foreign ? .forDisguise : .byShape
             if facts.isLetter, facts.kind == .weak { fonts[glyph.font, default: Font()].weakLetterCount += 1 }
             if facts.isLetter, facts.kind != .weak { fonts[glyph.font, default: Font()].otherLetterCount += 1 }
             let isNeutral: Bool = facts.kind == .blank || facts.kind == .meaningless
-            let before: Int = word.glyphs[max(place - 1, 0)].contrast
+            let before: Int = word.glyphs[max(position - 1, 0)].contrast
             let isLikeLast: Bool = 2 * min(before, glyph.contrast) >= max(before, glyph.contrast)
             if let last = own.last, last.glyphs.count < Rules.sampleLength,
                 isNeutral || last.way == way && last.isRightToLeft == facts.isRightToLeft && isLikeLast
             {
                 own[own.count - 1] = Segment(
-                    word: index, glyphs: last.glyphs.lowerBound..<(place + 1), way: last.way,
+                    word: index, glyphs: last.glyphs.lowerBound..<(position + 1), way: last.way,
                     isRightToLeft: last.isRightToLeft)
             } else {
                 own.append(
-                    Segment(word: index, glyphs: place..<(place + 1), way: way, isRightToLeft: facts.isRightToLeft))
+                    Segment(
+                        word: index, glyphs: position..<(position + 1), way: way, isRightToLeft: facts.isRightToLeft))
             }
         }
         for var segment in own {

@@ -8,15 +8,15 @@ extension PageReading {
     /// In reading order.
     ///
     /// - Throws: `outOfMemory`.
-    func lines() throws(Failure) -> [PlacedLine] {
+    func lines() throws(Failure) -> [PositionedLine] {
         var count: Int = 0
         guard let start = ocr_page_lines(&page, &count) else {
             throw Failure(.outOfMemory, "no memory for the lines of the page")
         }
         return UnsafeBufferPointer(start: start, count: count).map { line in
-            var own = PlacedLine(
+            var own = PositionedLine(
                 words: UnsafeBufferPointer(start: line.words, count: line.word_count).map {
-                    PlacedWord(
+                    PositionedWord(
                         text: String(cString: $0.text), box: PageBox($0.box), confidence: $0.confidence,
                         spaces: Int($0.spaces), isRightToLeft: $0.is_right_to_left, isTypeset: $0.is_typeset)
                 }, box: PageBox(line.box), quarterTurns: Int(line.quarter_turns))
@@ -33,7 +33,7 @@ extension PageReading {
     ///   - isLayerOnly: changes nothing but the text layer.
     /// - Throws: `outOfMemory`.
     func replace(
-        _ lines: [PlacedLine], of decoded: borrowing DecodedPage, _ job: PageJob, judgesInk: Bool, isLayerOnly: Bool
+        _ lines: [PositionedLine], of decoded: borrowing DecodedPage, _ job: PageJob, judgesInk: Bool, isLayerOnly: Bool
     ) throws(Failure) {
         var request = ocr_request(decoded, number: job.number, profile: job.profile)
         let image: OpaquePointer? = judgesInk ? decoded.image : nil
@@ -49,7 +49,7 @@ extension PageReading {
         throws(Failure)
     {
         guard let regions = survey.regions else { return }
-        let lines: [PlacedLine] = try lines()
+        let lines: [PositionedLine] = try lines()
         let parts: [ocr_line_part] = regions.order(survey.layout(of: lines), isRightToLeft: lines.areRightToLeft).map {
             ocr_line_part(
                 line: $0.line, first_word: $0.words.lowerBound, word_count: $0.words.count, region: Int32($0.region),
@@ -65,16 +65,16 @@ extension PageReading {
     }
 }
 
-extension [PlacedLine] {
+extension [PositionedLine] {
     /// Whether most of their letters are of a right-to-left script.
     var areRightToLeft: Bool {
         let scalars = lazy.flatMap(\.words).flatMap(\.text.unicodeScalars)
-        return scalars.contains(where: BidiOrder.isRightToLeft) && PlacedLine.rightToLeftShare(scalars) > 0.5
+        return scalars.contains(where: BidiOrder.isRightToLeft) && PositionedLine.rightToLeftShare(scalars) > 0.5
     }
 
     /// Calls `body` with the lines as C takes them.
     func withCLines<Value>(_ body: (UnsafeBufferPointer<ocr_line>) -> Value) -> Value {
-        let all: [PlacedWord] = flatMap(\.words)
+        let all: [PositionedWord] = flatMap(\.words)
         let texts: [CChar] = all.flatMap(\.text.utf8CString)
         return texts.withUnsafeBufferPointer { texts in
             var offset: Int = 0

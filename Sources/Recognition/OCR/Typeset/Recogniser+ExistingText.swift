@@ -51,7 +51,7 @@ struct ExistingText {
     /// Lays the words on the lines of the page as it lies now.
     ///
     /// - Parameter isUncovered: whether `uncover` was called.
-    func overlay(on lines: [PlacedLine], of page: borrowing DecodedPage, isUncovered: Bool) -> WordOverlay {
+    func overlay(on lines: [PositionedLine], of page: borrowing DecodedPage, isUncovered: Bool) -> WordOverlay {
         let pixels = (
             across: rendering.inches.width * rendering.resolution, down: rendering.inches.height * rendering.resolution
         )
@@ -67,14 +67,14 @@ struct ExistingText {
             guard case let box = moved(word.box), box.area > 0 else { return nil }
             let isSuspect: Bool = word.trust == .flawed || word.trust == .unconfirmed
             return WordOverlay.Word(
-                placed: PlacedWord(
+                placed: PositionedWord(
                     text: String(String.UnicodeScalarView(word.scalars)), box: box,
                     confidence: isSuspect ? WordOverlay.suspectWordConfidence : 100, isTypeset: true),
                 trust: word.trust, quarterTurns: (word.quarterTurns + turns) & 3, phrase: word.phrase,
                 isErased: isUncovered && Self.isErased(word))
         }
-        let pieces: [PlacedWord] = slanted.map {
-            PlacedWord(text: String(String.UnicodeScalarView($0.scalars)), box: moved($0.box))
+        let pieces: [PositionedWord] = slanted.map {
+            PositionedWord(text: String(String.UnicodeScalarView($0.scalars)), box: moved($0.box))
         }
         return WordOverlay(placed, on: lines, marks: marks?.map(moved), slanted: pieces)
     }

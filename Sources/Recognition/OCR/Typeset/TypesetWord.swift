@@ -201,9 +201,9 @@ extension TypesetWord {
         let boxes: [PageBox] = words.map(\.box)
         let order: [Int] = boxes.indices.sorted { (boxes[$0].top, $0) < (boxes[$1].top, $1) }
         var pairs: [(Int, Int)] = []
-        for (place, first) in order.enumerated() {
+        for (position, first) in order.enumerated() {
             let own: PageBox = boxes[first]
-            for second in order[(place + 1)...] {
+            for second in order[(position + 1)...] {
                 let other: PageBox = boxes[second]
                 if other.top >= own.bottom { break }
                 guard other.left < own.right, own.left < other.right else { continue }

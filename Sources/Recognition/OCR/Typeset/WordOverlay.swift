@@ -10,7 +10,7 @@ import SystemSupport
 struct WordOverlay {
     /// A typeset word on the page as it was read.
     struct Word {
-        var placed: PlacedWord
+        var placed: PositionedWord
         var trust: TypesetWord.Trust
         var quarterTurns: Int = 0
         var phrase: Int = 0
@@ -42,7 +42,7 @@ struct WordOverlay {
     }
 
     /// Those that were given, in their order and perhaps empty, and then the added ones.
-    private(set) var lines: [PlacedLine]
+    private(set) var lines: [PositionedLine]
     /// Whether nothing was recognised in the place of a refuted word, or something else in that of slanted text.
     private(set) var hasLoss: Bool = false
     private var words: [Word]
@@ -51,13 +51,13 @@ struct WordOverlay {
     ///   - words: in poppler's order.
     ///   - marks: all else on the page that may be text; nil where that is not known.
     ///   - slanted: the pieces of text that was left to recognition.
-    init(_ words: [Word], on lines: [PlacedLine], marks: [PageBox]? = nil, slanted: [PlacedWord] = []) {
+    init(_ words: [Word], on lines: [PositionedLine], marks: [PageBox]? = nil, slanted: [PositionedWord] = []) {
         (self.words, self.lines) = (words.filter { $0.trust != .hidden }, lines)
         if lines.contains(where: { !$0.words.isEmpty }) { replaceRecognised(marks: marks) }
         findLoss(slanted: slanted)
         self.words.removeAll { !$0.counts }
         joinInitials()
-        place()
+        assignToLines()
         let isRightToLeft: Bool = self.lines.areRightToLeft
         for index in self.lines.indices where self.lines[index].words.contains(where: \.isTypeset) {
             self.lines[index].order(isPageRightToLeft: isRightToLeft)
@@ -104,7 +104,7 @@ struct WordOverlay {
     }
 
     /// A doubted word is sound if the page's reading has it too, and refuted if that has something else with confidence.
-    private mutating func verifySuspectWords(_ readings: [(read: PlacedWord, matches: [Int])]) {
+    private mutating func verifySuspectWords(_ readings: [(read: PositionedWord, matches: [Int])]) {
         var leads: [Int: Float] = [:]
         for (read, matches) in readings {
             for index in matches where words[index].trust == .unconfirmed || words[index].trust == .refuted {
@@ -120,10 +120,10 @@ struct WordOverlay {
         }
     }
 
-    private mutating func findLoss(slanted: [PlacedWord]) {
+    private mutating func findLoss(slanted: [PositionedWord]) {
         let refuted: [PageBox] = words.filter { $0.trust == .refuted }.map(\.box)
         guard !refuted.isEmpty || !slanted.isEmpty else { return }
-        let recognised: [PlacedWord] = lines.flatMap(\.words)
+        let recognised: [PositionedWord] = lines.flatMap(\.words)
         // A covered word has the ink of the one that was written over it.
         let typeset: [PageBox] = words.filter(\.counts).map(\.box)
         let uncovered: [PageBox] = refuted.filter { box in
@@ -144,7 +144,7 @@ struct WordOverlay {
     }
 
     /// Whether a recognised word has letters beside the typeset ones: outlines, or glyphs without a character.
-    private func hasMore(_ read: PlacedWord, than own: [Int]) -> Bool {
+    private func hasMore(_ read: PositionedWord, than own: [Int]) -> Bool {
         let box: PageBox = own.reduce(words[own[0]].box) { $0.union(words[$1].box) }
         guard read.box.width - read.box.intersection(box).width > 0.2 * box.height else { return false }
         let (found, typeset) = (Self.letters(read.text), Self.letters(own.map { words[$0].placed.text }.joined()))
@@ -172,7 +172,7 @@ struct WordOverlay {
         }
     }
 
-    private mutating func place() {
+    private mutating func assignToLines() {
         // A stamp over a scan's words is no part of their line.
         let recognised: [PageBox] = words.contains(where: \.isErased) ? lines.flatMap(\.words).map(\.box) : []
         let stamps: Set<Int> = Set(
@@ -182,25 +182,25 @@ struct WordOverlay {
                         $0.intersection(word.box).area >= Rules.sharedArea * min($0.area, word.box.area)
                     }
             }.map(\.phrase))
-        var places: [Int?] = words.map {
+        var positions: [Int?] = words.map {
             stamps.contains($0.phrase) ? nil : line(of: $0, reach: Rules.reach * $0.box.height)
         }
         for (index, neighbour) in Array(zip(words.indices.dropFirst(), words.indices))
             + zip(words.indices, words.indices.dropFirst()).reversed()
-        where places[index] == nil && words[index].phrase == words[neighbour].phrase {
-            places[index] = places[neighbour]
+        where positions[index] == nil && words[index].phrase == words[neighbour].phrase {
+            positions[index] = positions[neighbour]
         }
         var phrases: [[Int]] = []
-        for (index, place) in places.enumerated() {
-            if let place {
-                add(index, to: place)
+        for (index, position) in positions.enumerated() {
+            if let position {
+                add(index, to: position)
             } else if let last = phrases.last?.last, words[last].phrase == words[index].phrase {
                 phrases[phrases.count - 1].append(index)
             } else {
                 phrases.append([index])
             }
         }
-        var added: [PlacedLine] = []
+        var added: [PositionedLine] = []
         for phrase in phrases {
             let first: Word = words[phrase[0]]
             let isStamp: Bool = stamps.contains(first.phrase)
@@ -210,7 +210,7 @@ struct WordOverlay {
                 add(phrase[0], to: row)
                 continue
             }
-            var line = PlacedLine(
+            var line = PositionedLine(
                 words: phrase.map { words[$0].placed }, box: phrase.reduce(first.box) { $0.union(words[$1].box) },
                 quarterTurns: first.quarterTurns, mayJoin: !isStamp, rank: phrase[0])
             line.beginsBlock = !(added.last.map { Self.continues($0, with: line) } ?? false)
@@ -242,7 +242,7 @@ struct WordOverlay {
         return best?.index
     }
 
-    private static func continues(_ line: PlacedLine, with next: PlacedLine) -> Bool {
+    private static func continues(_ line: PositionedLine, with next: PositionedLine) -> Bool {
         let (own, other) = (
             line.box.levelled(quarterTurns: line.quarterTurns), next.box.levelled(quarterTurns: next.quarterTurns)
         )

@@ -8,7 +8,7 @@ import SystemSupport
 
 /// The data directory for one destination: the same command finds the same one again, also after the destination
 /// was moved.
-struct RunPlace {
+struct RunDirectory {
     private let directory: String
     /// What goes to standard output leaves nothing behind.
     private let scratch: ScratchFolder?

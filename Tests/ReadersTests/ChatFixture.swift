@@ -6,7 +6,7 @@ import Readers
 import Synchronization
 
 /// A reader of such a server that never waits, a page for it, and a directory for what it keeps.
-final class ChatPlace: Sendable {
+final class ChatFixture: Sendable {
     private static let bytes = Data([0x89, 0x50, 0x4E, 0x47, 1, 2, 3])
     /// The page as it stands in a request.
     static let base64 = bytes.base64EncodedString()

@@ -3,7 +3,7 @@
 import ClusterModel
 
 /// Where a node can be asked.
-package enum PeerPlace: Sendable {
+package enum PeerLocation: Sendable {
     case at(Endpoint)
     /// Dead, left or not known: there is no use in trying. The text says which.
     case gone(String)

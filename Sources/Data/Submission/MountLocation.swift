@@ -3,7 +3,7 @@
 internal import ClusterModel
 internal import Glibc
 
-package enum MountedPlace {
+package enum MountLocation {
     /// Longest line of the kernel's list that is read.
     private static let lineByteLimit = 16 << 10
 

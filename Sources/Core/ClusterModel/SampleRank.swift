@@ -3,12 +3,12 @@
 
 /// Where a job stands in samples: by the second half of its key. A key is a digest, and its second half says nothing about
 /// the shard, so that every job is as likely to stand in front, wherever it is held.
-package struct SamplePlace: Hashable, Comparable, Sendable {
+package struct SampleRank: Hashable, Comparable, Sendable {
     package let key: JobKey
 
     package init(_ key: JobKey) { self.key = key }
 
-    package static func < (left: SamplePlace, right: SamplePlace) -> Bool {
+    package static func < (left: SampleRank, right: SampleRank) -> Bool {
         (left.key.bits.low, left.key.bits.high) < (right.key.bits.low, right.key.bits.high)
     }
 }

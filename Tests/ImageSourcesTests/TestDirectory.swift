@@ -8,7 +8,7 @@ import Synchronization
 import Testing
 
 /// A directory of its own, removed at the end.
-final class Place: Sendable {
+final class TestDirectory: Sendable {
     let root: String
 
     init() throws {

@@ -4,7 +4,7 @@ package import ClusterModel
 internal import Glibc
 
 /// A list from the configuration. An empty one allows nothing.
-package struct AllowedPlaces: Sendable {
+package struct LocationAllowlist: Sendable {
     private var folders: [[UInt8]] = []
     /// Keys are empty or end with a slash.
     private var prefixes: [S3Location] = []
@@ -18,13 +18,13 @@ package struct AllowedPlaces: Sendable {
     /// - Parameter key: names the list in errors.
     package init(_ entries: [String], key: String) throws(OperationError) {
         for entry in entries {
-            let place = SourceReference(path: entry)
-            if place.isPath, Self.isPlain(place.bytes) {
-                folders.append(place.bytes)
-            } else if let location = S3Location(place), Self.isPlain(location.key) {
+            let reference = SourceReference(path: entry)
+            if reference.isPath, Self.isPlain(reference.bytes) {
+                folders.append(reference.bytes)
+            } else if let location = S3Location(reference), Self.isPlain(location.key) {
                 let prefix: [UInt8] = location.key.isEmpty ? [] : Self.asFolder(location.key)
                 prefixes.append(location.with(key: prefix))
-            } else if let url = WebURL(place), url.target == "/" {
+            } else if let url = WebURL(reference), url.target == "/" {
                 origins.insert(url.base.origin)
             } else {
                 throw OperationError(
@@ -36,15 +36,16 @@ package struct AllowedPlaces: Sendable {
     }
 
     /// Whether a path or URL is inside one of the entries. Resolves symbolic links, and so blocks for a path.
-    package func allows(_ place: SourceReference) -> Bool {
-        guard !place.bytes.contains(0) else { return false }
-        switch place.remoteScheme {
+    package func allows(_ reference: SourceReference) -> Bool {
+        guard !reference.bytes.contains(0) else { return false }
+        switch reference.remoteScheme {
         case .s3, .gs:
-            guard let location = S3Location(place), Self.isPlain(location.key) else { return false }
+            guard let location = S3Location(reference), Self.isPlain(location.key) else { return false }
             return prefixes.contains { $0.with(key: []) == location.with(key: []) && location.key.starts(with: $0.key) }
-        case .http, .https: return WebURL(WebURL.splittingAccount(place).url).map(allows) ?? false
+        case .http, .https: return WebURL(WebURL.splittingAccount(reference).url).map(allows) ?? false
         case nil:
-            guard place.isPath, Self.isPlain(place.bytes), !folders.isEmpty, let path = Self.resolved(place.bytes)
+            guard reference.isPath, Self.isPlain(reference.bytes), !folders.isEmpty,
+                let path = Self.resolved(reference.bytes)
             else { return false }
             return folders.contains { folder in
                 Self.resolved(folder).map { Self.asFolder(path).starts(with: Self.asFolder($0)) } ?? false

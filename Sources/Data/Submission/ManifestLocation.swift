@@ -2,7 +2,7 @@
 
 internal import ClusterModel
 
-struct ManifestPlace {
+struct ManifestLocation {
     let isRemote: Bool
     /// What is relative in the manifest begins here.
     let folder: [UInt8]

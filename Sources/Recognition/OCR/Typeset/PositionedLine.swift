@@ -4,7 +4,7 @@ import PageLayout
 import SystemSupport
 
 /// A word of a page, with its box in the pixels of the page as it was read.
-struct PlacedWord {
+struct PositionedWord {
     /// In reading order. That of a typeset word is in the order of its glyphs until `WordOverlay` has placed it.
     var text: String
     var box: PageBox
@@ -16,8 +16,8 @@ struct PlacedWord {
     var isTypeset: Bool = false
 }
 
-struct PlacedLine {
-    var words: [PlacedWord]
+struct PositionedLine {
+    var words: [PositionedWord]
     var box: PageBox
     /// Clockwise, 0...3.
     var quarterTurns: Int = 0
@@ -34,7 +34,7 @@ struct PlacedLine {
     var table: Int?
 }
 
-extension PlacedLine {
+extension PositionedLine {
     /// Shares of a word's height by which its pieces may be apart, and differ in their baselines.
     private static let glue: Double = 0.06
     private static let step: Double = 0.11
@@ -46,9 +46,11 @@ extension PlacedLine {
 
     /// Brings the words of a line, and the characters of its typeset ones, into reading order.
     mutating func order(isPageRightToLeft: Bool) {
-        var placed: [(word: PlacedWord, box: PageBox)] = words.map { ($0, $0.box.levelled(quarterTurns: quarterTurns)) }
+        var placed: [(word: PositionedWord, box: PageBox)] = words.map {
+            ($0, $0.box.levelled(quarterTurns: quarterTurns))
+        }
         placed.sort { $0.box.left < $1.box.left }
-        var words: [PlacedWord] = []
+        var words: [PositionedWord] = []
         for (index, (word, box)) in placed.enumerated() {
             // poppler cuts the words of a skewed OCR layer wherever the baseline has moved.
             if index > 0, word.isTypeset, placed[index - 1].word.isTypeset, let last = words.last,
@@ -72,7 +74,7 @@ extension PlacedLine {
         self.words = words
     }
 
-    private static func inReadingOrder(_ words: [PlacedWord], isRightToLeft: Bool) -> [PlacedWord] {
+    private static func inReadingOrder(_ words: [PositionedWord], isRightToLeft: Bool) -> [PositionedWord] {
         var visual: [(letter: [Unicode.Scalar], word: Int?)] = []
         for (index, word) in words.enumerated() {
             if index > 0 { visual.append(([" "], nil)) }
@@ -82,13 +84,13 @@ extension PlacedLine {
             visual += (word.isTypeset ? withMarks(scalars) : [standIn]).map { ($0, index) }
         }
         var (order, texts): ([Int], [Int: [Unicode.Scalar]]) = ([], [:])
-        for place in BidiOrder.logical(visual.map { $0.letter[0] }, isRightToLeft: isRightToLeft) {
-            guard let index = visual[place].word else { continue }
+        for position in BidiOrder.logical(visual.map { $0.letter[0] }, isRightToLeft: isRightToLeft) {
+            guard let index = visual[position].word else { continue }
             if texts[index] == nil { order.append(index) }
-            texts[index, default: []] += visual[place].letter
+            texts[index, default: []] += visual[position].letter
         }
         return order.map { index in
-            var word: PlacedWord = words[index]
+            var word: PositionedWord = words[index]
             guard word.isTypeset, let text = texts[index] else { return word }
             word.text = String(String.UnicodeScalarView(BidiOrder.withBracketsRepaired(text)))
             word.isRightToLeft = text.contains(where: BidiOrder.isRightToLeft)

@@ -6,18 +6,18 @@ import TestHarness
 import Testing
 
 @Suite("Places of a job", .computes)
-struct JobPlacesTests {
+struct JobHoldersTests {
     private let key = World.key(1)
     private let other = NodeID(Bits128(high: 2, low: 2))
 
     @Test(
         "A job leaves the places that are named, and stays in the others",
-        arguments: [.queue, .lease, .backup, .mark, .held, [.queue, .lease, .backup, .mark, .held]] as [JobPlaces])
-    func leavesWhatIsNamed(places: JobPlaces) throws {
+        arguments: [.queue, .lease, .backup, .mark, .held, [.queue, .lease, .backup, .mark, .held]] as [JobHolders])
+    func leavesWhatIsNamed(holders: JobHolders) throws {
         var core = try crowded()
-        #expect(self.places(of: core) == all)
-        core.takeOut(key, of: places)
-        #expect(self.places(of: core) == all.subtracting(places))
+        #expect(self.holders(of: core) == all)
+        core.takeOut(key, of: holders)
+        #expect(self.holders(of: core) == all.subtracting(holders))
     }
 
     @Test("With its place in the queue, the fetch of a job's file ends")
@@ -27,7 +27,7 @@ struct JobPlacesTests {
             key: key, epoch: 0, attempt: 1, specification: World.submission(1).specification, profile: .standard)
         core.fetches.begin(
             Fetches.Fetch(
-                assignment: assignment, entry: entry, place: .node(other), since: .origin, isSuspect: false))
+                assignment: assignment, entry: entry, origin: .node(other), since: .origin, isSuspect: false))
         core.claims[key] = Claim(
             slot: nil, epoch: 0, attempt: 1, position: entry.position, batch: World.batch, claimedAt: .origin)
         core.takeOut(key, of: .queue)
@@ -44,11 +44,11 @@ struct JobPlacesTests {
         #expect(core.held[key]?.isLost == true)
     }
 
-    private let all: JobPlaces = [.queue, .lease, .backup, .mark, .held]
+    private let all: JobHolders = [.queue, .lease, .backup, .mark, .held]
 
     private var entry: QueueEntry {
         QueueEntry(
-            key: key, position: QueuePosition(priority: 0, sequence: 1), language: "eng", models: .fast, place: nil)
+            key: key, position: QueuePosition(priority: 0, sequence: 1), language: "eng", models: .fast, origin: nil)
     }
 
     /// A core that has one job in all places at once, as it never stands.
@@ -68,14 +68,14 @@ struct JobPlacesTests {
     }
 
     /// The queue counts as left only when the job is in none of its parts.
-    private func places(of core: Coordinator) -> JobPlaces {
-        var places: JobPlaces = []
+    private func holders(of core: Coordinator) -> JobHolders {
+        var holders: JobHolders = []
         let isQueued = core.queue.entries.contains { $0.key == key }
-        if isQueued || core.deferred.contains(key) || core.setAside.contains(key) { places.insert(.queue) }
-        if core.leases[key] != nil { places.insert(.lease) }
-        if core.leases.backups[key] != nil { places.insert(.backup) }
-        if core.unusedMarks[key] != nil { places.insert(.mark) }
-        if core.held[key] != nil { places.insert(.held) }
-        return places
+        if isQueued || core.deferred.contains(key) || core.setAside.contains(key) { holders.insert(.queue) }
+        if core.leases[key] != nil { holders.insert(.lease) }
+        if core.leases.backups[key] != nil { holders.insert(.backup) }
+        if core.unusedMarks[key] != nil { holders.insert(.mark) }
+        if core.held[key] != nil { holders.insert(.held) }
+        return holders
     }
 }
