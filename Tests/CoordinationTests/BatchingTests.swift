@@ -60,7 +60,7 @@ struct BatchingTests {
     @Test func `a drain does not wait for the batch`() throws {
         let (cluster, busy) = try busyCluster(jobs: 20)
         let keys = try finish(2, at: busy, in: cluster)
-        try cluster.step(busy, [.drain(DrainOrder(mode: .leave, deadline: .seconds(30)))])
+        try cluster.step(busy, [.drain(DrainDirective(mode: .leave, deadline: .seconds(30)))])
         try cluster.settle()
         #expect(try isDoneEverywhere(keys, in: cluster))
     }

@@ -16,9 +16,11 @@ struct DrainTests {
         return cluster
     }
 
-    private func drain(_ member: MiniCluster.Member, in cluster: MiniCluster, _ mode: DrainOrder.Mode = .leave) throws {
+    private func drain(_ member: MiniCluster.Member, in cluster: MiniCluster, _ mode: DrainDirective.Mode = .leave)
+        throws
+    {
         if mode == .leave { cluster.standings[member.id] = .draining }
-        try cluster.step(member, [.drain(DrainOrder(mode: mode, deadline: .seconds(60)))])
+        try cluster.step(member, [.drain(DrainDirective(mode: mode, deadline: .seconds(60)))])
         try cluster.tellMembers()
     }
 
@@ -139,7 +141,7 @@ struct DrainTests {
         let leaving = Array(cluster.members[0..<3])
         for member in leaving { cluster.standings[member.id] = .draining }
         for member in leaving {
-            try cluster.step(member, [.drain(DrainOrder(mode: .leave, deadline: .seconds(60)))])
+            try cluster.step(member, [.drain(DrainDirective(mode: .leave, deadline: .seconds(60)))])
         }
         try cluster.tellMembers()
         for member in leaving { for running in member.running { try cluster.end(running, at: member) } }
@@ -169,7 +171,7 @@ struct DrainTests {
         for member in members { cluster.standings[member.id] = .draining }
         cluster.sent = []
         for member in members {
-            try cluster.step(member, [.drain(DrainOrder(mode: .leave, deadline: .seconds(60)))])
+            try cluster.step(member, [.drain(DrainDirective(mode: .leave, deadline: .seconds(60)))])
         }
         try cluster.tellMembers()
         for member in members { for running in member.running { try cluster.end(running, at: member) } }
@@ -403,7 +405,7 @@ struct ReadOnlyTests {
         try cluster.submit(numbers, at: failing)
         cluster.standings[failing.id] = .failing
         try cluster.makeReadOnly(failing)
-        try cluster.step(failing, [.drain(DrainOrder(mode: .leave, deadline: .seconds(60)))])
+        try cluster.step(failing, [.drain(DrainDirective(mode: .leave, deadline: .seconds(60)))])
         try cluster.tellMembers()
         try cluster.advance(.seconds(5))
         let progress = try #require(failing.core.snapshot.drain)

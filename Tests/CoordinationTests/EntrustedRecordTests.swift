@@ -14,7 +14,7 @@ import Testing
         try cluster.advance(.seconds(3))
         let number = cluster.number(withPrimary: leaving)
         try cluster.submit([number], at: leaving)
-        try cluster.step(leaving, [.drain(DrainOrder(mode: .leave, deadline: .seconds(60)))])
+        try cluster.step(leaving, [.drain(DrainDirective(mode: .leave, deadline: .seconds(60)))])
         try cluster.end(try #require(leaving.running.first), at: leaving)
         try cluster.advance(.seconds(15))
         #expect(try cluster.record(number, at: staying)?.outcome == .done)

@@ -308,7 +308,7 @@ import Testing
         let scene = try scene(3, replicas: 3)
         scene.cluster.cuts = [[scene.runner.id, scene.primary.id]]
         try scene.cluster.end(scene.running, at: scene.runner, .recognised(World.result(7)))
-        try scene.cluster.step(scene.runner, [.drain(DrainOrder(mode: .leave, deadline: .seconds(8)))])
+        try scene.cluster.step(scene.runner, [.drain(DrainDirective(mode: .leave, deadline: .seconds(8)))])
         scene.cluster.standings[scene.runner.id] = .draining
         try scene.cluster.tellMembers()
         try scene.cluster.advance(.seconds(7))

@@ -107,7 +107,7 @@ import Testing
         let own = try (0..<200).filter { try cluster.record($0, at: leaving) != nil }
         try cluster.crash(cluster.members[1])
         try cluster.crash(cluster.members[2])
-        try cluster.step(leaving, [.drain(DrainOrder(mode: .leave, deadline: .seconds(30)))])
+        try cluster.step(leaving, [.drain(DrainDirective(mode: .leave, deadline: .seconds(30)))])
         cluster.standings[leaving.id] = .draining
         try cluster.tellMembers()
         try cluster.advance(.seconds(15))

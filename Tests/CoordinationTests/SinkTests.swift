@@ -128,7 +128,7 @@ struct SinkTests {
         let leaving = cluster.members[2]
         #expect(try !undelivered(leaving).isEmpty)
         cluster.standings[leaving.id] = .draining
-        try cluster.step(leaving, [.drain(DrainOrder(mode: .leave, deadline: .seconds(60)))])
+        try cluster.step(leaving, [.drain(DrainDirective(mode: .leave, deadline: .seconds(60)))])
         try cluster.tellMembers()
         try cluster.advance(.seconds(30))
         #expect(leaving.core.snapshot.drain?.phase == .safe)
@@ -150,7 +150,7 @@ struct SinkTests {
         let own = Self.numbers.filter { cluster.primary(of: $0) === leaving }
         try #require(!own.isEmpty)
         cluster.standings[leaving.id] = .draining
-        try cluster.step(leaving, [.drain(DrainOrder(mode: .leave, deadline: .seconds(60)))])
+        try cluster.step(leaving, [.drain(DrainDirective(mode: .leave, deadline: .seconds(60)))])
         try cluster.tellMembers()
         try cluster.advance(.seconds(2))
         let stamps = try own.compactMap { try cluster.record($0, at: leaving)?.stamp }

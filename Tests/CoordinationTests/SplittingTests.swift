@@ -340,7 +340,7 @@ struct SplittingTests {
         for other in cluster.members.dropFirst() { cluster.cuts.insert([other.id, member.id]) }
         try cluster.end(running, at: member, Self.inPart)
         #expect(member.core.busySlots == 1)
-        try cluster.step(member, [.drain(DrainOrder(mode: .restart, deadline: .seconds(4)))])
+        try cluster.step(member, [.drain(DrainDirective(mode: .restart, deadline: .seconds(4)))])
         try cluster.advance(.seconds(5))
         #expect(member.core.busySlots == 0)
         #expect(try cluster.record(number, at: member)?.outcome == .pending)

@@ -84,7 +84,7 @@ struct WatchTests {
         let cluster = try MiniCluster(3)
         let (a, b) = (cluster.members[0], cluster.members[1])
         #expect(a.core.snapshot.servingNodes == cluster.members.map(\.id).sorted())
-        try cluster.step(b, [.drain(DrainOrder(mode: .leave, deadline: .seconds(60)))])
+        try cluster.step(b, [.drain(DrainDirective(mode: .leave, deadline: .seconds(60)))])
         #expect(!b.core.snapshot.servingNodes.contains(b.id), "it gives up its watches at once")
         cluster.standings[b.id] = .draining
         cluster.standings[cluster.members[2].id] = .failing

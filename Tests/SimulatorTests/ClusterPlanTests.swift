@@ -110,7 +110,7 @@ import Testing
         var improvedCount = 0
         for seed in 1...(Tier.isLong ? 500 : 25) as ClosedRange<UInt64> {
             var plan = ClusterPlan(seed: seed)
-            plan.ordersSecondPasses = true
+            plan.requestsSecondPasses = true
             let outcome = plan.run()
             improvedCount += outcome.improvedCount
             #expect(outcome.violations.isEmpty, "seed \(seed): \(outcome.violations), \(outcome.faults)")

@@ -120,7 +120,7 @@ import Testing
     @Test(arguments: regressions) func `a seed that went wrong is in order`(_ regression: Regression) {
         var plan = ClusterPlan(seed: regression.seed)
         plan.kinds = regression.kinds
-        plan.ordersSecondPasses = regression.redo
+        plan.requestsSecondPasses = regression.redo
         plan.writesToSinks = regression.sinks
         plan.hasBlunders = regression.blunders
         let outcome = plan.run()

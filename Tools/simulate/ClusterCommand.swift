@@ -38,7 +38,7 @@ struct ClusterCommand: ParsableCommand {
             throw ValidationError("\"\(nodes)\" is not a list of sizes of clusters")
         }
         plan.nodes = low...high
-        plan.ordersSecondPasses = redo
+        plan.requestsSecondPasses = redo
         if sick { plan.kinds = ClusterPlan.Fault.sicknesses }
         if let faults {
             plan.kinds = try faults.split(separator: ",").map { name in

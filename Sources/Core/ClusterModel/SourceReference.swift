@@ -126,14 +126,14 @@ package enum PageRange: Hashable, Comparable, Sendable {
     /// `first...last`, both counted from 1.
     case pages(first: Int, last: Int)
 
-    private var order: (Int, Int) {
+    private var sortKey: (Int, Int) {
         switch self {
         case .all: (0, 0)
         case .pages(let first, let last): (first, last)
         }
     }
 
-    package static func < (left: PageRange, right: PageRange) -> Bool { left.order < right.order }
+    package static func < (left: PageRange, right: PageRange) -> Bool { left.sortKey < right.sortKey }
 
     /// First page of the range, 1 for `all`.
     package var firstPage: Int {

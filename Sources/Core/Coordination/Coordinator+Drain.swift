@@ -12,13 +12,13 @@ extension Coordinator {
     /// Records that are looked up one by one to tell jobs from results.
     private static let exactCount = 500
 
-    mutating func beginDrain(_ order: DrainOrder, in step: inout Step<some Ledger>) {
+    mutating func beginDrain(_ directive: DrainDirective, in step: inout Step<some Ledger>) {
         guard drain == nil else {
-            drain?.order.deadline = order.deadline
-            drain?.deadline = step.now + order.deadline
+            drain?.directive.deadline = directive.deadline
+            drain?.deadline = step.now + directive.deadline
             return
         }
-        drain = Drain(order: order, deadline: step.now + order.deadline, phase: .finishing)
+        drain = Drain(directive: directive, deadline: step.now + directive.deadline, phase: .finishing)
         timers[.drainCatalogue] = step.now
         timers[.drainCount] = step.now
         thief.asked = nil
@@ -41,7 +41,7 @@ extension Coordinator {
         guard var drain else { return }
         if !drain.isAnnounced {
             drain.isAnnounced = true
-            if drain.order.mode == .leave, hasOtherHolders {
+            if drain.directive.mode == .leave, hasOtherHolders {
                 members.setOwnStanding(.draining)
                 self.drain = drain
                 try replacePlacement(in: &step)
@@ -82,7 +82,7 @@ extension Coordinator {
 
     /// A batch that was opened or removed through this node must be known to somebody who stays.
     private mutating func confirmCatalogue(_ drain: inout Drain, in step: inout Step<some Ledger>) {
-        guard drain.order.mode == .leave, drain.confirmedCatalogue != catalogue.digest,
+        guard drain.directive.mode == .leave, drain.confirmedCatalogue != catalogue.digest,
             timers.isDue(.drainCatalogue, at: step.now)
         else { return }
         timers[.drainCatalogue] = step.now + Self.catalogueInterval
@@ -117,7 +117,7 @@ extension Coordinator {
     /// Un-started jobs go back at once, running ones when the deadline is near: what they leave has to be pushed too.
     private mutating func recallAll(_ drain: Drain, in step: inout Step<some Ledger>) throws(LedgerError) {
         _ = recall(slots.count, in: &step)
-        let reserve = min(timing.drainExtra, drain.order.deadline / 4)
+        let reserve = min(timing.drainExtra, drain.directive.deadline / 4)
         guard step.now >= drain.deadline - reserve else { return }
         try giveBackSplits(in: &step)
         try giveBackImprovements(in: &step)
@@ -130,7 +130,7 @@ extension Coordinator {
         _ drain: inout Drain, in step: inout Step<some Ledger>
     ) throws(LedgerError) -> Bool {
         let isSafe = isSafe(drain, at: step.now)
-        guard drain.order.mode == .leave, hasRecords, !isBroken(by: .drainWithoutProof) else { return isSafe }
+        guard drain.directive.mode == .leave, hasRecords, !isBroken(by: .drainWithoutProof) else { return isSafe }
         guard isSafe || !drain.silent.isEmpty else {
             drain.rollCall = nil
             return false
@@ -173,7 +173,7 @@ extension Coordinator {
         guard claims.isEmpty, drain.jobsLeft == 0, drain.resultsLeft == 0, submissions.isEmpty,
             inventories.announcements.isEmpty
         else { return false }
-        if drain.order.mode == .restart { return drain.outboxLeft == 0 }
+        if drain.directive.mode == .restart { return drain.outboxLeft == 0 }
         guard hasOtherHolders || !hasRecords else { return false }
         // One that has found nobody since its start may be the only one that knows of a batch, or of its removal.
         guard drain.confirmedCatalogue == catalogue.digest || (catalogue.isEmpty && !hasPeers) else { return false }
@@ -192,7 +192,7 @@ extension Coordinator {
         for (target, count) in try ledger.outboxTargets() where members.isAlive(target) {
             drain.outboxLeft += count
         }
-        guard drain.order.mode == .leave else { return }
+        guard drain.directive.mode == .leave else { return }
         var counted = 0
         for index in 0..<layout.count {
             let shard = ShardIndex(index)
@@ -230,7 +230,7 @@ extension Coordinator {
     var drainProgress: DrainProgress? {
         drain.map { drain in
             DrainProgress(
-                phase: drain.phase, mode: drain.order.mode, deadline: drain.deadline,
+                phase: drain.phase, mode: drain.directive.mode, deadline: drain.deadline,
                 running: busySlots, jobsLeft: drain.jobsLeft,
                 resultsLeft: drain.resultsLeft, outboxLeft: drain.outboxLeft,
                 remainingNodes: members.staying.count)

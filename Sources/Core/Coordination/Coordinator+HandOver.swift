@@ -52,7 +52,7 @@ extension Coordinator {
     /// The live node that takes a shard from a leaving one while all its replicas are dead. It holds the records as strays
     /// until the replicas return or are replaced.
     private func keeper(of shard: ShardIndex) -> NodeID? {
-        guard drain?.order.mode == .leave else { return nil }
+        guard drain?.directive.mode == .leave else { return nil }
         return servingNodes.filter { $0 != node }.max {
             PlacementTable.weight(shard, $0) < PlacementTable.weight(shard, $1)
         }

@@ -58,12 +58,14 @@ extension Coordinator {
             try storeLineage(ledger: ledger)
         }
         // An earlier release has only the one setting, so a newer value of it is an order to all.
-        guard !members.keepsInventories(peer), let order = incoming.settings.first(where: { $0.name == .paused }) else {
+        guard !members.keepsInventories(peer),
+            let incomingSetting = incoming.settings.first(where: { $0.name == .paused })
+        else {
             return
         }
         let known = catalogue.settings[.paused]
-        if known.map({ ClusterSetting.merge($0, order) }) != known || known == nil {
-            try applyToKnownLineages(order, ledger: ledger)
+        if known.map({ ClusterSetting.merge($0, incomingSetting) }) != known || known == nil {
+            try applyToKnownLineages(incomingSetting, ledger: ledger)
         }
     }
 

@@ -213,7 +213,7 @@ package struct Coordinator: Sendable {
         case .delivered(let request, let stamps):
             try markDelivered(stamps, in: &step)
             step.reply(.done, to: request)
-        case .drain(let order): beginDrain(order, in: &step)
+        case .drain(let directive): beginDrain(directive, in: &step)
         case .cancelDrain: cancelDrain(in: &step)
         case .abilities(let abilities): configuration.abilities = abilities
         case .setStealing(let isStealing): setStealing(isStealing, at: step.now)

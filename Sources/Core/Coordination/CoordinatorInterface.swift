@@ -97,7 +97,7 @@ package struct MemberLoad: Hashable, Sendable {
 }
 
 /// How a node is to go.
-package struct DrainOrder: Hashable, Sendable {
+package struct DrainDirective: Hashable, Sendable {
     package enum Mode: Hashable, Sendable {
         /// For good: afterwards the machine can be terminated.
         case leave
@@ -143,7 +143,7 @@ package enum CoordinatorInput: Hashable, Sendable {
     /// The sinks of their batches have these records, durably. At most `Limits.deliveredCount`.
     case delivered(RequestID, [RecordStamp])
     /// Begins to drain; follow it in the snapshot. A second order shortens or lengthens the deadline of the first.
-    case drain(DrainOrder)
+    case drain(DrainDirective)
     /// Ends a drain that has not ended itself: the node works again.
     case cancelDrain
     /// Which records are only here, by answers of nodes that are there now? Answered by `proof`.

@@ -38,7 +38,7 @@ package enum DrainPhase: String, Hashable, Sendable {
 /// A drain under way.
 package struct DrainProgress: Hashable, Sendable {
     package var phase: DrainPhase
-    package var mode: DrainOrder.Mode
+    package var mode: DrainDirective.Mode
     package var deadline: Instant
     package var running: Int
     /// Pending jobs, and records that have ended, that this node holds and of which it has no proof that another node

@@ -4,7 +4,7 @@ import ClusterModel
 
 /// A drain under way.
 struct Drain: Sendable {
-    var order: DrainOrder
+    var directive: DrainDirective
     var deadline: Instant
     var phase: DrainPhase
     /// Whether the placement has been computed without this node.

@@ -38,7 +38,7 @@ package enum JobNeed: Hashable, Comparable, Sendable {
 
     var isOrigin: Bool { if case .origin = self { true } else { false } }
 
-    private var order: (Int, String) {
+    private var sortKey: (Int, String) {
         switch self {
         case .language: (0, text)
         case .origin: (1, text)
@@ -47,7 +47,7 @@ package enum JobNeed: Hashable, Comparable, Sendable {
         }
     }
 
-    package static func < (left: JobNeed, right: JobNeed) -> Bool { left.order < right.order }
+    package static func < (left: JobNeed, right: JobNeed) -> Bool { left.sortKey < right.sortKey }
 }
 
 extension QueueEntry {

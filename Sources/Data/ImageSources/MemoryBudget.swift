@@ -8,11 +8,11 @@ internal import SystemSupport
 /// Why memory is asked for; shared by whoever fetches and whoever waits.
 package final class FetchTicket: Sendable {
     /// Rises with the assignments.
-    let order: UInt64
+    let sequence: UInt64
     package let cancellation: SourceCancellation
 
-    init(order: UInt64, cancellation: SourceCancellation = SourceCancellation()) {
-        self.order = order
+    init(sequence: UInt64, cancellation: SourceCancellation = SourceCancellation()) {
+        self.sequence = sequence
         self.cancellation = cancellation
     }
 }
@@ -79,7 +79,7 @@ final class MemoryBudget: @unchecked Sendable {
                 if !hasMadeRoom, isFirst(ticket) {
                     hasMadeRoom = true
                     let missing = min(held, held + byteCount - limit)
-                    let isAwaited = urgent.contains(ticket.order)
+                    let isAwaited = urgent.contains(ticket.sequence)
                     condition.unlock()
                     makeRoom(missing, isAwaited)
                     condition.lock()
@@ -95,7 +95,7 @@ final class MemoryBudget: @unchecked Sendable {
     /// A slot waits for what is fetched with this ticket: it goes before all others.
     func hurry(_ ticket: FetchTicket) {
         condition.lock()
-        urgent.insert(ticket.order)
+        urgent.insert(ticket.sequence)
         condition.broadcast()
         condition.unlock()
     }
@@ -103,7 +103,7 @@ final class MemoryBudget: @unchecked Sendable {
     /// Nobody waits for the ticket any more.
     func forget(_ ticket: FetchTicket) {
         condition.lock()
-        urgent.remove(ticket.order)
+        urgent.remove(ticket.sequence)
         condition.unlock()
     }
 
@@ -124,7 +124,9 @@ final class MemoryBudget: @unchecked Sendable {
     private func fits(_ byteCount: Int) -> Bool { held == 0 || byteCount <= limit - held }
 
     private func isFirst(_ ticket: FetchTicket) -> Bool {
-        func rank(_ ticket: FetchTicket) -> (Int, UInt64) { (urgent.contains(ticket.order) ? 0 : 1, ticket.order) }
+        func rank(_ ticket: FetchTicket) -> (Int, UInt64) {
+            (urgent.contains(ticket.sequence) ? 0 : 1, ticket.sequence)
+        }
         return waiters.allSatisfy { rank($0.ticket) >= rank(ticket) }
     }
 }

@@ -80,7 +80,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
     private var queue: [JobEpoch] = []
     /// Entries that threads fetch or have fetched ahead.
     private var aheadCount = 0
-    private var orderCount: UInt64 = 0
+    private var nextSequence: UInt64 = 0
     /// Files in memory, those included that slots have taken.
     private var files: [SourceFile: WeakSource] = [:]
     /// Files that are being fetched, and for whom.
@@ -140,7 +140,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
     package func stop() {
         condition.lock()
         isStopped = true
-        let ended = entries.values.sorted { $0.ticket.order < $1.ticket.order }
+        let ended = entries.values.sorted { $0.ticket.sequence < $1.ticket.sequence }
         for entry in ended where !entry.phase.isFetching { entries[JobEpoch(entry.assignment)] = nil }
         queue = []
         kept.removeAll()
@@ -307,8 +307,8 @@ package final class SourcePrefetcher: @unchecked Sendable {
 
     /// Under the lock.
     private func nextTicket() -> FetchTicket {
-        orderCount += 1
-        return FetchTicket(order: orderCount)
+        nextSequence += 1
+        return FetchTicket(sequence: nextSequence)
     }
 
     // MARK: Fetching
@@ -459,7 +459,7 @@ package final class SourcePrefetcher: @unchecked Sendable {
         var names: [JobEpoch] = []
         condition.lock()
         defer { condition.unlock() }
-        let youngest = entries.sorted { $0.value.ticket.order > $1.value.ticket.order }
+        let youngest = entries.sorted { $0.value.ticket.sequence > $1.value.ticket.sequence }
         var missing = byteCount
         for (name, entry) in youngest where missing > 0 {
             guard case .ready(.success(let source), isAwaited: false) = entry.phase, source.memoryByteCount > 0

@@ -126,7 +126,7 @@ package struct SourceResolver: Sendable {
         of key: JobKey, _ specification: JobSpecification, recogniser: NodeID? = nil, cancellation: SourceCancellation
     ) -> Result<ResolvedSource, Failure> {
         if let file = kept.take(key, specification.fingerprint) { return .success(ResolvedSource(file, way: .local)) }
-        let ticket = FetchTicket(order: 0, cancellation: cancellation)
+        let ticket = FetchTicket(sequence: 0, cancellation: cancellation)
         let grant: (Int) -> MemoryGrant? = { originals.grant($0, to: ticket) { _, _ in } }
         if let recogniser, recogniser != node, specification.source.remoteScheme != nil,
             case .file(let source) = fetch(

@@ -46,7 +46,7 @@ extension Logger {
         case .drainPhase(let phase): info("drain: \(phase.rawValue)")
         case .batchRemoved(let batch):
             notice(
-                "batch \(batch.id) was removed, \(Self.order(ofRemoval: batch))",
+                "batch \(batch.id) was removed, \(Self.requester(ofRemoval: batch))",
                 metadata: ["batch": "\(batch.id.name)"])
         case .removalSparedBatch(let batch):
             notice(
@@ -60,7 +60,7 @@ extension Logger {
     }
 
     /// Where and when a removal was ordered. Earlier releases record only the id of the node.
-    private static func order(ofRemoval batch: Batch) -> String {
+    private static func requester(ofRemoval batch: Batch) -> String {
         guard let removal = batch.latestRemoval, removal.seconds > 0 else {
             return "as ordered on node \(batch.writer)"
         }

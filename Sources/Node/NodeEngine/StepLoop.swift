@@ -50,7 +50,7 @@ package final class StepLoop: Sendable {
         var failing: LedgerError?
         var latestMembers: [ClusterMember]?
         var isStealing = true
-        var drain: (mode: DrainOrder.Mode, deadline: Instant)?
+        var drain: (mode: DrainDirective.Mode, deadline: Instant)?
         var finished = false
         var finishWaiters: [CheckedContinuation<Void, Never>] = []
     }
@@ -127,11 +127,11 @@ package final class StepLoop: Sendable {
 
     /// Puts a request in and waits for its reply, which comes after the commit.
     package func ask(_ make: @Sendable (RequestID) -> CoordinatorInput) async throws -> CoordinatorReply {
-        try await order(make).value()
+        try await enqueue(make).value()
     }
 
     /// Puts a request in, and returns at once: requests of one task are handled in the order of its calls.
-    package func order(_ make: (RequestID) -> CoordinatorInput) -> Reply {
+    package func enqueue(_ make: (RequestID) -> CoordinatorInput) -> Reply {
         let reply = Reply()
         let (request, failure) = shared.withLock { shared -> (RequestID, LedgerError?) in
             defer { shared.nextRequest += 1 }
@@ -287,9 +287,9 @@ package final class StepLoop: Sendable {
     func remember(_ input: CoordinatorInput) {
         switch input {
         case .members(let list): shared.withLock { $0.latestMembers = list }
-        case .drain(let order):
-            let deadline = now + order.deadline
-            shared.withLock { $0.drain = ($0.drain?.mode ?? order.mode, deadline) }
+        case .drain(let directive):
+            let deadline = now + directive.deadline
+            shared.withLock { $0.drain = ($0.drain?.mode ?? directive.mode, deadline) }
         case .cancelDrain: shared.withLock { $0.drain = nil }
         case .setStealing(let isStealing): shared.withLock { $0.isStealing = isStealing }
         case .openBatch, .submit, .operate, .pause, .resume, .setClusterPaused, .removeBatch, .startWatches,
@@ -300,10 +300,10 @@ package final class StepLoop: Sendable {
     }
 
     /// The drain under way, with what is left of its time.
-    var latestDrain: DrainOrder? {
+    var latestDrain: DrainDirective? {
         let now = now
         return shared.withLock { shared in
-            shared.drain.map { DrainOrder(mode: $0.mode, deadline: max(.zero, $0.deadline - now)) }
+            shared.drain.map { DrainDirective(mode: $0.mode, deadline: max(.zero, $0.deadline - now)) }
         }
     }
 

@@ -18,7 +18,7 @@ import Synchronization
 
 /// What somebody wants of a drain.
 package struct DrainWish: Sendable {
-    package var mode = DrainOrder.Mode.leave
+    package var mode = DrainDirective.Mode.leave
     package var deadline: Duration
     /// Whether the process ends at the deadline whatever is left: a signal, `--force`.
     var endsAtDeadline: Bool
@@ -30,7 +30,7 @@ package struct DrainWish: Sendable {
     package var reason: String
 
     package init(
-        mode: DrainOrder.Mode = .leave, deadline: Duration, endsAtDeadline: Bool, isFinal: Bool = false,
+        mode: DrainDirective.Mode = .leave, deadline: Duration, endsAtDeadline: Bool, isFinal: Bool = false,
         isUsualDeadline: Bool = false, reason: String
     ) {
         self.mode = mode
@@ -132,11 +132,11 @@ package final class Departure: Sendable {
     /// - Parameters:
     ///   - remaining: nodes that stay; with none the caller asks for the end.
     ///   - spools: whether files are handed over, too.
-    package func begin(_ order: DrainWish, remaining: Int, spools: Bool) -> Begun {
+    package func begin(_ requested: DrainWish, remaining: Int, spools: Bool) -> Begun {
         state.withLock { state in
             let before = state.wish
-            var wish = order
-            if before != nil, order.isUsualDeadline, let deadline = state.deadline {
+            var wish = requested
+            if before != nil, requested.isUsualDeadline, let deadline = state.deadline {
                 wish.deadline = max(.zero, deadline - .now)
                 wish.isFinal = before?.isFinal == true
             } else if before?.isFinal == true, let deadline = state.deadline {
@@ -367,7 +367,7 @@ extension Departure {
     /// How the drain ended; nil while it goes on.
     package var end: End? { state.withLock { $0.end } }
     package var reason: String { state.withLock { $0.wish?.reason ?? "" } }
-    package var mode: DrainOrder.Mode? { state.withLock { $0.wish?.mode } }
+    package var mode: DrainDirective.Mode? { state.withLock { $0.wish?.mode } }
     package var spooling: SpoolingProgress { state.withLock { $0.spooling } }
     /// The core's figures, the last ones when the drain has ended; nil without one.
     package var progress: DrainProgress? { state.withLock { $0.core } }

@@ -22,7 +22,7 @@ final class ReaderCrew: @unchecked Sendable {
     typealias Outcome = Result<PageReading, ReaderFailure>
 
     /// A page that somebody waits for.
-    private final class Order: @unchecked Sendable {
+    private final class ReadRequest: @unchecked Sendable {
         let page: ReaderPage
         let answer: CheckedContinuation<Outcome, Never>
         /// Readable when it is cancelled.
@@ -47,8 +47,8 @@ final class ReaderCrew: @unchecked Sendable {
     private let pageTimeout: Duration
     private let emptyPage: String
     private let condition = MonotonicCondition()
-    private var waiting: [(id: UInt64, order: Order)] = []
-    private var reading: [UInt64: Order] = [:]
+    private var waiting: [(id: UInt64, readRequest: ReadRequest)] = []
+    private var reading: [UInt64: ReadRequest] = [:]
     private var cancelled: Set<UInt64> = []
     private var threads = 0
     private var idle = 0
@@ -72,7 +72,7 @@ final class ReaderCrew: @unchecked Sendable {
             return nextID
         }
         let outcome = await withTaskCancellationHandler {
-            await withCheckedContinuation { enqueue(Order(page, $0), as: id) }
+            await withCheckedContinuation { enqueue(ReadRequest(page, $0), as: id) }
         } onCancel: {
             cancel(id)
         }
@@ -83,20 +83,20 @@ final class ReaderCrew: @unchecked Sendable {
     func stop() {
         let rest = locked {
             isStopped = true
-            for order in reading.values { Self.cancel(order) }
+            for readRequest in reading.values { Self.cancel(readRequest) }
             defer { waiting = [] }
             condition.broadcast()
             return waiting
         }
-        for (_, order) in rest { order.answer.resume(returning: .failure(Self.givenUp)) }
+        for (_, readRequest) in rest { readRequest.answer.resume(returning: .failure(Self.givenUp)) }
     }
 
     private static let givenUp = ReaderFailure(.cancelled, "given up")
 
-    private func enqueue(_ order: Order, as id: UInt64) {
+    private func enqueue(_ readRequest: ReadRequest, as id: UInt64) {
         let isRefused = locked {
             if isStopped || cancelled.remove(id) != nil { return true }
-            waiting.append((id, order))
+            waiting.append((id, readRequest))
             if waiting.count > idle, threads < limit {
                 threads += 1
                 OSThread.start("reader") { self.work() }
@@ -105,43 +105,43 @@ final class ReaderCrew: @unchecked Sendable {
             }
             return false
         }
-        if isRefused { order.answer.resume(returning: .failure(Self.givenUp)) }
+        if isRefused { readRequest.answer.resume(returning: .failure(Self.givenUp)) }
     }
 
     private func cancel(_ id: UInt64) {
-        let given = locked { () -> Order? in
-            if let index = waiting.firstIndex(where: { $0.id == id }) { return waiting.remove(at: index).order }
-            if let order = reading[id] { Self.cancel(order) } else { cancelled.insert(id) }
+        let given = locked { () -> ReadRequest? in
+            if let index = waiting.firstIndex(where: { $0.id == id }) { return waiting.remove(at: index).readRequest }
+            if let readRequest = reading[id] { Self.cancel(readRequest) } else { cancelled.insert(id) }
             return nil
         }
         given?.answer.resume(returning: .failure(Self.givenUp))
     }
 
     /// Inside the lock.
-    private static func cancel(_ order: Order) {
-        order.isCancelled = true
+    private static func cancel(_ readRequest: ReadRequest) {
+        readRequest.isCancelled = true
         var one: UInt64 = 1
-        _ = write(order.wake, &one, 8)
+        _ = write(readRequest.wake, &one, 8)
     }
 
     // MARK: A process's thread
 
     private func work() {
         var process: ReaderProcess?
-        while let (id, order) = next() {
-            let outcome = read(order, &process)
+        while let (id, readRequest) = next() {
+            let outcome = read(readRequest, &process)
             locked {
                 reading[id] = nil
                 // A cancellation that came too late is forgotten.
                 cancelled.remove(id)
             }
-            order.answer.resume(returning: outcome)
+            readRequest.answer.resume(returning: outcome)
         }
         _ = process?.bury()
     }
 
     /// The next page; nil when none has come for a while: then this thread counts no more.
-    private func next() -> (UInt64, Order)? {
+    private func next() -> (UInt64, ReadRequest)? {
         condition.lock()
         defer { condition.unlock() }
         let end = ContinuousClock.now + start.idleTime
@@ -153,25 +153,25 @@ final class ReaderCrew: @unchecked Sendable {
                 return nil
             }
         }
-        let (id, order) = waiting.removeFirst()
-        reading[id] = order
-        return (id, order)
+        let (id, readRequest) = waiting.removeFirst()
+        reading[id] = readRequest
+        return (id, readRequest)
     }
 
-    private func read(_ order: Order, _ process: inout ReaderProcess?) -> Outcome {
+    private func read(_ readRequest: ReadRequest, _ process: inout ReaderProcess?) -> Outcome {
         // The second process finds out whether the first one died of the page.
         for isLast in [false, true] {
             do throws(ReaderFailure) {
                 let running = if let process { process } else { try ReaderProcess(start) }
                 process = running
-                let answer = try ask(running, order.page, for: order)
+                let answer = try ask(running, readRequest.page, for: readRequest)
                 if case .line(let line) = answer {
                     return .success(try ReaderProtocol.reading(line, number: running.requestCount))
                 }
                 process = nil
                 let failure = failure(answer, of: running)
                 if isLast || failure.kind != .crashed { return .failure(failure) }
-                process = try startAgain(for: order)
+                process = try startAgain(for: readRequest)
             } catch {
                 // Out of step with its answers, it cannot be asked again.
                 if error.kind == .badAnswer {
@@ -185,20 +185,20 @@ final class ReaderCrew: @unchecked Sendable {
     }
 
     private func ask(
-        _ process: ReaderProcess, _ page: ReaderPage, for order: Order
+        _ process: ReaderProcess, _ page: ReaderPage, for readRequest: ReadRequest
     ) throws(ReaderFailure) -> ReaderProcess.Answer {
         let patience = process.hasAnswered ? pageTimeout : pageTimeout + Self.startTime
         let answer = try process.ask(
-            page, by: (MonotonicClock.now + patience).nanoseconds, wake: order.wake,
-            isCancelled: { locked { order.isCancelled } })
+            page, by: (MonotonicClock.now + patience).nanoseconds, wake: readRequest.wake,
+            isCancelled: { locked { readRequest.isCancelled } })
         if case .line = answer { process.hasAnswered = true }
         return answer
     }
 
     /// A process in place of one that died. Throws when it cannot read an empty page either.
-    private func startAgain(for order: Order) throws(ReaderFailure) -> ReaderProcess {
+    private func startAgain(for readRequest: ReadRequest) throws(ReaderFailure) -> ReaderProcess {
         let process = try ReaderProcess(start)
-        let answer = try ask(process, ReaderPage(path: emptyPage), for: order)
+        let answer = try ask(process, ReaderPage(path: emptyPage), for: readRequest)
         if case .line = answer { return process }
         let failure = failure(answer, of: process)
         guard failure.kind != .cancelled else { throw failure }

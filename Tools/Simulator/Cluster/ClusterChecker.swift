@@ -330,7 +330,7 @@ extension ClusterWorld {
     }
 
     /// A node says that it can go: everything that it has is on another disk.
-    func checkSafe(_ node: ClusterNode, _ mode: DrainOrder.Mode) {
+    func checkSafe(_ node: ClusterNode, _ mode: DrainDirective.Mode) {
         guard mode == .leave else { return }
         for job in jobs.jobs where !job.mayBeGone {
             guard let mine = record(job.key, on: node), !isRemoved(job.batch, at: node) else { continue }

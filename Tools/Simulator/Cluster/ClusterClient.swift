@@ -135,7 +135,7 @@ extension ClusterWorld {
     }
 
     /// After some time the jobs that are done by then are recognised again, in the same language, in another one, or in both.
-    private func orderSecondPasses(_ task: SubmissionTask, of batch: Batch) {
+    private func requestSecondPasses(_ task: SubmissionTask, of batch: Batch) {
         for language in [task.language, "frk"] where chance.happens(0.7) {
             after(chance.uniform(.seconds(1), .seconds(20))) { world in
                 world.submit(
@@ -274,8 +274,8 @@ extension ClusterWorld {
         }
         task.isDone = true
         for key in keys { promise(key, copies: admission.copies, by: node) }
-        if settings.ordersSecondPasses, let batch = task.batch, batch.improves == nil {
-            orderSecondPasses(task, of: batch)
+        if settings.requestsSecondPasses, let batch = task.batch, batch.improves == nil {
+            requestSecondPasses(task, of: batch)
         }
     }
 }

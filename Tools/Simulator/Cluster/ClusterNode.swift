@@ -42,7 +42,7 @@ package final class ClusterNode {
     /// The next step crashes after so many of its effects.
     var crashesAfterEffects: Int?
     /// How it is going; nil while it stays.
-    var drain: DrainOrder.Mode?
+    var drain: DrainDirective.Mode?
     /// Its place is taken for good: drained, or its disk destroyed.
     var isGone = false {
         didSet { if isGone, goneSince == nil { goneSince = world?.now } }

@@ -15,7 +15,7 @@ package struct ClusterPlan: Sendable {
     /// Results leave the cluster for a sink. Not by default, for the same reason.
     package var writesToSinks = false
     /// Clients order second passes too: neither by default.
-    package var ordersSecondPasses = false
+    package var requestsSecondPasses = false
     /// See `ClusterSettings.excusesMoves`.
     package var excusesMoves = true
     /// Whether people and machines do what they are not asked to (`Fault.blunders`), with files on web servers. Not by default,
@@ -38,7 +38,7 @@ package struct ClusterPlan: Sendable {
         guard seed % 20 != 1 else { return kinds = [.merge] }
         (writesToSinks, isFleet) = (true, seed % 10 == 0)
         guard !isFleet else { return }
-        (startsWatches, ordersSecondPasses, hasBlunders, hasPassingSickness) = (true, true, true, true)
+        (startsWatches, requestsSecondPasses, hasBlunders, hasPassingSickness) = (true, true, true, true)
         kinds = Fault.allCases.filter { $0 != .merge }
     }
 
@@ -187,7 +187,7 @@ package struct ClusterPlan: Sendable {
         (settings.hasPassingSickness, settings.deliversInCalls) = (
             hasPassingSickness, hasPassingSickness && seed % 2 == 0
         )
-        settings.ordersSecondPasses = ordersSecondPasses
+        settings.requestsSecondPasses = requestsSecondPasses
         settings.excusesMoves = excusesMoves
         if isFleet {
             settings.isFleet = true

@@ -34,7 +34,7 @@ package struct ClusterSettings: Sendable {
     /// Their PDFs too.
     package var deliversPDFs: Bool = false
     /// Clients order second passes too.
-    package var ordersSecondPasses = false
+    package var requestsSecondPasses = false
     /// What runs when a node comes or goes may be run again. Whole nodes hardly ever do, so that a world without other
     /// faults can do without the excuse.
     package var excusesMoves = true

@@ -188,11 +188,11 @@ extension ClusterWorld {
 
     // MARK: Going
 
-    func drain(_ node: ClusterNode, _ order: DrainOrder) {
-        trace(node, "drain: \(order.mode), \(order.deadline.inSeconds.text(0)) s")
-        node.drain = order.mode
-        take(.drain(order), by: node)
-        if order.mode == .leave { world.change(node.member, to: .draining) }
+    func drain(_ node: ClusterNode, _ directive: DrainDirective) {
+        trace(node, "drain: \(directive.mode), \(directive.deadline.inSeconds.text(0)) s")
+        node.drain = directive.mode
+        take(.drain(directive), by: node)
+        if directive.mode == .leave { world.change(node.member, to: .draining) }
         allowDuplicates(ofMove: node)
     }
 
@@ -205,7 +205,7 @@ extension ClusterWorld {
     }
 
     /// The drain has reported that everything is safe.
-    func end(_ node: ClusterNode, drained mode: DrainOrder.Mode?) {
+    func end(_ node: ClusterNode, drained mode: DrainDirective.Mode?) {
         guard let mode else { return }
         trace(node, "is safe to \(mode)")
         checkSafe(node, mode)

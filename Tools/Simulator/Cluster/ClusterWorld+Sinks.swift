@@ -21,14 +21,20 @@ extension ClusterWorld {
         guard node.life == life, let snapshot = node.core?.snapshot else { return }
         after(chance.uniform(.milliseconds(200), .seconds(2))) { $0.planDelivery(node, life) }
         guard !world.isHeldUp(node.member), !node.disk.isFull, node.stalledStep == nil else { return }
-        let orders = node.planner.plan(
+        let deliveries = node.planner.plan(
             waiting(at: node), snapshot, isLeaving: node.drain != nil, at: node.member.local(now))
-        for order in orders {
-            trace(node, "delivers \(order.kind) of \(order.batch.id), shards \(order.shards.shards.map(\.rawValue))")
+        for delivery in deliveries {
+            trace(
+                node,
+                "delivers \(delivery.kind) of \(delivery.batch.id), shards \(delivery.shards.shards.map(\.rawValue))")
             let records: [UndeliveredRecord] = undelivered(at: node).filter {
-                $0.record.specification.batch == order.batch.id && order.shards.contains($0.record.key)
+                $0.record.specification.batch == delivery.batch.id && delivery.shards.contains($0.record.key)
             }
-            if order.kind == .text { writeText(records, order, by: node) } else { writePDFs(records, order, by: node) }
+            if delivery.kind == .text {
+                writeText(records, delivery, by: node)
+            } else {
+                writePDFs(records, delivery, by: node)
+            }
         }
     }
 
@@ -70,14 +76,16 @@ extension ClusterWorld {
             && PDFBook.concernsPDF(entry.record, hasLayer: entry.result?.body.isEmpty == false)
     }
 
-    private func writeText(_ records: [UndeliveredRecord], _ order: DeliveryPlanner.Order, by node: ClusterNode) {
-        let (id, life) = (order.batch.id, node.life)
+    private func writeText(
+        _ records: [UndeliveredRecord], _ delivery: DeliveryPlanner.DeliveryTask, by node: ClusterNode
+    ) {
+        let (id, life) = (delivery.batch.id, node.life)
         var (lines, receipts): ([SinkEntry], [SinkEntry]) = ([], [])
         var (delivered, owed): ([RecordStamp], [RecordStamp]) = ([], [])
         for entry in records {
             let (record, stamp) = (entry.record, entry.record.stamp)
             let stub: StoredResult? = entry.result.map { StoredResult(digest: $0.digest, body: []) }
-            switch node.planner[id].step(for: stamp, concernsPDF: Self.concernsPDF(entry, of: order.batch)) {
+            switch node.planner[id].step(for: stamp, concernsPDF: Self.concernsPDF(entry, of: delivery.batch)) {
             case .wait: break
             case .confirm:
                 receipts.append(SinkEntry(kind: .pdfDelivered, record: record, stub: stub))
@@ -105,17 +113,19 @@ extension ClusterWorld {
                 node.planner[id].forget(gone.union(delivered))
                 markDelivered(delivered, by: node)
             }
-            node.planner.end(order, problem: isWritten ? nil : "refused", at: node.member.local(now))
+            node.planner.end(delivery, problem: isWritten ? nil : "refused", at: node.member.local(now))
         }
     }
 
-    private func writePDFs(_ records: [UndeliveredRecord], _ order: DeliveryPlanner.Order, by node: ClusterNode) {
-        let (id, life) = (order.batch.id, node.life)
+    private func writePDFs(
+        _ records: [UndeliveredRecord], _ delivery: DeliveryPlanner.DeliveryTask, by node: ClusterNode
+    ) {
+        let (id, life) = (delivery.batch.id, node.life)
         let due: [UndeliveredRecord] = records.filter {
             node.planner[id].isDue($0.record.stamp, at: node.member.local(now))
         }
         let printable: [UndeliveredRecord] = due.filter {
-            $0.record.outcome == .done && Self.concernsPDF($0, of: order.batch)
+            $0.record.outcome == .done && Self.concernsPDF($0, of: delivery.batch)
         }
         let lost: Set<JobKey> = store.lostOriginals
         request(by: node, isRefused: now < store.refusesPDFsUntil && !printable.isEmpty) { [self] in
@@ -136,7 +146,7 @@ extension ClusterWorld {
                 ask(node, .change) { .submit($0, [amended]) }
                 node.planner[id].forget([record.stamp])
             }
-            node.planner.end(order, problem: isWritten ? nil : "refused", at: local)
+            node.planner.end(delivery, problem: isWritten ? nil : "refused", at: local)
         }
     }
 

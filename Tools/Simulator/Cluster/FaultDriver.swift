@@ -306,11 +306,11 @@ struct FaultDriver {
         return "\(node.name) restored"
     }
 
-    private mutating func drain(_ node: ClusterNode, _ mode: DrainOrder.Mode) -> String? {
+    private mutating func drain(_ node: ClusterNode, _ mode: DrainDirective.Mode) -> String? {
         let staying = world.nodes.filter { !$0.isGone && $0.drain != .leave && $0 !== node }
         guard node.isOpen, node.drain == nil, !staying.isEmpty else { return nil }
         let deadline = chance.uniform(.seconds(2), .seconds(40))
-        world.drain(node, DrainOrder(mode: mode, deadline: deadline))
+        world.drain(node, DrainDirective(mode: mode, deadline: deadline))
         return "\(node.name), deadline \(deadline.inSeconds.text(0)) s"
     }
 

@@ -101,7 +101,7 @@ final class FleetDriver {
         let leaving = candidates.dropFirst(max(1, candidates.count / (chance.happens(0.5) ? 10 : 2)))
         let deadline = chance.uniform(.milliseconds(20), chance.happens(0.5) ? .milliseconds(500) : .seconds(10))
         for node in leaving {
-            world.drain(node, DrainOrder(mode: .leave, deadline: deadline))
+            world.drain(node, DrainDirective(mode: .leave, deadline: deadline))
             world.after(deadline) { world in
                 guard !node.isGone else { return }
                 world.world.leave(node.member)

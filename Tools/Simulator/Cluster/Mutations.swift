@@ -9,7 +9,7 @@ package struct Mutation: Sendable {
     /// Kinds of faults in which it shows; nil for all.
     let kinds: [ClusterPlan.Fault]?
     let nodes: ClosedRange<Int>
-    let ordersSecondPasses: Bool
+    let requestsSecondPasses: Bool
 
     package struct Finding: Sendable {
         package let seed: UInt64
@@ -33,15 +33,15 @@ package struct Mutation: Sendable {
         case .dropLateResults: Mutation(sabotage, [.isolation, .slowNode], 6...9)
         case .sinkBeforeDurable: Mutation(sabotage, [.crash], 2...5)
         case .forgetTombstones: Mutation(sabotage, [.removal, .latency, .loss], 3...5)
-        case .keepWorseResult: Mutation(sabotage, [], 1...5, ordersSecondPasses: true)
-        case .forgetBetterResult: Mutation(sabotage, [.loss, .crash], 3...5, ordersSecondPasses: true)
+        case .keepWorseResult: Mutation(sabotage, [], 1...5, requestsSecondPasses: true)
+        case .forgetBetterResult: Mutation(sabotage, [.loss, .crash], 3...5, requestsSecondPasses: true)
         case .takeWhatCannotBeRead: Mutation(sabotage, [.lackedLanguage], 2...5)
         case .waitForFilesInSlots: Mutation(sabotage, [.silentHost], 2...5)
         case .forgetAbsence: Mutation(sabotage, [.diskLoss, .restart, .join], 3...5)
         case .proveFromMemory: Mutation(sabotage, [.isolation, .proof], 2...5)
         case .renewOnRaisedBoot: Mutation(sabotage, [.copiedDisk], 1...3)
         case .returnAfterProbe: Mutation(sabotage, [.tightDisk], 3...5)
-        case .ignoreQuality: Mutation(sabotage, [.partition], 2...5, ordersSecondPasses: true)
+        case .ignoreQuality: Mutation(sabotage, [.partition], 2...5, requestsSecondPasses: true)
         case .admitWithoutMarks, .admitWithoutCohorts: Mutation(sabotage, nil, 2...3)
         case .removeByName, .shareLineage: Mutation(sabotage, [.merge], 2...4)
         case .keepSickPrimaries: Mutation(sabotage, [.tcpDown, .largeMessages, .pairCut, .stalledDisk], 3...5)
@@ -53,12 +53,13 @@ package struct Mutation: Sendable {
     }
 
     init(
-        _ sabotage: Sabotage, _ kinds: [ClusterPlan.Fault]?, _ nodes: ClosedRange<Int>, ordersSecondPasses: Bool = false
+        _ sabotage: Sabotage, _ kinds: [ClusterPlan.Fault]?, _ nodes: ClosedRange<Int>,
+        requestsSecondPasses: Bool = false
     ) {
         self.sabotage = sabotage
         self.kinds = kinds
         self.nodes = nodes
-        self.ordersSecondPasses = ordersSecondPasses
+        self.requestsSecondPasses = requestsSecondPasses
     }
 
     /// The first of the seeds that shows it, and shows nothing when the nodes are whole; nil when none does.
@@ -67,7 +68,7 @@ package struct Mutation: Sendable {
             var plan = ClusterPlan(seed: seed)
             plan.nodes = nodes
             plan.kinds = kinds
-            plan.ordersSecondPasses = ordersSecondPasses
+            plan.requestsSecondPasses = requestsSecondPasses
             plan.sabotage = [sabotage]
             plan.isFleet = sabotage == .admitWithoutMarks || sabotage == .admitWithoutCohorts
             plan.writesToSinks = sabotage == .sinkBeforeDurable

@@ -34,7 +34,7 @@ extension TraceHash {
         case .delivered(let request, let stamps):
             add(115 << 32 | request.rawValue)
             for stamp in stamps { add(stamp) }
-        case .drain(let order): add(108 << 32 | order.deadline.nanoseconds.magnitude)
+        case .drain(let directive): add(108 << 32 | directive.deadline.nanoseconds.magnitude)
         case .cancelDrain: add(109)
         case .abilities: add(UInt64(199) << 32)
         case .setStealing(let isStealing): add(112 << 32 | (isStealing ? 1 : 0))

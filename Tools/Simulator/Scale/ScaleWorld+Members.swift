@@ -48,7 +48,7 @@ extension ScaleWorld {
         node.noticeTime = now
         spread(ScalePlan.news)
         queue.insert(.cutOff(node.index), at: now + ScalePlan.notice)
-        try hand(.drain(DrainOrder(mode: .leave, deadline: ScalePlan.drainDeadline)), to: node)
+        try hand(.drain(DrainDirective(mode: .leave, deadline: ScalePlan.drainDeadline)), to: node)
     }
 
     /// The drain has ended: the process leaves, and another machine comes.

@@ -10,7 +10,7 @@ package import Coordination
 /// The delivery decisions of one node.
 package struct DeliveryPlanner: Sendable {
     /// What the shell is to do, and to report with `end`.
-    package struct Order: Hashable, Sendable {
+    package struct DeliveryTask: Hashable, Sendable {
         package enum Kind: Hashable, CaseIterable, Sendable { case text, pdfs }
 
         package let kind: Kind
@@ -32,7 +32,7 @@ package struct DeliveryPlanner: Sendable {
 
     private struct Lane: Hashable {
         let batch: BatchID
-        let kind: Order.Kind
+        let kind: DeliveryTask.Kind
     }
 
     /// The shards of a batch that have one primary, and of which this node is the replica of one rank.
@@ -98,9 +98,9 @@ package struct DeliveryPlanner: Sendable {
     package mutating func plan(
         _ waiting: [UndeliveredBatch], _ snapshot: CoordinatorSnapshot, isLeaving: Bool, at now: Instant
     )
-        -> [Order]
+        -> [DeliveryTask]
     {
-        var wanted: [(order: Order, grace: Duration)] = []
+        var wanted: [(delivery: DeliveryTask, grace: Duration)] = []
         var standing: [Standby: Backlog] = [:]
         for entry in waiting {
             wanted += wishes(entry, snapshot, isLeaving: isLeaving, &standing, at: now)
@@ -109,15 +109,15 @@ package struct DeliveryPlanner: Sendable {
         standbys.keep { standing[$0] != nil }
         quietStandbys.keep { standing[$0] != nil }
         takenOver = takenOver.filter { standing[$0.key] != nil && now < $0.value }
-        forget(except: Set(wanted.map { Self.lane(of: $0.order) }), of: Set(waiting.map(\.batch.id)))
+        forget(except: Set(wanted.map { Self.lane(of: $0.delivery) }), of: Set(waiting.map(\.batch.id)))
         // Those that have waited longest get the free writers.
-        let ages: [Duration] = wanted.map { lanes.age(of: Self.lane(of: $0.order), at: now) }
-        return wanted.indices.sorted { (ages[$1], $0) < (ages[$0], $1) }.map { wanted[$0] }.filter { order, grace in
-            let lane: Lane = Self.lane(of: order)
+        let ages: [Duration] = wanted.map { lanes.age(of: Self.lane(of: $0.delivery), at: now) }
+        return wanted.indices.sorted { (ages[$1], $0) < (ages[$0], $1) }.map { wanted[$0] }.filter { delivery, grace in
+            let lane: Lane = Self.lane(of: delivery)
             return lanes.isTurn(lane, grace: grace, at: now)
-                && lanes.runningCount { $0.kind == order.kind } < Limits.sinkWriterCount
+                && lanes.runningCount { $0.kind == delivery.kind } < Limits.sinkWriterCount
                 && lanes.begin(lane, grace: grace, at: now)
-        }.map(\.order)
+        }.map(\.delivery)
     }
 
     /// Takes the end of an order.
@@ -125,14 +125,14 @@ package struct DeliveryPlanner: Sendable {
     /// - Parameters:
     ///   - problem: why something was left undelivered.
     ///   - backsOff: false if the trouble is with single files, which back off by themselves.
-    package mutating func end(_ order: Order, problem: String?, backsOff: Bool = true, at now: Instant) {
-        let lane: Lane = Self.lane(of: order)
+    package mutating func end(_ delivery: DeliveryTask, problem: String?, backsOff: Bool = true, at now: Instant) {
+        let lane: Lane = Self.lane(of: delivery)
         problems[lane] = problem
         if problem != nil, backsOff { lanes.fail(lane, at: now) } else { lanes.succeed(lane) }
-        if order.kind == .text { lastText[lane.batch] = now }
+        if delivery.kind == .text { lastText[lane.batch] = now }
     }
 
-    private static func lane(of order: Order) -> Lane { Lane(batch: order.batch.id, kind: order.kind) }
+    private static func lane(of delivery: DeliveryTask) -> Lane { Lane(batch: delivery.batch.id, kind: delivery.kind) }
 
     private mutating func forget(except wanted: Set<Lane>, of batches: Set<BatchID>) {
         lanes.keep(where: wanted.contains)
@@ -148,7 +148,7 @@ package struct DeliveryPlanner: Sendable {
         _ entry: UndeliveredBatch, _ snapshot: CoordinatorSnapshot, isLeaving: Bool,
         _ standing: inout [Standby: Backlog],
         at now: Instant
-    ) -> [(order: Order, grace: Duration)] {
+    ) -> [(delivery: DeliveryTask, grace: Duration)] {
         let (id, placement) = (entry.batch.id, snapshot.placement)
         let first: Instant = firstSeen[id] ?? now
         firstSeen[id] = first
@@ -189,18 +189,18 @@ package struct DeliveryPlanner: Sendable {
             own.count += backlog.count
         }
         let book: PDFBook = self[id]
-        var wishes: [(order: Order, grace: Duration)] = []
+        var wishes: [(delivery: DeliveryTask, grace: Duration)] = []
         if isLeaving {
             let isRested: Bool = lastText[id].map { now - $0 >= Self.drainRest } ?? true
-            let order = Order(kind: .text, batch: entry.batch, shards: .all(placement.layout))
-            wishes.append((order, isRested ? .zero : timing.patience))
+            let delivery = DeliveryTask(kind: .text, batch: entry.batch, shards: .all(placement.layout))
+            wishes.append((delivery, isRested ? .zero : timing.patience))
         } else if own.count > 0 {
             let isFull: Bool = own.count - book.writtenCount >= Limits.segmentRecordCount
-            wishes.append((Order(kind: .text, batch: entry.batch, shards: own.shards), isFull ? .zero : grace))
+            wishes.append((DeliveryTask(kind: .text, batch: entry.batch, shards: own.shards), isFull ? .zero : grace))
         }
         if own.count > 0, entry.batch.profile.outputs.contains(.pdfLayer) {
-            let order = Order(kind: .pdfs, batch: entry.batch, shards: own.shards)
-            wishes.append((order, own.count > book.deliveredPDFCount ? .zero : Self.searchInterval))
+            let delivery = DeliveryTask(kind: .pdfs, batch: entry.batch, shards: own.shards)
+            wishes.append((delivery, own.count > book.deliveredPDFCount ? .zero : Self.searchInterval))
         }
         return wishes
     }

@@ -71,24 +71,24 @@ package struct DrainCommand: AsyncParsableCommand {
     }
 
     package func run() async throws {
-        var order = Ocr_V1_DrainRequest()
-        if let deadline { order.deadlineMs = deadline.milliseconds }
-        order.restart = restart
-        order.force = force
-        order.allowFewerReplicas = allowFewerReplicas
-        order.detach = detach
-        order.monitor = monitor
-        order.cancel = cancel
-        order.dryRun = dryRun
-        order.reason = reason
-        let call = DrainCall(order: order, nodes: nodes, isCluster: cluster, isJSON: json)
+        var drainRequest = Ocr_V1_DrainRequest()
+        if let deadline { drainRequest.deadlineMs = deadline.milliseconds }
+        drainRequest.restart = restart
+        drainRequest.force = force
+        drainRequest.allowFewerReplicas = allowFewerReplicas
+        drainRequest.detach = detach
+        drainRequest.monitor = monitor
+        drainRequest.cancel = cancel
+        drainRequest.dryRun = dryRun
+        drainRequest.reason = reason
+        let call = DrainCall(drainRequest: drainRequest, nodes: nodes, isCluster: cluster, isJSON: json)
         try await runCommand { try await call.run(client) }
     }
 }
 
 /// Gives an order to one node, several or all, and shows their progress; shared by `drain` and `stop`.
 struct DrainCall: Sendable {
-    let order: Ocr_V1_DrainRequest
+    let drainRequest: Ocr_V1_DrainRequest
     let nodes: [String]
     let isCluster: Bool
     let isJSON: Bool
@@ -101,9 +101,9 @@ struct DrainCall: Sendable {
     /// With a deadline, the command returns even if the node never answers.
     private var callOptions: CallOptions {
         var options = CallOptions.defaults
-        guard order.hasDeadlineMs, !order.monitor else { return options }
+        guard drainRequest.hasDeadlineMs, !drainRequest.monitor else { return options }
         // A whole cluster first waits that long for its sinks.
-        options.timeout = .milliseconds(order.deadlineMs) * (isCluster ? 2 : 1) + Self.answerMargin
+        options.timeout = .milliseconds(drainRequest.deadlineMs) * (isCluster ? 2 : 1) + Self.answerMargin
         return options
     }
 
@@ -111,21 +111,21 @@ struct DrainCall: Sendable {
     func run(_ client: ClientOptions) async throws -> Int32 {
         let last = try await client.withNode { admin in
             guard isGroup else {
-                var request = order
+                var request = drainRequest
                 if let node = nodes.first { request.node = node }
                 return try await admin.drain(request, options: callOptions) { try await follow($0) }
             }
             var request = Ocr_V1_DrainGroupRequest()
-            (request.nodes, request.cluster, request.order) = (nodes, isCluster, order)
+            (request.nodes, request.cluster, request.order) = (nodes, isCluster, drainRequest)
             return try await admin.drainGroup(request, options: callOptions) { try await follow($0) }
         }
         Output.endProgress()
         guard let last else { throw OperationError("the node did not report on its drain") }
-        if !isJSON, !last.message.isEmpty, last.finished || order.detach {
+        if !isJSON, !last.message.isEmpty, last.finished || drainRequest.detach {
             Output.resultLine(ProgramName.spelled(HumanText.printable(last.message)))
         }
         if last.finished { return Int32(clamping: last.exitCode) }
-        if order.detach { return 0 }
+        if drainRequest.detach { return 0 }
         throw OperationError(
             "the node exited before its drain was verified", hint: "do not terminate it yet", kind: .incomplete)
     }

@@ -38,12 +38,12 @@ package struct StopCommand: AsyncParsableCommand {
     }
 
     package func run() async throws {
-        var order = Ocr_V1_DrainRequest()
-        if let deadline { order.deadlineMs = deadline.milliseconds }
-        order.restart = true
-        order.force = true
-        order.reason = reason
-        let call = DrainCall(order: order, nodes: nodes, isCluster: cluster, isJSON: json)
+        var drainRequest = Ocr_V1_DrainRequest()
+        if let deadline { drainRequest.deadlineMs = deadline.milliseconds }
+        drainRequest.restart = true
+        drainRequest.force = true
+        drainRequest.reason = reason
+        let call = DrainCall(drainRequest: drainRequest, nodes: nodes, isCluster: cluster, isJSON: json)
         try await runCommand { try await call.run(client) }
     }
 }

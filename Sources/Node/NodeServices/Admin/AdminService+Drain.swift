@@ -34,7 +34,7 @@ extension AdminService {
         if request.monitor, !isUnderWay { throw OperationError.refused("drain-none", "no drain is in progress") }
         if request.dryRun, request.wholeCluster { return try await write(try await shutdownForecast(request)) }
         if !request.monitor {
-            if request.idle { try await checkIdleOrder(request) }
+            if request.idle { try await checkIdleDrainRequest(request) }
             let refusal = isUnderWay ? nil : try await refusal(of: request)
             if request.dryRun { return try await write(try await forecast(request, refusal)) }
             if let refusal { throw refusal }
@@ -168,7 +168,7 @@ extension AdminService {
     }
 
     /// Throws unless this node may follow another node's decision that the cluster is idle.
-    private func checkIdleOrder(_ request: Ocr_V1_DrainRequest) async throws {
+    private func checkIdleDrainRequest(_ request: Ocr_V1_DrainRequest) async throws {
         guard drainControl.idle.policy != nil else {
             throw OperationError.refused("not-idle", "[work] exit_when_idle is not set on this node")
         }

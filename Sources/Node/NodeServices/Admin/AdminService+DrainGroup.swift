@@ -39,15 +39,15 @@ extension AdminService {
         guard request.cluster == request.nodes.isEmpty, request.nodes.count <= Limits.memberCount else {
             throw OperationError.badUsage("name either some nodes or the whole cluster")
         }
-        var order = request.order
-        order.clearNode()
+        var drainRequest = request.order
+        drainRequest.clearNode()
         let write: @Sendable (Ocr_V1_DrainProgress) async throws -> Void = { try await response.write($0) }
         // If this node is among them, it closes its sockets only after the verdict.
         try await departure.following {
             if request.cluster {
-                try await write(try await stopCluster(order, write))
+                try await write(try await stopCluster(drainRequest, write))
             } else {
-                try await write(try await drainNodes(request.nodes, order, write))
+                try await write(try await drainNodes(request.nodes, drainRequest, write))
             }
         }
     }
@@ -55,7 +55,8 @@ extension AdminService {
     // MARK: Several nodes
 
     private func drainNodes(
-        _ names: [String], _ order: Ocr_V1_DrainRequest, _ write: @Sendable (Ocr_V1_DrainProgress) async throws -> Void
+        _ names: [String], _ drainRequest: Ocr_V1_DrainRequest,
+        _ write: @Sendable (Ocr_V1_DrainProgress) async throws -> Void
     ) async throws -> Ocr_V1_DrainProgress {
         var targets = DrainTargets(others: [], includesSelf: false)
         for name in names {
@@ -68,17 +69,17 @@ extension AdminService {
             }
         }
         let remaining = await remainingCount(without: targets)
-        if !order.cancel, !order.monitor, let refusal = groupRefusal(order, remaining: remaining) {
-            guard order.dryRun else { throw refusal }
+        if !drainRequest.cancel, !drainRequest.monitor, let refusal = groupRefusal(drainRequest, remaining: remaining) {
+            guard drainRequest.dryRun else { throw refusal }
             return Self.verdict(Self.refusalText(refusal), exitCode: 3, remaining: remaining)
         }
-        if order.dryRun { return try await forecast(order, targets, remaining: remaining) }
-        if !order.cancel, !order.detach { try await write(Self.announcement(order, targets)) }
-        let outcomes = await send(order, to: targets)
-        if !order.detach { for outcome in outcomes { try await write(outcome.last) } }
+        if drainRequest.dryRun { return try await forecast(drainRequest, targets, remaining: remaining) }
+        if !drainRequest.cancel, !drainRequest.detach { try await write(Self.announcement(drainRequest, targets)) }
+        let outcomes = await send(drainRequest, to: targets)
+        if !drainRequest.detach { for outcome in outcomes { try await write(outcome.last) } }
         let failed = outcomes.filter { $0.last.exitCode != 0 }
-        if order.detach { for outcome in failed { try await write(outcome.last) } }
-        let isLeaving = !order.restart && !order.cancel && !order.detach
+        if drainRequest.detach { for outcome in failed { try await write(outcome.last) } }
+        let isLeaving = !drainRequest.restart && !drainRequest.cancel && !drainRequest.detach
         guard failed.isEmpty else {
             return Self.verdict(
                 "\(isLeaving ? "NOT safe to terminate" : "failed"): \(Self.names(failed))",
@@ -86,12 +87,12 @@ extension AdminService {
         }
         let count = Self.nodeCount(outcomes.count)
         let text =
-            if order.cancel {
+            if drainRequest.cancel {
                 "the drain of \(count) was cancelled"
-            } else if order.detach {
+            } else if drainRequest.detach {
                 "\(count) received the order"
             } else {
-                order.restart ? "\(count) stopped; keep the disks" : "\(count) drained; safe to terminate"
+                drainRequest.restart ? "\(count) stopped; keep the disks" : "\(count) drained; safe to terminate"
             }
         return Self.verdict(text, exitCode: 0, isSafe: isLeaving, remaining: remaining)
     }
@@ -105,19 +106,19 @@ extension AdminService {
         }
     }
 
-    private func groupRefusal(_ order: Ocr_V1_DrainRequest, remaining: Int) -> OperationError? {
-        guard !order.restart, !order.force else { return nil }
+    private func groupRefusal(_ drainRequest: Ocr_V1_DrainRequest, remaining: Int) -> OperationError? {
+        guard !drainRequest.restart, !drainRequest.force else { return nil }
         guard remaining > 0 else {
             return OperationError.refused(
                 "last-node", "no node would remain to take over the data", hint: "use `node drain --cluster`")
         }
-        return replicaRefusal(order, remaining: remaining)
+        return replicaRefusal(drainRequest, remaining: remaining)
     }
 
     private func forecast(
-        _ order: Ocr_V1_DrainRequest, _ targets: DrainTargets, remaining: Int
+        _ drainRequest: Ocr_V1_DrainRequest, _ targets: DrainTargets, remaining: Int
     ) async throws -> Ocr_V1_DrainProgress {
-        if order.restart {
+        if drainRequest.restart {
             let text = "\(Self.nodeCount(targets.count)) would stop and keep their data"
             return Self.verdict(text, exitCode: 0, remaining: remaining)
         }
@@ -127,7 +128,7 @@ extension AdminService {
             status.work.complete && status.cluster.underReplicatedShards == 0 && remaining > 0
             && targets.count < facts.replicas
         var isSafe = keepsReplica
-        if keepsReplica { isSafe = await send(order, to: targets).allSatisfy(\.last.safe) }
+        if keepsReplica { isSafe = await send(drainRequest, to: targets).allSatisfy(\.last.safe) }
         let text =
             isSafe
             ? "safe to terminate"
@@ -158,10 +159,10 @@ extension AdminService {
         if reason == nil, !request.restart { reason = try await sinks.lostResults() }
         var lead = "\(Self.nodeCount(targets.count)) would stop"
         if !request.dryRun {
-            var order = request
-            (order.wholeCluster, order.restart, order.force) = (true, true, true)
-            try await write(Self.announcement(order, targets))
-            let outcomes = await send(order, to: targets)
+            var drainRequest = request
+            (drainRequest.wholeCluster, drainRequest.restart, drainRequest.force) = (true, true, true)
+            try await write(Self.announcement(drainRequest, targets))
+            let outcomes = await send(drainRequest, to: targets)
             let failed = outcomes.filter { $0.last.exitCode != 0 }
             for outcome in failed { try await write(outcome.last) }
             guard failed.isEmpty else {
@@ -226,23 +227,23 @@ extension AdminService {
     // MARK: Orders
 
     /// Gives the order to all targets at once and waits for their last messages; by name.
-    func send(_ order: Ocr_V1_DrainRequest, to targets: DrainTargets) async -> [DrainOutcome] {
-        let follows = !order.detach && !order.dryRun && !order.cancel
+    func send(_ drainRequest: Ocr_V1_DrainRequest, to targets: DrainTargets) async -> [DrainOutcome] {
+        let follows = !drainRequest.detach && !drainRequest.dryRun && !drainRequest.cancel
         // This node may finish first, and must then keep relaying the others' progress.
-        if follows, targets.includesSelf { drainControl.relay(for: deadline(of: order)) }
+        if follows, targets.includesSelf { drainControl.relay(for: deadline(of: drainRequest)) }
         let outcomes = await departure.following {
             await withTaskGroup(of: DrainOutcome.self) { group in
                 for other in targets.others {
                     group.addTask {
-                        await Self.outcome(of: order, id: other.member.identity.id, name: other.name) { take in
-                            try await other.follow(PeerMethod.Drain.self, order) { take($0) }
+                        await Self.outcome(of: drainRequest, id: other.member.identity.id, name: other.name) { take in
+                            try await other.follow(PeerMethod.Drain.self, drainRequest) { take($0) }
                         }
                     }
                 }
                 if targets.includesSelf {
                     group.addTask {
-                        await Self.outcome(of: order, id: facts.id, name: facts.name) { take in
-                            try await drainHere(order) { take($0) }
+                        await Self.outcome(of: drainRequest, id: facts.id, name: facts.name) { take in
+                            try await drainHere(drainRequest) { take($0) }
                         }
                     }
                 }
@@ -255,7 +256,7 @@ extension AdminService {
     }
 
     private static func outcome(
-        of order: Ocr_V1_DrainRequest, id: NodeID, name: String,
+        of drainRequest: Ocr_V1_DrainRequest, id: NodeID, name: String,
         _ call: (@escaping @Sendable (Ocr_V1_DrainProgress) -> Void) async throws -> Void
     ) async -> DrainOutcome {
         let latest = Mutex<Ocr_V1_DrainProgress?>(nil)
@@ -265,7 +266,7 @@ extension AdminService {
         } catch {
             failure = verdict("\(error)", exitCode: (error as? OperationError)?.kind == .refused ? 3 : 2)
         }
-        let answer = latest.withLock { $0 }.flatMap { $0.finished || order.detach ? $0 : nil }
+        let answer = latest.withLock { $0 }.flatMap { $0.finished || drainRequest.detach ? $0 : nil }
         var last = answer ?? failure
         last.node = name
         return DrainOutcome(id: id, last: last, hasAnswered: answer != nil)
@@ -273,10 +274,12 @@ extension AdminService {
 
     // MARK: Messages
 
-    private static func announcement(_ order: Ocr_V1_DrainRequest, _ targets: DrainTargets) -> Ocr_V1_DrainProgress {
+    private static func announcement(_ drainRequest: Ocr_V1_DrainRequest, _ targets: DrainTargets)
+        -> Ocr_V1_DrainProgress
+    {
         var progress = Ocr_V1_DrainProgress()
         progress.phase = "announcing"
-        progress.message = "\(order.restart ? "stopping" : "draining") \(nodeCount(targets.count))"
+        progress.message = "\(drainRequest.restart ? "stopping" : "draining") \(nodeCount(targets.count))"
         return progress
     }
 

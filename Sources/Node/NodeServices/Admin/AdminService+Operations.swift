@@ -64,7 +64,7 @@ extension AdminService {
             throw OperationError("the node did not confirm the operation", code: "internal")
         }
         var response = Ocr_V1_CountResponse()
-        if count > 0 { response.warnings = try await sinks.journalOrders(for: selection) }
+        if count > 0 { response.warnings = try await sinks.journalJobCommands(for: selection) }
         response.count = UInt64(count)
         if case .retry = kind { response.count += UInt64(try await sinks.retryPDFs(of: selection)) }
         response.unknownShards = UInt64(missing.count)

@@ -17,7 +17,7 @@ struct ClusterChanges: Sendable {
 
     /// Has the core change something.
     func reply(_ make: @Sendable (RequestID) -> CoordinatorInput) async throws -> CoordinatorReply {
-        try await Self.answer(of: own.loop.order(make))
+        try await Self.answer(of: own.loop.enqueue(make))
     }
 
     static func answer(of reply: StepLoop.Reply) async throws -> CoordinatorReply {
@@ -82,7 +82,7 @@ struct ClusterChanges: Sendable {
 
     /// Stores a record without waiting: a node that is down must not slow a submission's progress reports.
     func checkpoint(_ record: SubmissionRecord, in batch: BatchID) {
-        _ = own.loop.order { .announce($0, batch, ClusterModel.Inventory(submissions: [record])) }
+        _ = own.loop.enqueue { .announce($0, batch, ClusterModel.Inventory(submissions: [record])) }
     }
 
     /// A new run of a submission, owned by this node.

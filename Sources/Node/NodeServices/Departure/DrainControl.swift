@@ -31,7 +31,7 @@ package final class DrainControl: Sendable {
 
     package let departure: Departure
     package let idle: IdleExit
-    private let order = Mutex<(purpose: DeparturePurpose, relayEnd: ContinuousClock.Instant?)>(
+    private let requested = Mutex<(purpose: DeparturePurpose, relayEnd: ContinuousClock.Instant?)>(
         (DeparturePurpose(), nil))
     private let loop: StepLoop
     private let cluster: ClusterReference
@@ -56,14 +56,14 @@ package final class DrainControl: Sendable {
     package var spooling: (any DrainSpooling)? { cluster.value == nil ? nil : files }
 
     /// Of the departure under way.
-    package var purpose: DeparturePurpose { order.withLock { $0.purpose } }
+    package var purpose: DeparturePurpose { requested.withLock { $0.purpose } }
 
     /// How much longer a command may be following other nodes through this one.
-    package var relayTime: Duration { order.withLock { $0.relayEnd }.map { max(.zero, $0 - .now) } ?? .zero }
+    package var relayTime: Duration { requested.withLock { $0.relayEnd }.map { max(.zero, $0 - .now) } ?? .zero }
 
     /// Notes that a command follows other nodes through this one, which drain within that deadline.
     func relay(for deadline: Duration) {
-        order.withLock { $0.relayEnd = ContinuousClock.now + deadline + Self.relayMargin }
+        requested.withLock { $0.relayEnd = ContinuousClock.now + deadline + Self.relayMargin }
     }
 
     /// Nodes that stay and could take over: present, not on their way out themselves.
@@ -72,22 +72,22 @@ package final class DrainControl: Sendable {
     }
 
     /// Begins a drain, or changes the deadline of the one that is under way. Without another node it stops the process.
-    package func begin(_ order: DrainWish, purpose: DeparturePurpose = DeparturePurpose()) async {
-        self.order.withLock { current in
+    package func begin(_ requested: DrainWish, purpose: DeparturePurpose = DeparturePurpose()) async {
+        self.requested.withLock { current in
             if purpose.stopsCluster { current.purpose.stopsCluster = true }
             if purpose.isIdle { current.purpose.isIdle = true }
         }
         let remaining = await remainingNodes()
-        let spooling = order.mode == .leave ? self.spooling : nil
-        let begun = departure.begin(order, remaining: remaining, spools: spooling != nil)
+        let spooling = requested.mode == .leave ? self.spooling : nil
+        let begun = departure.begin(requested, remaining: remaining, spools: spooling != nil)
         let deadline = begun.wish.deadline
-        let reason = order.reason.isEmpty ? "" : ": \(order.reason)"
+        let reason = requested.reason.isEmpty ? "" : ": \(requested.reason)"
         guard remaining > 0 else {
             logger.info("stopping within \(deadline)\(reason)")
             departure.request(within: deadline)
             return
         }
-        loop.post(.drain(DrainOrder(mode: begun.wish.mode, deadline: deadline)))
+        loop.post(.drain(DrainDirective(mode: begun.wish.mode, deadline: deadline)))
         if begun.isNew {
             logger.info("draining within \(deadline), \(remaining) nodes remain\(reason)")
             if begun.wish.mode == .leave { standing.note(isDraining: true) }
@@ -99,7 +99,7 @@ package final class DrainControl: Sendable {
     /// Calls the drain off. Returns false when none is under way, or the process is ending already.
     package func cancel() -> Bool {
         guard departure.cancel() else { return false }
-        order.withLock { $0.purpose = DeparturePurpose() }
+        requested.withLock { $0.purpose = DeparturePurpose() }
         loop.post(.cancelDrain)
         standing.note(isDraining: false)
         logger.info("the drain was cancelled")

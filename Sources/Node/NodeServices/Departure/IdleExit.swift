@@ -115,41 +115,42 @@ package final class IdleExit: Sendable {
         _ = control.cancel()
     }
 
-    private static var order: Ocr_V1_DrainRequest {
-        var order = Ocr_V1_DrainRequest()
-        order.idle = true
-        order.detach = true
-        order.reason = "exit_when_idle"
-        return order
+    private static var drainRequest: Ocr_V1_DrainRequest {
+        var drainRequest = Ocr_V1_DrainRequest()
+        drainRequest.idle = true
+        drainRequest.detach = true
+        drainRequest.reason = "exit_when_idle"
+        return drainRequest
     }
 
     private func drain(_ nodes: Set<NodeID>, _ service: AdminService, because state: String) async {
         logger.info("the cluster \(state): draining \(nodes.count) of its nodes; the others keep the results")
-        var order = Self.order
-        order.allowFewerReplicas = true
+        var drainRequest = Self.drainRequest
+        drainRequest.allowFewerReplicas = true
         let others = await service.questions.otherNodes().filter { nodes.contains($0.member.identity.id) }
-        _ = await send(order, to: DrainTargets(others: others, includesSelf: nodes.contains(node)), service)
+        _ = await send(drainRequest, to: DrainTargets(others: others, includesSelf: nodes.contains(node)), service)
     }
 
     private func stopCluster(_ service: AdminService) async {
         logger.info("the cluster is idle and no result exists only on its disks: stopping all nodes")
-        var order = Self.order
-        (order.wholeCluster, order.restart, order.force) = (true, true, true)
+        var drainRequest = Self.drainRequest
+        (drainRequest.wholeCluster, drainRequest.restart, drainRequest.force) = (true, true, true)
         var stopping: Set<NodeID> = []
         for _ in 0..<Self.stopRoundCount {
             let others = await service.questions.otherNodes().filter { !stopping.contains($0.member.identity.id) }
             if others.isEmpty { break }
-            stopping.formUnion(await send(order, to: DrainTargets(others: others, includesSelf: false), service))
+            stopping.formUnion(await send(drainRequest, to: DrainTargets(others: others, includesSelf: false), service))
             // Time for the news of a machine that joined through one of them.
             guard (try? await Task.sleep(for: Self.tick)) != nil else { return }
         }
-        _ = await send(order, to: DrainTargets(others: [], includesSelf: true), service)
+        _ = await send(drainRequest, to: DrainTargets(others: [], includesSelf: true), service)
     }
 
     /// Returns the nodes that accepted the order.
-    private func send(_ order: Ocr_V1_DrainRequest, to targets: DrainTargets, _ service: AdminService) async -> [NodeID]
+    private func send(_ drainRequest: Ocr_V1_DrainRequest, to targets: DrainTargets, _ service: AdminService) async
+        -> [NodeID]
     {
-        let outcomes = await service.send(order, to: targets)
+        let outcomes = await service.send(drainRequest, to: targets)
         for outcome in outcomes where outcome.last.exitCode != 0 {
             logger.warning("node \(outcome.last.node) does not exit: \(outcome.last.message)")
         }

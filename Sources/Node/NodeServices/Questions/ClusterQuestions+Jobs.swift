@@ -193,7 +193,7 @@ extension ClusterQuestions {
             let held = copies.compactMap { node, details in
                 details.first { $0.line.job == text }.map { (node, $0) }
             }
-            guard var best = held.max(by: { Self.order($0.1).lexicographicallyPrecedes(Self.order($1.1)) }) else {
+            guard var best = held.max(by: { Self.sortKey($0.1).lexicographicallyPrecedes(Self.sortKey($1.1)) }) else {
                 continue
             }
             if withResult, best.1.line.outcome == Outcome.done.name {
@@ -205,7 +205,7 @@ extension ClusterQuestions {
                     }
             }
             var detail = best.1
-            detail.copies = held.filter { Self.order($0.1) == Self.order(detail) }
+            detail.copies = held.filter { Self.sortKey($0.1) == Self.sortKey(detail) }
                 .map { $0.0?.name ?? facts.name }.sorted()
             if let placement = loop.snapshot?.placement {
                 detail.wantedCopies = UInt64(placement.replicaCount)
@@ -224,7 +224,7 @@ extension ClusterQuestions {
     }
 
     /// Copies of a job with equal values of this are equal; the greatest is the newest.
-    private static func order(_ detail: Ocr_V1_JobDetail) -> [UInt32] {
+    private static func sortKey(_ detail: Ocr_V1_JobDetail) -> [UInt32] {
         let outcome = Outcome(name: detail.line.outcome)?.rawValue ?? 0
         return [detail.line.epoch, UInt32(outcome), detail.line.attempts]
     }

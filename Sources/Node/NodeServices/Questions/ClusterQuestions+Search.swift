@@ -79,9 +79,9 @@ extension ClusterQuestions {
     private static func ranked(_ parts: [SearchPart]) -> [Ocr_V1_SearchHit] {
         parts.enumerated().flatMap { node, part in
             Dictionary(grouping: part.hits, by: \.distance).flatMap { distance, hits in
-                hits.enumerated().map { (order: (distance, $0, node), hit: $1) }
+                hits.enumerated().map { (sortKey: (distance, $0, node), hit: $1) }
             }
-        }.sorted { $0.order < $1.order }.map(\.hit)
+        }.sorted { $0.sortKey < $1.sortKey }.map(\.hit)
     }
 
     private static func requireAllNearMatches(_ parts: [SearchPart], from nodes: [OtherNode?]) throws(OperationError) {

@@ -16,7 +16,7 @@ extension BatchSinks {
     /// Jobs that are repeated or restored from one list in memory. The next attempt to close the sink finds the others.
     private static let repeatedLimit: Int = 200_000
     /// Records of one journal file with orders. The longest names keep it below `SegmentSummary.byteLimit`.
-    private static let orderChunkCount: Int = 5_000
+    private static let commandChunkCount: Int = 5_000
 
     /// Called when a batch has finished and its sink does not have the same jobs. Returns why the sink cannot be closed yet.
     ///
@@ -154,7 +154,7 @@ extension BatchSinks {
     /// holds without that, because an operator must be able to cancel jobs while their sink is down.
     ///
     /// - Returns: a warning for each sink that has not recorded it.
-    func journalOrders(for selection: ClusterModel.Operation.Selection) async throws -> [String] {
+    func journalJobCommands(for selection: ClusterModel.Operation.Selection) async throws -> [String] {
         let batches: [Batch] = try await own.batches(named: nil).filter { $0.sink != nil }
         var named: [JobKey: Ocr_V1_JobDetail] = [:]
         if case .jobs(let keys) = selection, !batches.isEmpty {
@@ -168,24 +168,24 @@ extension BatchSinks {
             guard let sink = batch.sink else { continue }
             var isReopened = false
             func append(_ records: [Record]) async throws {
-                let ordered = records.filter { $0.outcome == .cancelled || $0.outcome == .pending && $0.epoch > 0 }
-                guard !ordered.isEmpty else { return }
-                if !isReopened, ordered.contains(where: { $0.outcome == .pending }) {
+                let commanded = records.filter { $0.outcome == .cancelled || $0.outcome == .pending && $0.epoch > 0 }
+                guard !commanded.isEmpty else { return }
+                if !isReopened, commanded.contains(where: { $0.outcome == .pending }) {
                     isReopened = true
                     try await reopenSink(of: batch.id)
                 }
                 let storage = try Sink.storage(sink, stores).child(batch.id.name)
                 try await indexes.append(
-                    ordered, to: SinkJournal(of: try await storage.label()), in: storage, index: nil)
+                    commanded, to: SinkJournal(of: try await storage.label()), in: storage, index: nil)
             }
             do {
                 switch selection {
                 case .batch(let id) where id != batch.id: continue
                 case .batch, .allBatches: try await records(of: batch, outcomes: [.pending, .cancelled], append)
                 case .jobs:
-                    let records: [Record] = named.compactMap { Record(order: $1, key: $0, in: batch.id) }
-                    for start in stride(from: 0, to: records.count, by: Self.orderChunkCount) {
-                        try await append(Array(records[start...].prefix(Self.orderChunkCount)))
+                    let records: [Record] = named.compactMap { Record(command: $1, key: $0, in: batch.id) }
+                    for start in stride(from: 0, to: records.count, by: Self.commandChunkCount) {
+                        try await append(Array(records[start...].prefix(Self.commandChunkCount)))
                     }
                 }
             } catch {
@@ -211,7 +211,7 @@ extension BatchSinks {
                 throw OperationError("a node runs an older version", hint: "upgrade it", code: "older-node")
             }
             records.append(try BackupCodec.record(row.record))
-            guard records.count >= Self.orderChunkCount else { return }
+            guard records.count >= Self.commandChunkCount else { return }
             try await body(records)
             records = []
         }
@@ -221,7 +221,7 @@ extension BatchSinks {
 
 extension Record {
     /// What a journal needs of a job that is not done; nil for a job of another batch.
-    fileprivate init?(order detail: Ocr_V1_JobDetail, key: JobKey, in batch: BatchID) {
+    fileprivate init?(command detail: Ocr_V1_JobDetail, key: JobKey, in batch: BatchID) {
         let (line, specification) = (detail.line, JobSpecification(detail, batch: batch))
         guard let outcome = Outcome(name: line.outcome),
             key == JobKeys.key(batch: batch, source: specification.source, pages: specification.pages)

@@ -25,7 +25,7 @@ import WorkerPool
 package final class SinkWriter: Sendable {
     private struct State {
         var planner: DeliveryPlanner
-        var running: [DeliveryPlanner.Order: Task<Void, Never>] = [:]
+        var running: [DeliveryPlanner.DeliveryTask: Task<Void, Never>] = [:]
         var task: Task<Void, Never>?
         var nextNumber = 1
         /// No more writes begin by themselves.
@@ -107,7 +107,7 @@ package final class SinkWriter: Sendable {
             state.flushDeadline = deadline
             state.flushEnd = end
             // The sink records the PDFs that are left as owed.
-            for (order, task) in state.running where order.kind == .pdfs { task.cancel() }
+            for (delivery, task) in state.running where delivery.kind == .pdfs { task.cancel() }
             return (deadline, state.running.filter { $0.key.kind == .text }.map(\.value))
         }
         // Not children of this task: a folder that hangs does not notice a cancellation.
@@ -162,24 +162,24 @@ package final class SinkWriter: Sendable {
         let (isLeaving, now) = (departure.stage != .serving, loop.now)
         state.withLock { state in
             guard !state.isStopped else { return }
-            for order in state.planner.plan(waiting, snapshot, isLeaving: isLeaving, at: now) {
-                state.running[order] = Task { [self] in await perform(order, pdfWriter) }
+            for delivery in state.planner.plan(waiting, snapshot, isLeaving: isLeaving, at: now) {
+                state.running[delivery] = Task { [self] in await perform(delivery, pdfWriter) }
             }
         }
         return snapshot.undeliveredCount > 0
     }
 
-    private func perform(_ order: DeliveryPlanner.Order, _ pdfWriter: SinkPDFWriter) async {
+    private func perform(_ delivery: DeliveryPlanner.DeliveryTask, _ pdfWriter: SinkPDFWriter) async {
         let (problem, backsOff): (String?, Bool) =
-            switch order.kind {
-            case .text: (await writeText(order.batch, order.shards), true)
-            case .pdfs: await writePDFs(order.batch, order.shards, pdfWriter)
+            switch delivery.kind {
+            case .text: (await writeText(delivery.batch, delivery.shards), true)
+            case .pdfs: await writePDFs(delivery.batch, delivery.shards, pdfWriter)
             }
-        let (id, now) = (order.batch.id, loop.now)
+        let (id, now) = (delivery.batch.id, loop.now)
         let (before, after) = state.withLock { state in
             let before: String? = state.planner.problemsByBatch[id]
-            state.running[order] = nil
-            state.planner.end(order, problem: problem, backsOff: backsOff, at: now)
+            state.running[delivery] = nil
+            state.planner.end(delivery, problem: problem, backsOff: backsOff, at: now)
             return (before, state.planner.problemsByBatch[id])
         }
         guard before != after, !Task.isCancelled else { return }

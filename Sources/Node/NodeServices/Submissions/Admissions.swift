@@ -136,7 +136,7 @@ package struct Admissions: ClusterUser {
             answer.afterCommit = { try await sinks.reopenSink(of: batch.id, waits: false) }
         }
         // Apart from the others, whose counts the client is told.
-        if !header.dryRun, !rejections.isEmpty { answer.rejectionReply = loop.order { .submit($0, rejections) } }
+        if !header.dryRun, !rejections.isEmpty { answer.rejectionReply = loop.enqueue { .submit($0, rejections) } }
         if header.dryRun {
             var admission = try await preview(submissions)
             admission.copies = 0
@@ -144,7 +144,7 @@ package struct Admissions: ClusterUser {
         } else if submissions.isEmpty {
             answer.told.note(Admission())
         } else {
-            answer.reply = loop.order { .submit($0, submissions) }
+            answer.reply = loop.enqueue { .submit($0, submissions) }
         }
         return answer
     }

@@ -31,8 +31,8 @@ struct LostJobs: Sendable {
     /// What each short shard still lacks.
     private var lacking: [ShardIndex: KeyTally]
     private var likely: [JobKey: Candidate] = [:]
-    private var unlikely: [JobKey: (candidate: Candidate, order: Int)] = [:]
-    private var nextOrder: Int = 0
+    private var unlikely: [JobKey: (candidate: Candidate, sequence: Int)] = [:]
+    private var nextSequence: Int = 0
     private var selected: [ShardIndex: Int] = [:]
 
     init(lacking: [ShardIndex: KeyTally], layout: ShardLayout) {
@@ -67,8 +67,8 @@ struct LostJobs: Sendable {
                 likely[candidate.key] = candidate
                 unlikely[candidate.key] = nil
             } else if unlikely[candidate.key] == nil, unlikely.count < Self.unlikelyLimit {
-                unlikely[candidate.key] = (candidate, nextOrder)
-                nextOrder += 1
+                unlikely[candidate.key] = (candidate, nextSequence)
+                nextSequence += 1
             }
         }
         guard likely.count >= Self.likelyLimit else { return [] }
@@ -80,7 +80,7 @@ struct LostJobs: Sendable {
     mutating func finish() -> [Candidate] {
         let layout = layout
         let first = Dictionary(grouping: likely.values.sorted { $0.time < $1.time }) { layout.shard(of: $0.key) }
-        let others = unlikely.values.sorted { ($0.candidate.time, $0.order) < ($1.candidate.time, $1.order) }
+        let others = unlikely.values.sorted { ($0.candidate.time, $0.sequence) < ($1.candidate.time, $1.sequence) }
         let second = Dictionary(grouping: others.map(\.candidate)) { layout.shard(of: $0.key) }
         (likely, unlikely) = ([:], [:])
         let chosen: [Candidate] = lacking.flatMap { shard, wanted -> [Candidate] in
