@@ -70,12 +70,12 @@ struct HandingOverTests {
         for number in 1...5 { try merge(job(number), into: ledger) }
         func dropped(_ number: Int) throws -> [Int64] {
             #expect(try ledger.drop([job(number).stamp]).count == 1)
-            return [ledger.books.batches[0].firstSequence, ledger.books.batches[0].lastSequence]
+            return [ledger.cache.batches[0].firstSequence, ledger.cache.batches[0].lastSequence]
         }
         #expect(try dropped(3) == [1, 5] && dropped(1) == [2, 5] && dropped(5) == [2, 4])
         _ = try (dropped(2), dropped(4))
         try merge(job(6), into: ledger)
-        #expect([ledger.books.batches[0].firstSequence, ledger.books.batches[0].lastSequence] == [6, 6])
+        #expect([ledger.cache.batches[0].firstSequence, ledger.cache.batches[0].lastSequence] == [6, 6])
         try ledger.commit()
     }
 

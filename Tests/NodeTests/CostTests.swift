@@ -6,7 +6,7 @@ import Foundation
 import TestHarness
 import Testing
 
-@Suite(.computes) struct CostBookTests {
+@Suite(.computes) struct CostTrackerTests {
     private let start = ContinuousClock.now
     private let node = NodeID(Bits128(high: 1, low: 1))
     private let other = NodeID(Bits128(high: 2, low: 2))
@@ -20,29 +20,29 @@ import Testing
     @Test func `a machine costs its price for the time that its node runs, over all its starts`() throws {
         let path = try directory()
         defer { try? FileManager.default.removeItem(atPath: path) }
-        let first = CostBook(node: node, perHour: MachineCost.micros(0.9), directory: path, startedAt: start)
+        let first = CostTracker(node: node, perHour: MachineCost.micros(0.9), directory: path, startedAt: start)
         #expect(first.own(at: start).spent == 0)
         #expect(first.own(at: start + .seconds(7_200)) == MachineCost(perHour: 900_000, spent: 1_800_000))
         try first.save(at: start + .seconds(7_200))
         // Another price from the second start on; nothing for the time between them.
-        let second = CostBook(node: node, perHour: MachineCost.micros(0.1), directory: path, startedAt: start)
+        let second = CostTracker(node: node, perHour: MachineCost.micros(0.1), directory: path, startedAt: start)
         #expect(second.own(at: start + .seconds(3_600)) == MachineCost(perHour: 100_000, spent: 1_900_000))
     }
 
     @Test func `of what was said of a machine the greatest amount counts, and outlives it and this node`() throws {
         let path = try directory()
         defer { try? FileManager.default.removeItem(atPath: path) }
-        let book = CostBook(node: node, perHour: 0, directory: path, startedAt: start)
-        book.note(MachineCost(perHour: 5, spent: 70), of: other)
-        book.note(MachineCost(perHour: 9, spent: 60), of: other)
+        let tracker = CostTracker(node: node, perHour: 0, directory: path, startedAt: start)
+        tracker.note(MachineCost(perHour: 5, spent: 70), of: other)
+        tracker.note(MachineCost(perHour: 9, spent: 60), of: other)
         // Others do not know better than the machine itself.
-        book.note(MachineCost(perHour: 9, spent: 1_000), of: node)
+        tracker.note(MachineCost(perHour: 9, spent: 1_000), of: node)
         #expect(
-            book.costs(at: start) == [
+            tracker.costs(at: start) == [
                 node: MachineCost(perHour: 0, spent: 0), other: MachineCost(perHour: 5, spent: 70),
             ])
-        try book.save(at: start)
-        let again = CostBook(node: node, perHour: 0, directory: path, startedAt: start)
+        try tracker.save(at: start)
+        let again = CostTracker(node: node, perHour: 0, directory: path, startedAt: start)
         #expect(again.costs(at: start)[other] == MachineCost(perHour: 5, spent: 70))
     }
 
@@ -50,16 +50,16 @@ import Testing
         let path = try directory()
         defer { try? FileManager.default.removeItem(atPath: path) }
         try "nonsense\n\(other) 5 70\n\(node) x 1\n".write(toFile: path + "/costs", atomically: true, encoding: .utf8)
-        let book = CostBook(node: node, perHour: 0, directory: path, startedAt: start)
-        #expect(book.costs(at: start)[other]?.spent == 70 && book.own(at: start).spent == 0)
+        let tracker = CostTracker(node: node, perHour: 0, directory: path, startedAt: start)
+        #expect(tracker.costs(at: start)[other]?.spent == 70 && tracker.own(at: start).spent == 0)
     }
 
     @Test func `machines beyond the limit are not counted`() {
-        let book = CostBook(node: node, perHour: 0, directory: nil, startedAt: start)
+        let tracker = CostTracker(node: node, perHour: 0, directory: nil, startedAt: start)
         for number in 0...UInt64(Limits.costMachineCount) {
-            book.note(MachineCost(perHour: 1, spent: 1), of: NodeID(Bits128(high: 7, low: number)))
+            tracker.note(MachineCost(perHour: 1, spent: 1), of: NodeID(Bits128(high: 7, low: number)))
         }
-        #expect(book.costs(at: start).count == Limits.costMachineCount + 1)
+        #expect(tracker.costs(at: start).count == Limits.costMachineCount + 1)
     }
 }
 

@@ -36,15 +36,15 @@ import Testing
     ).stamp
 
     @Test func `text does not wait for its PDF, and is delivered only with it`() {
-        var book = PDFBook()
-        #expect(book.step(for: Self.stamp) == .write(isOwed: true))
-        book.noteWritten([Self.stamp])
-        #expect(book.step(for: Self.stamp) == .wait)
-        book.markPDFDelivered(Self.stamp)
-        #expect(book.step(for: Self.stamp) == .confirm)
-        book.forget([Self.stamp])
-        book.markPDFDelivered(Self.stamp)
-        #expect(book.step(for: Self.stamp) == .write(isOwed: false))
+        var tracker = PDFDeliveryTracker()
+        #expect(tracker.step(for: Self.stamp) == .write(isOwed: true))
+        tracker.noteWritten([Self.stamp])
+        #expect(tracker.step(for: Self.stamp) == .wait)
+        tracker.markPDFDelivered(Self.stamp)
+        #expect(tracker.step(for: Self.stamp) == .confirm)
+        tracker.forget([Self.stamp])
+        tracker.markPDFDelivered(Self.stamp)
+        #expect(tracker.step(for: Self.stamp) == .write(isOwed: false))
     }
 
     @Test func `a part leaves its PDF only to a part that is pending, never to one that is missing`() {
@@ -57,15 +57,15 @@ import Testing
                 part.filePageCount = state == 2 ? 10 : nil
                 return part
             }
-            let expected: PDFBook.Turn = states.contains(1) ? .laterPart : states.contains(0) ? .retry : .now
-            #expect(ranges.count == 3 && PDFBook.turn(for: FileResult(parts)) == expected, "\(states)")
+            let expected: PDFDeliveryTracker.Turn = states.contains(1) ? .laterPart : states.contains(0) ? .retry : .now
+            #expect(ranges.count == 3 && PDFDeliveryTracker.turn(for: FileResult(parts)) == expected, "\(states)")
         }
     }
 
     @Test func `a PDF is given up at once, after three attempts or after an hour, by the kind of its failure`() {
         let ends = [Failure.Code.undecodable, .workerKilled, .sourceUnreachable].map { code in
-            var book = PDFBook()
-            return (0...100).first { book.noteFailure(Failure(code, ""), of: Self.stamp, at: Self.time(60 * $0)) }
+            var tracker = PDFDeliveryTracker()
+            return (0...100).first { tracker.noteFailure(Failure(code, ""), of: Self.stamp, at: Self.time(60 * $0)) }
         }
         #expect(ends == [0, 2, 60])
     }

@@ -64,7 +64,7 @@ private final class ScriptedPrefix: PrefixLister {
 }
 
 /// What was submitted; refuses as often as told.
-private final class Ledgerbook: Sendable {
+private final class RecordingLedger: Sendable {
     struct State {
         var chunks: [[String]] = []
         var known: Set<String> = []
@@ -233,24 +233,25 @@ private final class ScriptedQueue: EventQueue {
 
     @Test func `all is listed once, then its end; what comes behind it is found by one request`() async throws {
         let prefix = ScriptedPrefix((0..<2_500).map { "in/\($0 + 10_000).png" } + ["in/notes.txt", "in/folder/"])
-        let (book, pauses) = (Ledgerbook(), Pauses())
+        let (recorder, pauses) = (RecordingLedger(), Pauses())
         let runner = try PrefixRunner(
-            watch(), lister: prefix, queue: nil, submit: { book.submit($0) }, sleep: { _ in try await pauses.sleep() })
+            watch(), lister: prefix, queue: nil, submit: { recorder.submit($0) },
+            sleep: { _ in try await pauses.sleep() })
         runner.start()
         await pauses.next()
         #expect(prefix.requests == ["first", "next", "next"])
-        #expect(book.sources.count == 2_500 && Set(book.sources).count == 2_500)
-        #expect(book.chunks.allSatisfy { $0.count <= Limits.submissionChunkCount })
+        #expect(recorder.sources.count == 2_500 && Set(recorder.sources).count == 2_500)
+        #expect(recorder.chunks.allSatisfy { $0.count <= Limits.submissionChunkCount })
         #expect(runner.metrics.scanCount == 1 && runner.metrics.new == 2_500)
         pauses.wake()
         await pauses.next()
         #expect(prefix.requests.dropFirst(3) == ["end"])
-        #expect(book.sources.count == 2_500)
+        #expect(recorder.sources.count == 2_500)
         prefix.state.withLock { $0.objects["in/zz/de/1.png"] = "\"1\"" }
         pauses.wake()
         await pauses.next()
         #expect(prefix.requests.dropFirst(4) == ["end"])
-        #expect(book.chunks.last == ["s3://scans/in/zz/de/1.png"])
+        #expect(recorder.chunks.last == ["s3://scans/in/zz/de/1.png"])
         runner.stop()
         pauses.end()
     }
@@ -259,12 +260,13 @@ private final class ScriptedQueue: EventQueue {
         async throws
     {
         let prefix = ScriptedPrefix(["in/1.png"])
-        let (book, pauses) = (Ledgerbook(), Pauses())
-        book.state.withLock { $0.refusals = 1 }
+        let (recorder, pauses) = (RecordingLedger(), Pauses())
+        recorder.state.withLock { $0.refusals = 1 }
         let failure = StoreError(.denied, "access is denied")
         prefix.state.withLock { $0.failure = failure }
         let runner = try PrefixRunner(
-            watch(), lister: prefix, queue: nil, submit: { book.submit($0) }, sleep: { _ in try await pauses.sleep() })
+            watch(), lister: prefix, queue: nil, submit: { recorder.submit($0) },
+            sleep: { _ in try await pauses.sleep() })
         runner.start()
         await pauses.next()
         #expect(runner.metrics.message(watch().id).error == "access is denied")
@@ -273,7 +275,7 @@ private final class ScriptedQueue: EventQueue {
         await pauses.next()
         #expect(runner.metrics.message(watch().id).error == "not now")
         // The next look is due in some seconds; until then only the end is looked at.
-        while book.sources.isEmpty {
+        while recorder.sources.isEmpty {
             pauses.wake()
             await pauses.next()
         }
@@ -340,24 +342,24 @@ private final class ScriptedQueue: EventQueue {
         let prefix = ScriptedPrefix(["in/1.png"])
         // A listing would submit the file too, and might take the refusal that is meant for the message.
         prefix.state.withLock { $0.isListed = false }
-        let (book, pauses) = (Ledgerbook(), Pauses())
+        let (recorder, pauses) = (RecordingLedger(), Pauses())
         let queue = ScriptedQueue([
             Self.record("in/1.png"), Self.record("other/2.png"), Self.record("in/3.txt"), "not of a store",
             Self.record("in/4.png", event: "ObjectRemoved:Delete"),
         ])
-        book.state.withLock { $0.refusals = 1 }
+        recorder.state.withLock { $0.refusals = 1 }
         let runner = try PrefixRunner(
             watch(), lister: prefix, queue: queue,
             submit: { entries in
                 // All are there while it is not safe.
-                let answer = book.submit(entries)
+                let answer = recorder.submit(entries)
                 if !answer.isSafe { #expect(queue.left.count == 5) }
                 return answer
             }, sleep: { _ in try await pauses.sleep() })
         runner.start()
         try await Self.wait { queue.left.count <= 2 && runner.metrics.messages >= 3 && queue.receiveCount >= 2 }
         #expect(queue.left == ["r1", "r3"])
-        #expect(book.sources == ["s3://scans/in/1.png"])
+        #expect(recorder.sources == ["s3://scans/in/1.png"])
         #expect(queue.receiveCount >= 2)
         #expect(runner.metrics.note.contains("stay in the queue"))
         runner.stop()
@@ -371,7 +373,7 @@ private final class ScriptedQueue: EventQueue {
     {
         let prefix = ScriptedPrefix([])
         prefix.state.withLock { $0.objects["in/1.png"] = "\"second\"" }
-        let (book, pauses) = (Ledgerbook(), Pauses())
+        let (recorder, pauses) = (RecordingLedger(), Pauses())
         // Both uploads of the first key, the later one first, and one that was deleted.
         let queue = ScriptedQueue(
             ["second", "first"].map { Self.record("in/1.png", tag: $0) } + [Self.record("in/gone.png")])
@@ -380,12 +382,12 @@ private final class ScriptedQueue: EventQueue {
             watch(), lister: prefix, queue: queue,
             submit: { entries in
                 tags.withLock { $0.formUnion(entries.map { String(decoding: $0.tag, as: UTF8.self) }) }
-                return book.submit(entries)
+                return recorder.submit(entries)
             }, sleep: { _ in try await pauses.sleep() })
         runner.start()
         try await Self.wait { runner.metrics.messages >= 3 }
         #expect(queue.left.isEmpty)
-        #expect(Set(book.sources) == ["s3://scans/in/1.png"])
+        #expect(Set(recorder.sources) == ["s3://scans/in/1.png"])
         #expect(tags.withLock { $0 } == ["\"second\""])
         runner.stop()
         pauses.end()

@@ -231,9 +231,9 @@ extension Coordinator {
     private mutating func takeForFetch(
         isPromising: Bool, in step: inout Step<some Ledger>
     ) throws(LedgerError) -> Fetches.Fetch? {
-        let (book, node, now) = (fetches, node, step.now)
+        let (fetchState, node, now) = (fetches, node, step.now)
         func isFetchable(_ origin: SourceOrigin?) -> Bool {
-            origin.map { book.hasRoom($0, at: now) && !(isPromising && book.isQuiet($0, at: now)) } ?? false
+            origin.map { fetchState.hasRoom($0, at: now) && !(isPromising && fetchState.isQuiet($0, at: now)) } ?? false
         }
         if let isWaited = waitedTurn(fetching: true),
             let own = try takeOwnForFetch(where: { isFetchable($0.origin) && isWaited($0) }, in: &step)
@@ -383,11 +383,11 @@ extension Coordinator {
         guard held.waitingCount > 0, fetches.origins.keys.contains(where: { fetches.isQuiet($0, at: step.now) }) else {
             return
         }
-        let (book, node) = (fetches, node)
+        let (fetchState, node) = (fetches, node)
         let stuck = held.removeAll { job in
-            guard book.mayTry(job.record.specification.source, at: step.now) else { return true }
+            guard fetchState.mayTry(job.record.specification.source, at: step.now) else { return true }
             guard let origin = job.record.specification.fetchOrigin(for: node) else { return false }
-            return book.isQuiet(origin, at: step.now) && !book.hasRoom(origin, at: step.now)
+            return fetchState.isQuiet(origin, at: step.now) && !fetchState.hasRoom(origin, at: step.now)
         }
         giveBack(stuck, in: &step)
     }

@@ -17,7 +17,7 @@ import Wire
 
 /// What the rest of the node gives to its cluster part.
 package struct ClusterParts: Sendable {
-    package let costs: CostBook
+    package let costs: CostTracker
     package let departure: Departure
     package let tell: @Sendable (CoordinatorInput) -> Void
     let onTurn: @Sendable (Membership, Instant) -> Void
@@ -30,7 +30,7 @@ package struct ClusterParts: Sendable {
     ///   - answers: the handlers of calls from other nodes.
     ///   - open: called once, as soon as those handlers can work.
     package init(
-        costs: CostBook, departure: Departure, tell: @escaping @Sendable (CoordinatorInput) -> Void,
+        costs: CostTracker, departure: Departure, tell: @escaping @Sendable (CoordinatorInput) -> Void,
         onTurn: @escaping @Sendable (Membership, Instant) -> Void, answers: PeerAnswers,
         open: @escaping @Sendable (PeerAccess) -> Void
     ) {

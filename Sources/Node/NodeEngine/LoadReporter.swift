@@ -25,14 +25,14 @@ package final class LoadReporter: Service {
     private let loop: StepLoop
     private let departure: Departure
     private let gossip: GossipLoop
-    private let costs: CostBook
+    private let costs: CostTracker
     private let onTick: @Sendable () -> Void
     private let queue = DispatchQueue(label: "load")
     private let state = Mutex(State())
 
     /// - Parameter onTick: called on a queue where it may block: each time while slots work, and otherwise seldom.
     package init(
-        loop: StepLoop, departure: Departure, gossip: GossipLoop, costs: CostBook,
+        loop: StepLoop, departure: Departure, gossip: GossipLoop, costs: CostTracker,
         onTick: @escaping @Sendable () -> Void = {}
     ) {
         self.loop = loop

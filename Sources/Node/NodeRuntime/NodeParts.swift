@@ -22,7 +22,7 @@ struct NodeParts: Sendable {
     let drainControl: DrainControl
     let notices: CloudNotices
     let indexes: LedgerIndexes
-    let costs: CostBook
+    let costs: CostTracker
     let waiting: WaitingMeter
     let sinks: SinkWriter
     let watches: WatchSupervisor
@@ -65,7 +65,7 @@ struct NodeParts: Sendable {
         } catch {
             throw OperationError(ledger: error)
         }
-        let costs = CostBook(
+        let costs = CostTracker(
             node: facts.id, perHour: MachineCost.micros(options.costPerHour), directory: options.dataDirectory,
             startedAt: facts.startedAt)
         let waiting = WaitingMeter()

@@ -58,7 +58,7 @@ package final class SecondReader: Sendable {
 
     package let definition: ReaderDefinition
     private let source: Source
-    private let spending: SpendingBook
+    private let spending: SpendingTracker
     private let shelf: AnswerShelf?
     private let now: @Sendable () -> ContinuousClock.Instant
     /// Of as many pages as it reads at the same time.
@@ -101,7 +101,7 @@ package final class SecondReader: Sendable {
         self.now = now
         turns = EndpointGates(limit: max(definition.parallelCount, 1))
         shelf = directory.map { AnswerShelf(directory: "\($0)/\(definition.name).answers") }
-        spending = SpendingBook(
+        spending = SpendingTracker(
             file: directory.map { "\($0)/\(definition.name).spent" }, limit: definition.spendingLimit)
     }
 

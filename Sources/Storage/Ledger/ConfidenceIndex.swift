@@ -331,7 +331,7 @@ extension LedgerReader {
             let query = try snapshot.prepare("SELECT value FROM meta WHERE name = 'next_result'")
             guard try query.step() else { throw LedgerError.corrupt("the table meta lacks next_result") }
             let next = query.integer(0)
-            return (next, next - 1 - Int64(names.books.reduce(0) { $0 + $1.counts.done }))
+            return (next, next - 1 - Int64(names.cachedBatches.reduce(0) { $0 + $1.counts.done }))
         }
     }
 
@@ -351,6 +351,6 @@ extension LedgerReader {
 
     /// Batches by their rows, that of the first row first.
     fileprivate func batchesByRow() throws(LedgerError) -> [BatchID] {
-        try read { _, names in names.books.map(\.batch.id) }
+        try read { _, names in names.cachedBatches.map(\.batch.id) }
     }
 }

@@ -8,9 +8,9 @@ enum LedgerIntegrity {
     /// Checks what `options` ask for, loads the books, and counts again what may be wrong. Throws `corrupt`.
     static func load(
         _ connection: SQLConnection, _ layout: ShardLayout, _ options: LedgerOptions, _ opening: inout LedgerOpening
-    ) throws(LedgerError) -> (LedgerBooks, ShardBooks) {
-        var stored = ShardBooks.Loading.missing
-        if opening.wasClosedCleanly { stored = try ShardBooks.load(connection, layout: layout) }
+    ) throws(LedgerError) -> (LedgerCache, ShardCounters) {
+        var stored = ShardCounters.Loading.missing
+        if opening.wasClosedCleanly { stored = try ShardCounters.load(connection, layout: layout) }
         var isSuspect = !opening.wasClosedCleanly
         if case .damaged = stored {
             isSuspect = true
@@ -26,18 +26,18 @@ enum LedgerIntegrity {
             for table in tables { try quickCheck(connection, "PRAGMA quick_check('\(table)')") }
         case .afterUncleanStop: break
         }
-        let books = try LedgerBooks(connection)
-        if case .loaded(let shards) = stored, options.integrityCheck != .everything { return (books, shards) }
-        let count = try LedgerCount(connection, layout, books)
+        let cache = try LedgerCache(connection)
+        if case .loaded(let shards) = stored, options.integrityCheck != .everything { return (cache, shards) }
+        let count = try LedgerCount(connection, layout, cache)
         var repaired = count.differingBatches
         try connection.transaction { () throws(LedgerError) in
             repaired = max(repaired, try InventoryRows.correct(count.holdings, connection))
         }
-        if repaired > 0 || count.books.divergentCount != books.divergentCount {
+        if repaired > 0 || count.cache.divergentCount != cache.divergentCount {
             try count.store(connection)
             opening.events.append(.countersRepaired(batchCount: repaired))
         }
-        return (count.books, count.shards)
+        return (count.cache, count.shards)
     }
 
     private static func quickCheck(_ connection: SQLConnection, _ sql: String) throws(LedgerError) {
@@ -49,8 +49,8 @@ enum LedgerIntegrity {
 /// Every counter and digest, from one pass over the records, which looks at their checksums too. Counters are derived,
 /// so nothing is lost when they are written anew.
 private struct LedgerCount {
-    var books: LedgerBooks
-    var shards: ShardBooks
+    var cache: LedgerCache
+    var shards: ShardCounters
     /// By the index of the batch.
     var holdings: [Holdings]
     /// Batches whose counters were not what was counted.
@@ -58,31 +58,31 @@ private struct LedgerCount {
     private let cells: [ShardCell: OutcomeCounts]
     private var parts = PartCounts()
 
-    init(_ connection: SQLConnection, _ layout: ShardLayout, _ stored: LedgerBooks) throws(LedgerError) {
-        books = stored
-        shards = ShardBooks(layout: layout)
+    init(_ connection: SQLConnection, _ layout: ShardLayout, _ stored: LedgerCache) throws(LedgerError) {
+        cache = stored
+        shards = ShardCounters(layout: layout)
         holdings = Array(repeating: Holdings(), count: stored.batches.count)
         var cells: [ShardCell: OutcomeCounts] = [:]
-        for index in books.batches.indices {
-            books.batches[index].counts = OutcomeCounts()
-            books.batches[index].owed = 0
-            books.batches[index].origins = 0
+        for index in cache.batches.indices {
+            cache.batches[index].counts = OutcomeCounts()
+            cache.batches[index].owed = 0
+            cache.batches[index].origins = 0
         }
-        books.divergentCount = 0
+        cache.divergentCount = 0
         let rows = try connection.prepare("SELECT \(RecordRow.columns) FROM records ORDER BY sequence")
         while try rows.step() {
             let row = try RecordRow(columnsOf: rows, names: stored)
             let record = row.record
-            guard let batch = books.batchIndex[record.specification.batch] else { continue }
-            let book = stored.batches[batch]
-            guard row.sequence >= book.firstSequence, row.sequence <= book.lastSequence else {
+            guard let batch = cache.batchIndex[record.specification.batch] else { continue }
+            let cachedBatch = stored.batches[batch]
+            guard row.sequence >= cachedBatch.firstSequence, row.sequence <= cachedBatch.lastSequence else {
                 throw .corrupt("record \(row.sequence) is outside of the range of its batch")
             }
-            books.batches[batch].counts[record.outcome] += 1
+            cache.batches[batch].counts[record.outcome] += 1
             cells[
                 ShardCell(batch: batch, shard: layout.shard(of: record.key).rawValue), default: OutcomeCounts()][
                     record.outcome] += 1
-            if row.isDivergent { books.divergentCount += 1 }
+            if row.isDivergent { cache.divergentCount += 1 }
             shards.add(record)
             parts.count(record, batch: batch, layout: layout, by: 1)
             holdings[batch].replace(nil, with: record, layout: layout)
@@ -90,25 +90,25 @@ private struct LedgerCount {
         let owed = try connection.prepare(
             "SELECT r.batch, count(*) FROM outbox o JOIN records r ON r.sequence = o.record GROUP BY r.batch")
         while try owed.step() {
-            if let batch = Self.index(owed.integer(0), books) { books.batches[batch].owed = Int(owed.integer(1)) }
+            if let batch = Self.index(owed.integer(0), cache) { cache.batches[batch].owed = Int(owed.integer(1)) }
         }
         let origins = try connection.prepare("SELECT batch, count(*) FROM origins GROUP BY batch")
         while try origins.step() {
-            if let batch = Self.index(origins.integer(0), books) {
-                books.batches[batch].origins = Int(origins.integer(1))
+            if let batch = Self.index(origins.integer(0), cache) {
+                cache.batches[batch].origins = Int(origins.integer(1))
             }
         }
         self.cells = cells
-        differingBatches = try Self.differences(connection, cells, books, stored)
+        differingBatches = try Self.differences(connection, cells, cache, stored)
             .union(parts.batches(differingFrom: PartCounts(connection.prepare(PartCounts.query)))).count
     }
 
-    private static func index(_ row: Int64, _ books: LedgerBooks) -> Int? {
-        books.batches.indices.contains(Int(row) - 1) ? Int(row) - 1 : nil
+    private static func index(_ row: Int64, _ cache: LedgerCache) -> Int? {
+        cache.batches.indices.contains(Int(row) - 1) ? Int(row) - 1 : nil
     }
 
     private static func differences(
-        _ connection: SQLConnection, _ cells: [ShardCell: OutcomeCounts], _ counted: LedgerBooks, _ stored: LedgerBooks
+        _ connection: SQLConnection, _ cells: [ShardCell: OutcomeCounts], _ counted: LedgerCache, _ stored: LedgerCache
     ) throws(LedgerError) -> Set<Int> {
         var differing = Set<Int>()
         for (index, (left, right)) in zip(counted.batches, stored.batches).enumerated()
@@ -144,17 +144,17 @@ private struct LedgerCount {
                 """
                 UPDATE batches SET pending = ?, failed = ?, cancelled = ?, done = ?, owed = ?, origins = ? WHERE id = ?
                 """)
-            for (index, book) in books.batches.enumerated() {
+            for (index, cachedBatch) in cache.batches.enumerated() {
                 for (outcome, column) in zip(Outcome.allCases, Int32(1)...) {
-                    update.bind(column, book.counts[outcome])
+                    update.bind(column, cachedBatch.counts[outcome])
                 }
-                update.bind(5, book.owed)
-                update.bind(6, book.origins)
+                update.bind(5, cachedBatch.owed)
+                update.bind(6, cachedBatch.origins)
                 update.bind(7, index + 1)
                 try update.run()
             }
             let divergent = try connection.prepare("UPDATE meta SET value = ? WHERE name = 'divergent'")
-            divergent.bind(1, books.divergentCount)
+            divergent.bind(1, cache.divergentCount)
             try divergent.run()
         }
     }

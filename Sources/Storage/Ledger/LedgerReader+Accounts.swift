@@ -54,17 +54,17 @@ extension LedgerReader {
             while try query.step() { versions[Int(query.integer(0)) - 1] = query.integer(1) }
             var accounts: [BatchID: BatchAccount] = [:]
             var short = ShardSet(layout: shards.layout)
-            for (index, book) in names.books.enumerated() where !book.batch.isRemoved {
+            for (index, cachedBatch) in names.cachedBatches.enumerated() where !cachedBatch.batch.isRemoved {
                 let version = versions[index] ?? 0
                 var entry = accountCache.entries.withLock { $0[index] }
                 if entry?.version != version || entry?.asked != shards {
                     let fresh = try Self.account(
-                        of: book.batch.id, index: index, version: version, shards: shards, snapshot)
+                        of: cachedBatch.batch.id, index: index, version: version, shards: shards, snapshot)
                     accountCache.entries.withLock { $0[index] = fresh }
                     entry = fresh
                 }
                 guard let entry else { continue }
-                accounts[book.batch.id] = entry.account
+                accounts[cachedBatch.batch.id] = entry.account
                 short.formUnion(entry.short)
             }
             let isAll = shards.count == shards.layout.count

@@ -13,7 +13,7 @@ extension LedgerReader {
     static func totals(_ snapshot: ReadSnapshot, _ names: ReadNames, shards: ShardSet) throws(LedgerError)
         -> LedgerTotals
     {
-        var counts = Array(repeating: OutcomeCounts(), count: names.books.count)
+        var counts = Array(repeating: OutcomeCounts(), count: names.cachedBatches.count)
         let query = try snapshot.prepare("SELECT batch, shard, pending, failed, cancelled, done FROM counts")
         while try query.step() {
             let batch = Int(query.integer(0)) - 1
@@ -103,9 +103,9 @@ extension LedgerReader {
         _ node: NodeID, afterSequence: Int64, limit: Int
     ) throws(LedgerError) -> [(sequence: Int64, record: Record)] {
         try read { snapshot, names in
-            let books = names.books.filter { !$0.batch.isRemoved && $0.counts.pending > 0 }
-            guard limit > 0, let row = names.row(of: node), let first = books.map(\.firstSequence).min(),
-                let last = books.map(\.lastSequence).max()
+            let cachedBatches = names.cachedBatches.filter { !$0.batch.isRemoved && $0.counts.pending > 0 }
+            guard limit > 0, let row = names.row(of: node), let first = cachedBatches.map(\.firstSequence).min(),
+                let last = cachedBatches.map(\.lastSequence).max()
             else { return [] }
             // `+outcome` keeps the planner from sorting the queue: this walks the table in order of arrival.
             let query = try snapshot.prepare(
@@ -116,7 +116,7 @@ extension LedgerReader {
             query.bind(1, max(afterSequence, first - 1))
             query.bind(2, last)
             query.bind(3, row)
-            let removed = Set(names.books.filter(\.batch.isRemoved).map(\.batch.id))
+            let removed = Set(names.cachedBatches.filter(\.batch.isRemoved).map(\.batch.id))
             var found: [(sequence: Int64, record: Record)] = []
             while found.count < limit, try query.step() {
                 let row = try RecordRow(columnsOf: query, names: names)
@@ -133,10 +133,10 @@ extension LedgerReader {
             let query = try snapshot.prepare("SELECT batch FROM origins WHERE key = ?")
             query.bind(1, key.bits)
             guard try query.step() else { return false }
-            guard names.books.indices.contains(Int(query.integer(0)) - 1) else {
+            guard names.cachedBatches.indices.contains(Int(query.integer(0)) - 1) else {
                 throw LedgerError.corrupt("a row of origins is damaged")
             }
-            return !names.books[Int(query.integer(0)) - 1].batch.isRemoved
+            return !names.cachedBatches[Int(query.integer(0)) - 1].batch.isRemoved
         }
     }
 
@@ -148,10 +148,10 @@ extension LedgerReader {
             query.bind(1, key?.bits.bytes ?? [])
             var found: [(key: JobKey, batch: BatchID)] = []
             while found.count < limit, try query.step() {
-                guard let bits = query.bits(0), names.books.indices.contains(Int(query.integer(1)) - 1) else {
+                guard let bits = query.bits(0), names.cachedBatches.indices.contains(Int(query.integer(1)) - 1) else {
                     throw LedgerError.corrupt("a row of origins is damaged")
                 }
-                let batch = names.books[Int(query.integer(1)) - 1].batch
+                let batch = names.cachedBatches[Int(query.integer(1)) - 1].batch
                 if !batch.isRemoved { found.append((JobKey(bits), batch.id)) }
             }
             return found

@@ -17,11 +17,13 @@ extension LedgerReader {
         try read { snapshot, names in
             let query = try snapshot.prepare("SELECT version FROM inventory_versions WHERE batch = ?")
             var found: [SinkBatch] = []
-            for (index, book) in names.books.enumerated() where book.batch.sink != nil && !book.batch.isRemoved {
+            for (index, cachedBatch) in names.cachedBatches.enumerated()
+            where cachedBatch.batch.sink != nil && !cachedBatch.batch.isRemoved {
                 query.bind(1, index + 1)
                 let version = try query.step() ? query.integer(0) : 0
                 query.reset()
-                found.append(SinkBatch(batch: book.batch, version: version, hasPending: book.counts.pending > 0))
+                found.append(
+                    SinkBatch(batch: cachedBatch.batch, version: version, hasPending: cachedBatch.counts.pending > 0))
             }
             return found
         }
@@ -36,7 +38,7 @@ extension LedgerReader {
             var waiting: [Int: [UndeliveredBatch.Shard]] = [:]
             while try query.step() {
                 let (batch, shard) = (Int(query.integer(0)) - 1, Int(query.integer(1)))
-                guard names.books.indices.contains(batch), (0..<shards.layout.count).contains(shard) else {
+                guard names.cachedBatches.indices.contains(batch), (0..<shards.layout.count).contains(shard) else {
                     throw LedgerError.corrupt("a row of unsunk names a batch or shard that does not exist")
                 }
                 guard shards.contains(ShardIndex(shard)) else { continue }
@@ -45,12 +47,13 @@ extension LedgerReader {
             }
             let pending = try snapshot.prepare("SELECT shard FROM counts WHERE batch = ? AND pending > 0")
             var found: [UndeliveredBatch] = []
-            for (index, entries) in waiting where !names.books[index].batch.isRemoved {
+            for (index, entries) in waiting where !names.cachedBatches[index].batch.isRemoved {
                 pending.bind(1, index + 1)
                 var pendingShards = ShardSet(layout: shards.layout)
                 while try pending.step() { pendingShards.insert(ShardIndex(Int(pending.integer(0)))) }
                 found.append(
-                    UndeliveredBatch(batch: names.books[index].batch, shards: entries, pendingShards: pendingShards))
+                    UndeliveredBatch(
+                        batch: names.cachedBatches[index].batch, shards: entries, pendingShards: pendingShards))
             }
             return found.sorted { $0.batch.id < $1.batch.id }
         }

@@ -19,12 +19,16 @@ extension LedgerReader {
         isWanted: @Sendable (UnsafeRawBufferPointer, BatchID) -> Bool
     ) throws(LedgerError) -> (records: [Record], next: Int64?) {
         try read { snapshot, names in
-            let isAsked = names.books.map { book in
-                !book.batch.isRemoved && (batch == nil ? book.batch.improves == nil : book.batch.id == batch)
-                    && (outcome.map { book.counts[$0] } ?? book.counts.total) > 0
+            let isAsked = names.cachedBatches.map { cachedBatch in
+                !cachedBatch.batch.isRemoved
+                    && (batch == nil ? cachedBatch.batch.improves == nil : cachedBatch.batch.id == batch)
+                    && (outcome.map { cachedBatch.counts[$0] } ?? cachedBatch.counts.total) > 0
             }
-            let books = zip(names.books, isAsked).filter { $1 && $0.lastSequence > afterSequence }.map(\.0)
-            guard let first = books.map(\.firstSequence).min(), let last = books.map(\.lastSequence).max() else {
+            let cachedBatches = zip(names.cachedBatches, isAsked).filter { $1 && $0.lastSequence > afterSequence }.map(
+                \.0)
+            guard let first = cachedBatches.map(\.firstSequence).min(),
+                let last = cachedBatches.map(\.lastSequence).max()
+            else {
                 return ([], nil)
             }
             let start = max(afterSequence, first - 1)
@@ -45,7 +49,7 @@ extension LedgerReader {
                     throw LedgerError.corrupt("record \(query.integer(3)) has a damaged batch or key")
                 }
                 guard isAsked[index], shards.contains(JobKey(key)),
-                    query.withBytes(2, { isWanted($0, names.books[index].batch.id) })
+                    query.withBytes(2, { isWanted($0, names.cachedBatches[index].batch.id) })
                 else { continue }
                 whole.bind(1, query.integer(3))
                 if try whole.step() { records.append(try RecordRow(columnsOf: whole, names: names).record) }

@@ -42,16 +42,16 @@ extension LedgerReader {
             let query = try snapshot.prepare("SELECT batch, version FROM inventory_versions")
             while try query.step() { versions[Int(query.integer(0)) - 1] = query.integer(1) }
             var tasks = OpenTasks()
-            for (index, book) in names.books.enumerated() where !book.batch.isRemoved {
+            for (index, cachedBatch) in names.cachedBatches.enumerated() where !cachedBatch.batch.isRemoved {
                 guard let version = versions[index] else { continue }
-                if let known = earlier.entries[book.batch.id], known.version == version {
-                    tasks.entries[book.batch.id] = known
+                if let known = earlier.entries[cachedBatch.batch.id], known.version == version {
+                    tasks.entries[cachedBatch.batch.id] = known
                     continue
                 }
                 let row = try snapshot.prepare(
                     InventoryRows.inventoryQuery + " AND cell = \(InventoryRows.submissionsCell)")
                 let records = try InventoryRows.inventory(row, batch: index, layout: layout).orderedSubmissions
-                tasks.entries[book.batch.id] = OpenTasks.Entry(
+                tasks.entries[cachedBatch.batch.id] = OpenTasks.Entry(
                     version: version, records: records.filter { $0.state == .open && $0.kind != .client },
                     webhooks: records.filter(\.isDueWebhook))
             }

@@ -104,14 +104,14 @@ package final class LedgerReader: Sendable {
     static func totals(_ snapshot: ReadSnapshot, _ names: ReadNames) throws(LedgerError) -> LedgerTotals {
         let query = try snapshot.prepare("SELECT value FROM meta WHERE name = 'divergent'")
         return LedgerTotals(
-            batches: names.books.map { BatchTotals(batch: $0.batch, counts: $0.counts, owed: $0.owed) }
+            batches: names.cachedBatches.map { BatchTotals(batch: $0.batch, counts: $0.counts, owed: $0.owed) }
                 .sorted { $0.batch.id < $1.batch.id },
             divergentCount: try query.step() ? Int(query.integer(0)) : 0)
     }
 
     /// All batches, tombstones included, by id.
     package func batches() throws(LedgerError) -> [Batch] {
-        try read { _, names in names.books.map(\.batch).sorted { $0.id < $1.id } }
+        try read { _, names in names.cachedBatches.map(\.batch).sorted { $0.id < $1.id } }
     }
 
     /// Counters of every shard that holds records, all batches together, by shard.
@@ -169,7 +169,8 @@ package final class LedgerReader: Sendable {
             let statement = try snapshot.prepare(listing.walk.text)
             guard
                 listing.bind(
-                    statement, batchRow: Int64(index + 1), book: names.books[index], afterSequence: afterSequence,
+                    statement, batchRow: Int64(index + 1), cachedBatch: names.cachedBatches[index],
+                    afterSequence: afterSequence,
                     limit: shards == nil ? limit : .max)
             else { return [] }
             var found: [(sequence: Int64, record: Record)] = []
@@ -229,8 +230,8 @@ package final class LedgerReader: Sendable {
     /// their first batches once more.
     func liveBatchRows(_ batch: BatchID?) throws(LedgerError) -> [Int64] {
         try read { _, names in
-            names.books.indices.filter { index in
-                let found = names.books[index].batch
+            names.cachedBatches.indices.filter { index in
+                let found = names.cachedBatches[index].batch
                 return !found.isRemoved && (batch == nil ? found.improves == nil : found.id == batch)
             }.map { Int64($0 + 1) }
         }
@@ -296,15 +297,15 @@ struct ReadSnapshot {
 
 /// The small tables as one read transaction sees them.
 struct ReadNames: RowNames, Sendable {
-    let books: [BatchBook]
+    let cachedBatches: [CachedBatch]
     let index: [BatchID: Int]
     private let languages: [String]
     private let nodes: [NodeID]
 
     init(_ snapshot: ReadSnapshot) throws(LedgerError) {
-        var books: [BatchBook] = []
-        let batches = try snapshot.prepare("SELECT \(BatchBook.columns) FROM batches ORDER BY id")
-        while try batches.step() { books.append(try BatchBook(columnsOf: batches)) }
+        var cachedBatches: [CachedBatch] = []
+        let batches = try snapshot.prepare("SELECT \(CachedBatch.columns) FROM batches ORDER BY id")
+        while try batches.step() { cachedBatches.append(try CachedBatch(columnsOf: batches)) }
         var languages: [String] = []
         let specifications = try snapshot.prepare("SELECT specification FROM languages ORDER BY id")
         while try specifications.step() { languages.append(specifications.text(0)) }
@@ -314,14 +315,15 @@ struct ReadNames: RowNames, Sendable {
             guard let bits = nodeRows.bits(0) else { throw .corrupt("a row of nodes is damaged") }
             nodes.append(NodeID(bits))
         }
-        self.books = books
+        self.cachedBatches = cachedBatches
         self.nodes = nodes
         self.languages = languages
-        index = Dictionary(zip(books.map(\.batch.id), books.indices), uniquingKeysWith: { first, _ in first })
+        index = Dictionary(
+            zip(cachedBatches.map(\.batch.id), cachedBatches.indices), uniquingKeysWith: { first, _ in first })
     }
 
     func batchID(_ row: Int64) -> BatchID? {
-        books.indices.contains(Int(row - 1)) ? books[Int(row - 1)].batch.id : nil
+        cachedBatches.indices.contains(Int(row - 1)) ? cachedBatches[Int(row - 1)].batch.id : nil
     }
 
     func language(_ row: Int64) -> String? {

@@ -72,7 +72,7 @@ struct LedgerStatements {
         listEnded = try prepare(RecordListing.Walk.ended.text)
 
         insertBatch = try prepare(
-            "INSERT OR REPLACE INTO batches(\(BatchBook.columns), id) VALUES (\(marks(BatchBook.columnCount + 1)))")
+            "INSERT OR REPLACE INTO batches(\(CachedBatch.columns), id) VALUES (\(marks(CachedBatch.columnCount + 1)))")
         insertLanguage = try prepare("INSERT INTO languages(id, specification) VALUES (?, ?)")
         insertNode = try prepare("INSERT INTO nodes(id, node) VALUES (?, ?)")
         addCounts = try prepare(

@@ -7,23 +7,23 @@ extension SQLiteLedger {
     package func merge(_ batch: Batch) throws(LedgerError) -> Batch {
         try writing { () throws(LedgerError) in
             try MergeDecision.check(batch)
-            guard let index = books.batchIndex[batch.id] else {
-                let row = books.batches.count + 1
-                let book = BatchBook(batch: batch)
-                book.bindAll(to: statements.insertBatch, row: row)
+            guard let index = cache.batchIndex[batch.id] else {
+                let row = cache.batches.count + 1
+                let cachedBatch = CachedBatch(batch: batch)
+                cachedBatch.bindAll(to: statements.insertBatch, row: row)
                 try statements.insertBatch.run()
-                books.batchIndex[batch.id] = row - 1
-                books.batches.append(book)
+                cache.batchIndex[batch.id] = row - 1
+                cache.batches.append(cachedBatch)
                 youngest = (row - 1, KeyFilter())
                 return batch
             }
-            let merged = Batch.merge(books.batches[index].batch, batch)
-            if merged != books.batches[index].batch {
-                let hasOtherSink = merged.sink != books.batches[index].batch.sink
-                if merged.isRemoved { try dropInventory(of: index) } else { books.batches[index].droppedOrigins = nil }
-                if !merged.isRemoved { books.batches[index].detachedSequence = 0 }
-                books.batches[index].batch = merged
-                books.batches[index].isChanged = true
+            let merged = Batch.merge(cache.batches[index].batch, batch)
+            if merged != cache.batches[index].batch {
+                let hasOtherSink = merged.sink != cache.batches[index].batch.sink
+                if merged.isRemoved { try dropInventory(of: index) } else { cache.batches[index].droppedOrigins = nil }
+                if !merged.isRemoved { cache.batches[index].detachedSequence = 0 }
+                cache.batches[index].batch = merged
+                cache.batches[index].isChanged = true
                 if hasOtherSink { try resetUndelivered(batch: index) }
             }
             return merged
@@ -31,22 +31,22 @@ extension SQLiteLedger {
     }
 
     package func batch(_ id: BatchID) throws(LedgerError) -> Batch? {
-        try reading { () throws(LedgerError) in books.batchIndex[id].map { books.batches[$0].batch } }
+        try reading { () throws(LedgerError) in cache.batchIndex[id].map { cache.batches[$0].batch } }
     }
 
     package func batches() throws(LedgerError) -> [Batch] {
-        try reading { () throws(LedgerError) in books.batches.map(\.batch).sorted { $0.id < $1.id } }
+        try reading { () throws(LedgerError) in cache.batches.map(\.batch).sorted { $0.id < $1.id } }
     }
 
     package func counts(_ batch: BatchID) throws(LedgerError) -> OutcomeCounts {
         try reading { () throws(LedgerError) in
-            books.batchIndex[batch].map { books.batches[$0].counts } ?? OutcomeCounts()
+            cache.batchIndex[batch].map { cache.batches[$0].counts } ?? OutcomeCounts()
         }
     }
 
     /// Records that have seen two different results in their epoch.
     package func divergentCount() throws(LedgerError) -> Int {
-        try reading { () throws(LedgerError) in Int(books.divergentCount) }
+        try reading { () throws(LedgerError) in Int(cache.divergentCount) }
     }
 
     /// For a large batch, a step may instead prepare up to `limit` records or drop them all (`dropInBulk`), and counts those.
@@ -54,12 +54,12 @@ extension SQLiteLedger {
         try writing { () throws(LedgerError) in
             if let handled = try dropInBulk(limit: limit) { return handled }
             var dropped = 0
-            for index in books.batches.indices where books.batches[index].batch.isRemoved {
+            for index in cache.batches.indices where cache.batches[index].batch.isRemoved {
                 // The counters say when to stop looking: a look in vain would read the whole table.
-                while dropped < limit, books.batches[index].counts.total > 0 {
+                while dropped < limit, cache.batches[index].counts.total > 0 {
                     dropped += try dropRecords(of: index, limit: limit - dropped)
                 }
-                while dropped < limit, books.batches[index].origins > 0 {
+                while dropped < limit, cache.batches[index].origins > 0 {
                     dropped += try dropOrigins(of: index, limit: limit - dropped)
                 }
             }
@@ -68,13 +68,13 @@ extension SQLiteLedger {
     }
 
     private func dropRecords(of index: Int, limit: Int) throws(LedgerError) -> Int {
-        let doomed = try rows(of: index, from: books.batches[index].firstSequence, limit: limit)
+        let doomed = try rows(of: index, from: cache.batches[index].firstSequence, limit: limit)
         guard let last = doomed.last else { throw .corrupt("the counters of batch \(index + 1) name missing records") }
         for row in doomed {
             try dropOwed(row, batch: index)
             try delete(row, batch: index)
         }
-        books.batches[index].firstSequence = last.sequence + 1
+        cache.batches[index].firstSequence = last.sequence + 1
         return doomed.count
     }
 
@@ -83,10 +83,10 @@ extension SQLiteLedger {
         var found: [RecordRow] = []
         let query = statements.removedRecords
         query.bind(1, sequence)
-        query.bind(2, books.batches[index].lastSequence)
+        query.bind(2, cache.batches[index].lastSequence)
         query.bind(3, index + 1)
         query.bind(4, limit)
-        while try query.step() { found.append(try RecordRow(columnsOf: query, names: books)) }
+        while try query.step() { found.append(try RecordRow(columnsOf: query, names: cache)) }
         return found
     }
 
@@ -96,13 +96,13 @@ extension SQLiteLedger {
         guard !entries.isEmpty else { return }
         statements.deleteOwedRecord.bind(1, row.sequence)
         try statements.deleteOwedRecord.run()
-        for entry in entries { books.owe(batch: batch, to: Int(entry.target) - 1, by: -1) }
+        for entry in entries { cache.owe(batch: batch, to: Int(entry.target) - 1, by: -1) }
     }
 
     private func dropOrigins(of index: Int, limit: Int) throws(LedgerError) -> Int {
         var doomed: [Bits128] = []
         let query = statements.originsOfBatch
-        query.bind(1, books.batches[index].droppedOrigins?.bits.bytes ?? [])
+        query.bind(1, cache.batches[index].droppedOrigins?.bits.bytes ?? [])
         query.bind(2, index + 1)
         query.bind(3, limit)
         while try query.step() {
@@ -115,8 +115,8 @@ extension SQLiteLedger {
             try statements.deleteOrigin.run()
         }
         // No key of a removed batch is noted any more: what was looked at need not be looked at again.
-        books.batches[index].droppedOrigins = JobKey(last)
-        books.noteOrigins(batch: index, by: -doomed.count)
+        cache.batches[index].droppedOrigins = JobKey(last)
+        cache.noteOrigins(batch: index, by: -doomed.count)
         return doomed.count
     }
 
@@ -131,15 +131,15 @@ extension SQLiteLedger {
             statements.deleteOwed.bind(2, targetRow)
             try statements.deleteOwed.run()
             let isNew = connection.changeCount == 0
-            let sequence = books.nextOwed
+            let sequence = cache.nextOwed
             statements.insertOwed.bind(1, sequence)
             statements.insertOwed.bind(2, location.sequence)
             statements.insertOwed.bind(3, targetRow)
             statements.insertOwed.bind(
                 4, OutboxRow.checksum(sequence: sequence, record: location.sequence, target: targetRow))
             try statements.insertOwed.run()
-            books.nextOwed += 1
-            if isNew { books.owe(batch: location.batch, to: Int(targetRow) - 1, by: 1) }
+            cache.nextOwed += 1
+            if isNew { cache.owe(batch: location.batch, to: Int(targetRow) - 1, by: 1) }
             return sequence
         }
     }
@@ -148,7 +148,7 @@ extension SQLiteLedger {
         to target: NodeID, afterSequence: Int64, limit: Int
     ) throws(LedgerError) -> [OutboxEntry] {
         try reading { () throws(LedgerError) in
-            guard limit > 0, let index = books.nodeIndex[target], books.owedTo[index] > 0 else { return [] }
+            guard limit > 0, let index = cache.nodeIndex[target], cache.owedTo[index] > 0 else { return [] }
             let statement = statements.owedTo
             statement.bind(1, index + 1)
             statement.bind(2, afterSequence)
@@ -166,7 +166,7 @@ extension SQLiteLedger {
 
     package func acknowledge(_ entry: OutboxEntry) throws(LedgerError) -> Bool {
         try writing { () throws(LedgerError) in
-            guard let location = try location(of: entry.key), let target = books.nodeIndex[entry.target] else {
+            guard let location = try location(of: entry.key), let target = cache.nodeIndex[entry.target] else {
                 return false
             }
             statements.acknowledgeOwed.bind(1, entry.sequence)
@@ -174,21 +174,21 @@ extension SQLiteLedger {
             statements.acknowledgeOwed.bind(3, target + 1)
             try statements.acknowledgeOwed.run()
             guard connection.changeCount > 0 else { return false }
-            books.owe(batch: location.batch, to: target, by: -1)
+            cache.owe(batch: location.batch, to: target, by: -1)
             return true
         }
     }
 
     package func outboxCount(_ batch: BatchID?) throws(LedgerError) -> Int {
         try reading { () throws(LedgerError) in
-            guard let batch else { return books.batches.reduce(0) { $0 + $1.owed } }
-            return books.batchIndex[batch].map { books.batches[$0].owed } ?? 0
+            guard let batch else { return cache.batches.reduce(0) { $0 + $1.owed } }
+            return cache.batchIndex[batch].map { cache.batches[$0].owed } ?? 0
         }
     }
 
     package func outboxTargets() throws(LedgerError) -> [(target: NodeID, count: Int)] {
         try reading { () throws(LedgerError) in
-            zip(books.nodes, books.owedTo).filter { $0.1 > 0 }.map { (target: $0.0, count: $0.1) }
+            zip(cache.nodes, cache.owedTo).filter { $0.1 > 0 }.map { (target: $0.0, count: $0.1) }
                 .sorted { $0.target < $1.target }
         }
     }
@@ -196,20 +196,20 @@ extension SQLiteLedger {
     package func creditors(of key: JobKey) throws(LedgerError) -> [NodeID] {
         try reading { () throws(LedgerError) in
             guard let location = try location(of: key) else { return [] }
-            return try owed(location.sequence, batch: location.batch).map { books.nodes[Int($0.target) - 1] }.sorted()
+            return try owed(location.sequence, batch: location.batch).map { cache.nodes[Int($0.target) - 1] }.sorted()
         }
     }
 
     /// The outbox entries of a record.
     func owed(_ record: Int64, batch: Int) throws(LedgerError) -> [OutboxRow] {
-        guard books.batches[batch].owed > 0 else { return [] }
+        guard cache.batches[batch].owed > 0 else { return [] }
         let statement = statements.creditors
         statement.bind(1, record)
         defer { statement.reset() }
         var entries: [OutboxRow] = []
         while try statement.step() {
             let entry = try OutboxRow(columnsOf: statement)
-            guard books.node(entry.target) != nil else {
+            guard cache.node(entry.target) != nil else {
                 throw .corrupt("outbox entry \(entry.sequence) names a node that is not known")
             }
             entries.append(entry)
@@ -223,20 +223,20 @@ extension SQLiteLedger {
         defer { statements.locate.reset() }
         guard try statements.locate.step() else { return nil }
         let batch = Int(statements.locate.integer(1)) - 1
-        guard books.batches.indices.contains(batch) else { throw .corrupt("job \(key) belongs to no batch") }
+        guard cache.batches.indices.contains(batch) else { throw .corrupt("job \(key) belongs to no batch") }
         return RecordLocation(sequence: statements.locate.integer(0), batch: batch)
     }
 
     /// The row of `nodes` of a node, made where it is missing.
     func nodeRow(_ node: NodeID) throws(LedgerError) -> Int64 {
-        if let index = books.nodeIndex[node] { return Int64(index + 1) }
-        let row = books.nodes.count + 1
+        if let index = cache.nodeIndex[node] { return Int64(index + 1) }
+        let row = cache.nodes.count + 1
         statements.insertNode.bind(1, row)
         statements.insertNode.bind(2, node.bits)
         try statements.insertNode.run()
-        books.nodeIndex[node] = row - 1
-        books.nodes.append(node)
-        books.owedTo.append(0)
+        cache.nodeIndex[node] = row - 1
+        cache.nodes.append(node)
+        cache.owedTo.append(0)
         return Int64(row)
     }
 
@@ -282,14 +282,14 @@ extension SQLiteLedger {
     // MARK: Commit
 
     /// Writes the counters and numbers that the transaction changed.
-    func flushBooks() throws(LedgerError) {
-        for index in books.batches.indices where books.batches[index].isChanged {
-            books.batches[index].bindAll(to: statements.insertBatch, row: index + 1)
+    func flushCache() throws(LedgerError) {
+        for index in cache.batches.indices where cache.batches[index].isChanged {
+            cache.batches[index].bindAll(to: statements.insertBatch, row: index + 1)
             try statements.insertBatch.run()
-            books.batches[index].isChanged = false
+            cache.batches[index].isChanged = false
         }
         // In the order of the table, so that its pages are visited once.
-        let cells = books.shardChanges.sorted {
+        let cells = cache.shardChanges.sorted {
             ($0.key.batch, $0.key.shard) < ($1.key.batch, $1.key.shard)
         }
         for (cell, change) in cells {
@@ -299,13 +299,13 @@ extension SQLiteLedger {
             for (outcome, index) in zip(Outcome.allCases, Int32(3)...) { statement.bind(index, change[outcome]) }
             try statement.run()
         }
-        books.shardChanges.removeAll(keepingCapacity: true)
-        try books.partChanges.add(to: connection)
-        books.partChanges = PartCounts()
-        try flush("next_record", books.nextRecord, saved?.nextRecord)
-        try flush("next_result", books.nextResult, saved?.nextResult)
-        try flush("next_owed", books.nextOwed, saved?.nextOwed)
-        try flush("divergent", books.divergentCount, saved?.divergentCount)
+        cache.shardChanges.removeAll(keepingCapacity: true)
+        try cache.partChanges.add(to: connection)
+        cache.partChanges = PartCounts()
+        try flush("next_record", cache.nextRecord, saved?.nextRecord)
+        try flush("next_result", cache.nextResult, saved?.nextResult)
+        try flush("next_owed", cache.nextOwed, saved?.nextOwed)
+        try flush("divergent", cache.divergentCount, saved?.divergentCount)
     }
 
     private func flush(_ name: String, _ value: Int64, _ old: Int64?) throws(LedgerError) {

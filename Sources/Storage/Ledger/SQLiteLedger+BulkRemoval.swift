@@ -12,14 +12,14 @@ import SQLite
 extension SQLiteLedger {
     /// Takes one step of a bulk removal. Returns the number of records that it handled; nil if a bulk removal does not pay.
     func dropInBulk(limit: Int) throws(LedgerError) -> Int? {
-        let removed = books.batches.indices.filter {
-            books.batches[$0].batch.isRemoved && books.batches[$0].counts.total > 0
+        let removed = cache.batches.indices.filter {
+            cache.batches[$0].batch.isRemoved && cache.batches[$0].counts.total > 0
         }
-        let doomedCount = removed.reduce(0) { $0 + books.batches[$1].counts.total }
-        let keptCount = books.batches.reduce(0) { $0 + $1.counts.total } - doomedCount
+        let doomedCount = removed.reduce(0) { $0 + cache.batches[$1].counts.total }
+        let keptCount = cache.batches.reduce(0) { $0 + $1.counts.total } - doomedCount
         guard limit > 0, doomedCount >= options.bulkRemovalMinimumCount, keptCount <= options.bulkRemovalKeptCount
         else { return nil }
-        if let index = removed.first(where: { books.batches[$0].counts.done > 0 || books.batches[$0].owed > 0 }) {
+        if let index = removed.first(where: { cache.batches[$0].counts.done > 0 || cache.batches[$0].owed > 0 }) {
             return try detachRecords(of: index, limit: limit)
         }
         try truncate(without: removed, keptCount: keptCount)
@@ -28,14 +28,15 @@ extension SQLiteLedger {
 
     /// Deletes the results and outbox entries of the next records of a batch, in order of arrival. Returns nil at the end.
     private func detachRecords(of index: Int, limit: Int) throws(LedgerError) -> Int? {
-        let book = books.batches[index]
-        let found = try rows(of: index, from: max(book.firstSequence, book.detachedSequence + 1), limit: limit)
+        let cachedBatch = cache.batches[index]
+        let found = try rows(
+            of: index, from: max(cachedBatch.firstSequence, cachedBatch.detachedSequence + 1), limit: limit)
         guard let last = found.last else { return nil }
         for row in found {
             try dropOwed(row, batch: index)
             try dropResult(of: row, batch: index)
         }
-        books.batches[index].detachedSequence = last.sequence
+        cache.batches[index].detachedSequence = last.sequence
         return found.count
     }
 
@@ -51,15 +52,15 @@ extension SQLiteLedger {
             try statements.insertRecord.run()
             shards.add(row.record)
         }
-        books.divergentCount = Int64(kept.count { $0.row.isDivergent })
+        cache.divergentCount = Int64(kept.count { $0.row.isDivergent })
         locations.removeAll(keepingCapacity: true)
         for index in removed { try resetCounters(of: index) }
     }
 
     /// The records of the batches that are not removed, in order of arrival.
     private func keptRows() throws(LedgerError) -> [(row: RecordRow, batch: Int)] {
-        let live = books.batches.indices.filter {
-            !books.batches[$0].batch.isRemoved && books.batches[$0].counts.total > 0
+        let live = cache.batches.indices.filter {
+            !cache.batches[$0].batch.isRemoved && cache.batches[$0].counts.total > 0
         }
         guard !live.isEmpty else { return [] }
         let query = try connection.prepare(
@@ -68,29 +69,29 @@ extension SQLiteLedger {
             WHERE sequence >= ? AND sequence <= ? AND +batch IN (\(live.map { "\($0 + 1)" }.joined(separator: ",")))
             ORDER BY sequence
             """)
-        query.bind(1, live.map { books.batches[$0].firstSequence }.min() ?? 0)
-        query.bind(2, live.map { books.batches[$0].lastSequence }.max() ?? 0)
+        query.bind(1, live.map { cache.batches[$0].firstSequence }.min() ?? 0)
+        query.bind(2, live.map { cache.batches[$0].lastSequence }.max() ?? 0)
         var kept: [(row: RecordRow, batch: Int)] = []
         while try query.step() {
-            let row = try RecordRow(columnsOf: query, names: books)
-            if let batch = books.batchIndex[row.record.specification.batch] { kept.append((row, batch)) }
+            let row = try RecordRow(columnsOf: query, names: cache)
+            if let batch = cache.batchIndex[row.record.specification.batch] { kept.append((row, batch)) }
         }
         return kept
     }
 
     /// Makes everything that counts the records of a batch say that it has none.
     private func resetCounters(of index: Int) throws(LedgerError) {
-        books.batches[index].counts = OutcomeCounts()
-        books.batches[index].firstSequence = books.batches[index].lastSequence + 1
-        books.batches[index].isChanged = true
-        books.shardChanges = books.shardChanges.filter { $0.key.batch != index }
-        books.partChanges.remove(batch: index)
+        cache.batches[index].counts = OutcomeCounts()
+        cache.batches[index].firstSequence = cache.batches[index].lastSequence + 1
+        cache.batches[index].isChanged = true
+        cache.shardChanges = cache.shardChanges.filter { $0.key.batch != index }
+        cache.partChanges.remove(batch: index)
         inventories.holdings[index] = nil
         inventories.holdingChanges[index] = Holdings()
         for table in ["counts", "parts", "holdings"] {
             try connection.execute("DELETE FROM \(table) WHERE batch = \(index + 1)")
         }
         try connection.execute("DELETE FROM unsunk WHERE batch = \(index + 1)")
-        books.undeliveredCount -= connection.changeCount
+        cache.undeliveredCount -= connection.changeCount
     }
 }

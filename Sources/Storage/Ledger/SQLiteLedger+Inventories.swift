@@ -38,7 +38,7 @@ struct InventoryStatements {
 
 /// The inventories and holdings of recently used batches, and the changes that `commit` has to write. Keys are the
 /// batches' indexes in the books.
-struct InventoryBooks {
+struct InventoryCache {
     /// Batches that are kept in memory from one transaction to the next.
     static let cachedCount: Int = 16
 
@@ -83,7 +83,7 @@ extension SQLiteLedger {
 
     /// Brings the inventory of a live batch into memory. Returns the batch's index; nil if it is unknown or removed.
     private func loadInventory(of batch: BatchID) throws(LedgerError) -> Int? {
-        guard let index = books.batchIndex[batch], !books.batches[index].batch.isRemoved else { return nil }
+        guard let index = cache.batchIndex[batch], !cache.batches[index].batch.isRemoved else { return nil }
         guard inventories.inventories[index] == nil else { return index }
         inventories.evict()
         let query = statements.inventories.inventory
@@ -93,7 +93,7 @@ extension SQLiteLedger {
 
     package func holdings(of batch: BatchID) throws(LedgerError) -> Holdings {
         try reading { () throws(LedgerError) in
-            guard let index = books.batchIndex[batch] else { return Holdings() }
+            guard let index = cache.batchIndex[batch] else { return Holdings() }
             if let known = inventories.holdings[index] { return known }
             var holdings = try InventoryRows.holdings(statements.inventories.holdings, batch: index)
             for (cell, changes) in inventories.holdingChanges[index]?.cells ?? [:] {
@@ -107,7 +107,7 @@ extension SQLiteLedger {
 
     package func keys(of batch: BatchID, in cell: InventoryCell) throws(LedgerError) -> [HeldKey] {
         try reading { () throws(LedgerError) in
-            guard let index = books.batchIndex[batch] else { return [] }
+            guard let index = cache.batchIndex[batch] else { return [] }
             let query = statements.inventories.keys
             query.bind(1, layout.keyRange(shard: cell.shard, bucket: 0).lowerBound.bits)
             query.bind(2, layout.keyRange(shard: cell.shard, bucket: ShardLayout.bucketCount - 1).upperBound.bits)

@@ -20,7 +20,7 @@ extension SQLiteLedger {
 
     package func merge(_ incoming: Record, result: StoredResult?) throws(LedgerError) -> MergeEffect {
         try writing { () throws(LedgerError) in
-            guard let batch = books.batchIndex[incoming.specification.batch] else {
+            guard let batch = cache.batchIndex[incoming.specification.batch] else {
                 throw .invalid(
                     "job \(incoming.key) belongs to batch \(incoming.specification.batch), which is not known")
             }
@@ -28,7 +28,7 @@ extension SQLiteLedger {
             let decision = try MergeDecision(
                 old: old?.record, wasDivergent: old?.isDivergent ?? false, incoming: incoming, result: result)
             var new = RecordRow(
-                sequence: old?.sequence ?? books.nextRecord, record: decision.merged, resultID: old?.resultID,
+                sequence: old?.sequence ?? cache.nextRecord, record: decision.merged, resultID: old?.resultID,
                 isDivergent: decision.isDivergent)
             try replaceResult(of: &new, decision.storesResult ? result : nil)
             if let old {
@@ -45,7 +45,7 @@ extension SQLiteLedger {
     }
 
     package func expect(_ keys: [JobKey], of batch: BatchID) {
-        guard let youngest, books.batchIndex[batch] == youngest.batch else { return }
+        guard let youngest, cache.batchIndex[batch] == youngest.batch else { return }
         for key in keys where !youngest.keys.mayContain(key) { noteAbsent(key) }
     }
 
@@ -65,7 +65,7 @@ extension SQLiteLedger {
             noteAbsent(key)
             return nil
         }
-        let row = try RecordRow(columnsOf: statement, names: books)
+        let row = try RecordRow(columnsOf: statement, names: cache)
         guard row.record.key == key else { throw .corrupt("record \(row.sequence) is not job \(key)") }
         return row
     }
@@ -77,7 +77,7 @@ extension SQLiteLedger {
             row.resultID = nil
         }
         guard let stored else { return }
-        let id = books.nextResult
+        let id = cache.nextResult
         let statement = statements.insertResult
         let sequence = row.sequence
         // The body is bound without a copy, so the statement must end before the bytes may move.
@@ -98,7 +98,7 @@ extension SQLiteLedger {
             }
         }
         try outcome.get()
-        books.nextResult += 1
+        cache.nextResult += 1
         row.resultID = id
     }
 
@@ -129,12 +129,12 @@ extension SQLiteLedger {
         try statements.insertRecord.run()
         absentKeys.remove(row.record.key)
         if youngest?.batch == batch { youngest?.keys.add(row.record.key) }
-        books.nextRecord += 1
+        cache.nextRecord += 1
         count(batch: batch, from: nil, to: row.record)
-        if books.batches[batch].lastSequence < books.batches[batch].firstSequence {
-            books.batches[batch].firstSequence = row.sequence
+        if cache.batches[batch].lastSequence < cache.batches[batch].firstSequence {
+            cache.batches[batch].firstSequence = row.sequence
         }
-        books.batches[batch].lastSequence = row.sequence
+        cache.batches[batch].lastSequence = row.sequence
     }
 
     private func update(from old: RecordRow, to new: RecordRow, batch: Int) throws(LedgerError) {
@@ -146,7 +146,7 @@ extension SQLiteLedger {
         new.bindAllButSource(to: statement, try numbers(of: new, batch: batch))
         try statement.run()
         count(batch: batch, from: old.record, to: new.record)
-        books.divergentCount += (new.isDivergent ? 1 : 0) - (old.isDivergent ? 1 : 0)
+        cache.divergentCount += (new.isDivergent ? 1 : 0) - (old.isDivergent ? 1 : 0)
     }
 
     /// Removes a record that nobody is owed any more, with its result.
@@ -158,7 +158,7 @@ extension SQLiteLedger {
         }
         try setUndelivered(row, batch: batch, false)
         count(batch: batch, from: row.record, to: nil)
-        if row.isDivergent { books.divergentCount -= 1 }
+        if row.isDivergent { cache.divergentCount -= 1 }
         locations[row.record.key] = nil
     }
 
@@ -177,9 +177,9 @@ extension SQLiteLedger {
 
     private func count(batch: Int, from old: Record?, to new: Record?) {
         guard let key = (new ?? old)?.key else { return }
-        books.count(batch: batch, shard: layout.shard(of: key), from: old?.outcome, to: new?.outcome)
-        if let old { books.partChanges.count(old, batch: batch, layout: layout, by: -1) }
-        if let new { books.partChanges.count(new, batch: batch, layout: layout, by: 1) }
+        cache.count(batch: batch, shard: layout.shard(of: key), from: old?.outcome, to: new?.outcome)
+        if let old { cache.partChanges.count(old, batch: batch, layout: layout, by: -1) }
+        if let new { cache.partChanges.count(new, batch: batch, layout: layout, by: 1) }
         shards.replace(old, by: new)
         inventories.replace(old, with: new, batch: batch, layout: layout)
     }
@@ -193,13 +193,13 @@ extension SQLiteLedger {
     }
 
     private func languageRow(_ specification: String) throws(LedgerError) -> Int64 {
-        if let index = books.languageIndex[specification] { return Int64(index + 1) }
-        let row = books.languages.count + 1
+        if let index = cache.languageIndex[specification] { return Int64(index + 1) }
+        let row = cache.languages.count + 1
         statements.insertLanguage.bind(1, row)
         statements.insertLanguage.bind(2, specification)
         try statements.insertLanguage.run()
-        books.languageIndex[specification] = row - 1
-        books.languages.append(specification)
+        cache.languageIndex[specification] = row - 1
+        cache.languages.append(specification)
         return Int64(row)
     }
 
@@ -209,8 +209,8 @@ extension SQLiteLedger {
             func take(_ statement: SQLStatement) throws(LedgerError) {
                 defer { statement.reset() }
                 while try statement.step() {
-                    let row = try RecordRow(columnsOf: statement, names: books)
-                    if let batch = books.batchIndex[row.record.specification.batch] {
+                    let row = try RecordRow(columnsOf: statement, names: cache)
+                    if let batch = cache.batchIndex[row.record.specification.batch] {
                         remember(row.record.key, RecordLocation(sequence: row.sequence, batch: batch))
                     }
                     found.append(
@@ -243,7 +243,7 @@ extension SQLiteLedger {
         batch: BatchID, outcome: Outcome?, afterSequence: Int64, limit: Int
     ) throws(LedgerError) -> [(sequence: Int64, record: Record)] {
         try reading { () throws(LedgerError) in
-            guard limit > 0, let index = books.batchIndex[batch] else { return [] }
+            guard limit > 0, let index = cache.batchIndex[batch] else { return [] }
             let listing = RecordListing(outcome)
             let statement =
                 switch listing.walk {
@@ -253,13 +253,14 @@ extension SQLiteLedger {
                 }
             guard
                 listing.bind(
-                    statement, batchRow: Int64(index + 1), book: books.batches[index], afterSequence: afterSequence,
+                    statement, batchRow: Int64(index + 1), cachedBatch: cache.batches[index],
+                    afterSequence: afterSequence,
                     limit: limit)
             else { return [] }
             defer { statement.reset() }
             var found: [(sequence: Int64, record: Record)] = []
             while try statement.step() {
-                let row = try RecordRow(columnsOf: statement, names: books)
+                let row = try RecordRow(columnsOf: statement, names: cache)
                 found.append((row.sequence, row.record))
             }
             return found
@@ -297,11 +298,11 @@ struct RecordListing {
 
     /// Binds a statement of `walk`; false when the counters say that nothing is to be found.
     func bind(
-        _ statement: SQLStatement, batchRow: Int64, book: BatchBook, afterSequence: Int64, limit: Int
+        _ statement: SQLStatement, batchRow: Int64, cachedBatch: CachedBatch, afterSequence: Int64, limit: Int
     ) -> Bool {
-        guard (outcome.map { book.counts[$0] } ?? book.counts.total) > 0 else { return false }
-        statement.bind(1, max(afterSequence, book.firstSequence - 1))
-        statement.bind(2, book.lastSequence)
+        guard (outcome.map { cachedBatch.counts[$0] } ?? cachedBatch.counts.total) > 0 else { return false }
+        statement.bind(1, max(afterSequence, cachedBatch.firstSequence - 1))
+        statement.bind(2, cachedBatch.lastSequence)
         statement.bind(3, batchRow)
         if let outcome { statement.bind(4, Int64(outcome.rawValue)) }
         statement.bind(outcome == nil ? 4 : 5, limit)

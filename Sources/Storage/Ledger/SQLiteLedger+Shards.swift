@@ -21,7 +21,7 @@ extension SQLiteLedger {
             statement.bind(3, limit)
             defer { statement.reset() }
             var found: [RecordStamp] = []
-            while try statement.step() { found.append(try RecordRow(columnsOf: statement, names: books).record.stamp) }
+            while try statement.step() { found.append(try RecordRow(columnsOf: statement, names: cache).record.stamp) }
             return found
         }
     }
@@ -31,12 +31,12 @@ extension SQLiteLedger {
             var dropped: [RecordStamp] = []
             for stamp in stamps {
                 guard let row = try row(stamp.key), row.record.stamp == stamp else { continue }
-                guard let batch = books.batchIndex[row.record.specification.batch] else {
+                guard let batch = cache.batchIndex[row.record.specification.batch] else {
                     throw .corrupt("job \(stamp.key) belongs to no batch")
                 }
                 guard try owed(row.sequence, batch: batch).isEmpty else { continue }
                 try delete(row, batch: batch)
-                books.batches[batch].leave(row.sequence)
+                cache.batches[batch].leave(row.sequence)
                 if row.record.specification.origin == nodeID { try noteOrigin(of: stamp.key, batch: batch) }
                 dropped.append(stamp)
             }
@@ -46,17 +46,17 @@ extension SQLiteLedger {
 
     package func noteOrigin(of keys: [JobKey], batch: BatchID) throws(LedgerError) {
         try writing { () throws(LedgerError) in
-            guard let index = books.batchIndex[batch] else { throw .invalid("batch \(batch) is not known") }
+            guard let index = cache.batchIndex[batch] else { throw .invalid("batch \(batch) is not known") }
             for key in keys { try noteOrigin(of: key, batch: index) }
         }
     }
 
     private func noteOrigin(of key: JobKey, batch: Int) throws(LedgerError) {
-        guard !books.batches[batch].batch.isRemoved else { return }
+        guard !cache.batches[batch].batch.isRemoved else { return }
         statements.noteOrigin.bind(1, key.bits)
         statements.noteOrigin.bind(2, batch + 1)
         try statements.noteOrigin.run()
-        if connection.changeCount > 0 { books.noteOrigins(batch: batch, by: 1) }
+        if connection.changeCount > 0 { cache.noteOrigins(batch: batch, by: 1) }
     }
 
     package func isOrigin(of key: JobKey) throws(LedgerError) -> Bool {
@@ -65,13 +65,13 @@ extension SQLiteLedger {
             defer { statements.origin.reset() }
             guard try statements.origin.step() else { return false }
             let batch = Int(statements.origin.integer(0)) - 1
-            guard books.batches.indices.contains(batch) else { throw .corrupt("the origin of \(key) has no batch") }
-            return !books.batches[batch].batch.isRemoved
+            guard cache.batches.indices.contains(batch) else { throw .corrupt("the origin of \(key) has no batch") }
+            return !cache.batches[batch].batch.isRemoved
         }
     }
 }
 
-extension BatchBook {
+extension CachedBatch {
     /// Narrows the range of sequences by a record that has left.
     fileprivate mutating func leave(_ sequence: Int64) {
         if counts.total == 0 {

@@ -6,7 +6,7 @@ import SQLite
 extension SQLiteLedger {
     package func undelivered(afterSequence: Int64, limit: Int) throws(LedgerError) -> [(sequence: Int64, key: JobKey)] {
         try reading { () throws(LedgerError) in
-            guard limit > 0, books.undeliveredCount > 0 else { return [] }
+            guard limit > 0, cache.undeliveredCount > 0 else { return [] }
             let statement = statements.listUndelivered
             statement.bind(1, afterSequence)
             statement.bind(2, limit)
@@ -21,12 +21,12 @@ extension SQLiteLedger {
     }
 
     package func undeliveredCount() throws(LedgerError) -> Int {
-        try reading { () throws(LedgerError) in books.undeliveredCount }
+        try reading { () throws(LedgerError) in cache.undeliveredCount }
     }
 
     package func isUndelivered(_ key: JobKey) throws(LedgerError) -> Bool {
         try reading { () throws(LedgerError) in
-            guard books.undeliveredCount > 0, let row = try row(key) else { return false }
+            guard cache.undeliveredCount > 0, let row = try row(key) else { return false }
             return try isUndelivered(row.sequence)
         }
     }
@@ -44,7 +44,7 @@ extension SQLiteLedger {
             try MergeDecision.check(stub: stub, of: row.record)
             statements.deleteUndelivered.bind(1, row.sequence)
             try statements.deleteUndelivered.run()
-            books.undeliveredCount -= 1
+            cache.undeliveredCount -= 1
             if let stub, let result = row.resultID { try replace(result, of: row.sequence, by: stub) }
             return true
         }
@@ -69,23 +69,23 @@ extension SQLiteLedger {
 
     /// What a merge says of a record whose batch may have a sink.
     func note(_ decision: MergeDecision, _ row: RecordRow, batch: Int) throws(LedgerError) {
-        guard let isUndelivered = decision.isUndelivered, books.batches[batch].batch.sink != nil else { return }
+        guard let isUndelivered = decision.isUndelivered, cache.batches[batch].batch.sink != nil else { return }
         try setUndelivered(row, batch: batch, isUndelivered)
     }
 
     func setUndelivered(_ row: RecordRow, batch: Int, _ isUndelivered: Bool) throws(LedgerError) {
         guard isUndelivered else {
-            guard books.undeliveredCount > 0 else { return }
+            guard cache.undeliveredCount > 0 else { return }
             statements.deleteUndelivered.bind(1, row.sequence)
             try statements.deleteUndelivered.run()
-            books.undeliveredCount -= connection.changeCount
+            cache.undeliveredCount -= connection.changeCount
             return
         }
         statements.addUndelivered.bind(1, row.sequence)
         statements.addUndelivered.bind(2, batch + 1)
         statements.addUndelivered.bind(3, layout.shard(of: row.record.key).rawValue)
         try statements.addUndelivered.run()
-        books.undeliveredCount += connection.changeCount
+        cache.undeliveredCount += connection.changeCount
     }
 
     /// The batch has another sink than before, which has nothing of it. Only where two nodes made it at the same moment:
@@ -93,15 +93,15 @@ extension SQLiteLedger {
     func resetUndelivered(batch: Int) throws(LedgerError) {
         statements.deleteUndeliveredOfBatch.bind(1, batch + 1)
         try statements.deleteUndeliveredOfBatch.run()
-        books.undeliveredCount -= connection.changeCount
-        guard books.batches[batch].batch.sink != nil else { return }
+        cache.undeliveredCount -= connection.changeCount
+        guard cache.batches[batch].batch.sink != nil else { return }
         let query = statements.endedOfBatch
-        query.bind(1, books.batches[batch].firstSequence)
-        query.bind(2, books.batches[batch].lastSequence)
+        query.bind(1, cache.batches[batch].firstSequence)
+        query.bind(2, cache.batches[batch].lastSequence)
         query.bind(3, batch + 1)
         defer { query.reset() }
         while try query.step() {
-            try setUndelivered(try RecordRow(columnsOf: query, names: books), batch: batch, true)
+            try setUndelivered(try RecordRow(columnsOf: query, names: cache), batch: batch, true)
         }
     }
 }

@@ -96,11 +96,11 @@ package final class SQLiteLedger: Ledger {
     private let walPages: UnsafeMutablePointer<Int32>
 
     /// What is kept in memory besides the page cache; `saved` is its state at `begin`.
-    var books: LedgerBooks
-    var saved: LedgerBooks?
+    var cache: LedgerCache
+    var saved: LedgerCache?
     /// Counters and digests of the shards; they undo by themselves what a transaction did to them.
-    var shards: ShardBooks
-    var inventories = InventoryBooks()
+    var shards: ShardCounters
+    var inventories = InventoryCache()
     /// The error that made the open transaction useless.
     var failure: LedgerError?
     /// Where the records lie that were touched or queued lately. A job is looked up again when it is claimed, finished
@@ -147,7 +147,7 @@ package final class SQLiteLedger: Ledger {
                 hint: "the number of shards is fixed when a cluster is created: restore the original value")
         }
         opening.wasClosedCleanly = identity.wasClosedCleanly
-        (books, shards) = try LedgerIntegrity.load(connection, layout, options, &opening)
+        (cache, shards) = try LedgerIntegrity.load(connection, layout, options, &opening)
 
         nodeID = identity.nodeID
         boot = Boot(identity.boot + 1)
@@ -229,7 +229,7 @@ package final class SQLiteLedger: Ledger {
     package func begin() throws(LedgerError) {
         guard saved == nil, !isClosed else { throw .invalid("the ledger is closed or in a transaction already") }
         try statements.begin.run()
-        saved = books
+        saved = cache
         failure = nil
     }
 
@@ -237,7 +237,7 @@ package final class SQLiteLedger: Ledger {
         guard saved != nil else { throw .invalid("no transaction is open") }
         do throws(LedgerError) {
             if let failure { throw failure }
-            try flushBooks()
+            try flushCache()
             try flushInventories()
             try bodies.synchronise()
             commitHook?(.beforeCommit)
@@ -261,8 +261,8 @@ package final class SQLiteLedger: Ledger {
         guard let saved else { return }
         // SQLite itself may have undone the transaction after an error of the disk.
         if connection.isInTransaction { try? connection.execute("ROLLBACK") }
-        books = saved
-        inventories = InventoryBooks()
+        cache = saved
+        inventories = InventoryCache()
         shards.rollback()
         self.saved = nil
         bodies.rollback(isNamed: isNamed)

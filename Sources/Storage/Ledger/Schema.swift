@@ -148,11 +148,11 @@ package struct Schema: Sendable {
 
     @Sendable private static func addChecksums(_ connection: SQLConnection) throws(LedgerError) {
         let batches = try connection.prepare(
-            "SELECT \(firstOptions), \(BatchBook.firstColumns), id FROM batches ORDER BY id")
+            "SELECT \(firstOptions), \(CachedBatch.firstColumns), id FROM batches ORDER BY id")
         let setBatch = try connection.prepare("UPDATE batches SET checksum = ? WHERE id = ?")
         while try batches.step() {
-            setBatch.bind(1, try BatchBook(firstColumnsOf: batches).checksum)
-            setBatch.bind(2, batches.integer(BatchBook.firstColumnCount))
+            setBatch.bind(1, try CachedBatch(firstColumnsOf: batches).checksum)
+            setBatch.bind(2, batches.integer(CachedBatch.firstColumnCount))
             try setBatch.run()
         }
         let entries = try connection.prepare("SELECT sequence, record, target FROM outbox ORDER BY sequence")

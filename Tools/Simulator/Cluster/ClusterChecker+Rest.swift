@@ -161,7 +161,7 @@ extension ClusterWorld {
     /// The results that these jobs can have in a language.
     private func digests(of keys: [JobKey], _ language: String) -> [Bits128] {
         keys.flatMap { key in
-            (0..<settings.engineCount).map { JobBook.result(key, language: language, engine: UInt64($0)).digest }
+            (0..<settings.engineCount).map { JobRegistry.result(key, language: language, engine: UInt64($0)).digest }
         }
     }
 

@@ -97,8 +97,8 @@ extension ClusterWorld {
         task.batch = batch
         var entries: [Submission] = []
         for (position, number) in task.numbers.enumerated() {
-            let key = JobBook.key(batch.id, number)
-            let first = batch.improves.map { JobBook.key($0, number) }
+            let key = JobRegistry.key(batch.id, number)
+            let first = batch.improves.map { JobRegistry.key($0, number) }
             // Only who has a result has a poor one; the node that is asked finds those of the nodes that it can ask.
             if let first, task.improves != nil,
                 !open.contains(where: { isInReach($0, of: node) && record(first, on: $0)?.outcome == .done })

@@ -71,7 +71,7 @@ extension ClusterWorld {
             // As clients make them; parts of files are those of the core alone.
             let number = source.text.split(separator: "/").last.flatMap { Int($0) }
             guard pages == .all, let number else { return makeKey(batch, source, pages) }
-            return JobBook.key(batch, number)
+            return JobRegistry.key(batch, number)
         }
         configuration.makeTable = { [tables] in tables.table($0, $1, $2) }
         var core = Coordinator(configuration: configuration)

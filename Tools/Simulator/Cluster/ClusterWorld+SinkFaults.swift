@@ -6,7 +6,8 @@ internal import NodeCore
 
 extension ClusterWorld {
     private static let formats = SinkFormats(
-        key: { batch, source, _ in JobBook.key(batch, source.text.split(separator: "/").last.flatMap { Int($0) } ?? 0)
+        key: { batch, source, _ in
+            JobRegistry.key(batch, source.text.split(separator: "/").last.flatMap { Int($0) } ?? 0)
         },
         decodeSummary: { _ in nil }, stub: { StoredResult(digest: $0.digest, body: []) }, needsFallback: { _ in false })
 

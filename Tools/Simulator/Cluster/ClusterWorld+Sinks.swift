@@ -73,7 +73,7 @@ extension ClusterWorld {
 
     private static func concernsPDF(_ entry: UndeliveredRecord, of batch: Batch) -> Bool {
         batch.profile.outputs.contains(.pdfLayer)
-            && PDFBook.concernsPDF(entry.record, hasLayer: entry.result?.body.isEmpty == false)
+            && PDFDeliveryTracker.concernsPDF(entry.record, hasLayer: entry.result?.body.isEmpty == false)
     }
 
     private func writeText(
@@ -142,7 +142,8 @@ extension ClusterWorld {
                 guard node.planner[id].noteFailure(Failure(.sourceMissing, "gone"), of: record.stamp, at: local) else {
                     continue
                 }
-                let amended = PDFBook.amendment(of: record, result: result, damage: PageNotes.noPDFMark + "gone")
+                let amended = PDFDeliveryTracker.amendment(
+                    of: record, result: result, damage: PageNotes.noPDFMark + "gone")
                 ask(node, .change) { .submit($0, [amended]) }
                 node.planner[id].forget([record.stamp])
             }

@@ -77,7 +77,7 @@ extension ClusterWorld {
             if !failure.code.maySucceedElsewhere { jobs.edit(assignment.key) { $0.transientFailures += 1 } }
             end(slot, of: node, .failed(failure))
         case .result:
-            let result = JobBook.result(
+            let result = JobRegistry.result(
                 assignment.key, language: assignment.specification.language, engine: node.engine)
             end(slot, of: node, .recognised(result))
         }

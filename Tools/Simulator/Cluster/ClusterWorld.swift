@@ -30,7 +30,7 @@ package final class ClusterWorld {
     var messageLoss: Double
     var messageDuplication: Double
     var byID: [NodeID: ClusterNode] = [:]
-    var jobs = JobBook()
+    var jobs = JobRegistry()
     var checker = ClusterChecker()
     var client = ClusterClient()
     var store = SimulatedStore()

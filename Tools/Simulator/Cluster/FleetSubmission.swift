@@ -31,7 +31,7 @@ final class FleetSubmission {
         self.world = world
     }
 
-    var keys: [JobKey] { numbers.map { JobBook.key(batch, $0) } }
+    var keys: [JobKey] { numbers.map { JobRegistry.key(batch, $0) } }
 
     /// Starts a run through a node.
     func start(through node: ClusterNode) {

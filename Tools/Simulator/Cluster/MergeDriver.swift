@@ -197,7 +197,7 @@ final class MergeDriver {
 extension ClusterWorld {
     /// A short job that succeeds on any healthy machine, entered in the book of jobs.
     func soundJob(_ number: Int, in batch: BatchID) -> Submission {
-        let key = JobBook.key(batch, number)
+        let key = JobRegistry.key(batch, number)
         jobs.add(
             SimulatedJob(
                 key: key, batch: batch, conduct: .succeeds, duration: .milliseconds(20 + number % 7 * 60),

@@ -110,7 +110,7 @@ struct SimulatedJob {
 }
 
 /// All jobs that clients have ever submitted.
-struct JobBook {
+struct JobRegistry {
     private(set) var jobs: [SimulatedJob] = []
     private var index: [JobKey: Int] = [:]
 

@@ -72,7 +72,7 @@ package struct DeliveryPlanner: Sendable {
     private var firstSeen: [BatchID: Instant] = [:]
     private var lastText: [BatchID: Instant] = [:]
     private var problems: [Lane: String] = [:]
-    private var books: [BatchID: PDFBook] = [:]
+    private var trackers: [BatchID: PDFDeliveryTracker] = [:]
 
     package init(node: NodeID, timing: Timing = Timing()) {
         (self.node, self.timing) = (node, timing)
@@ -80,9 +80,9 @@ package struct DeliveryPlanner: Sendable {
     }
 
     /// How far the PDFs of a batch are.
-    package subscript(batch: BatchID) -> PDFBook {
-        get { books[batch] ?? PDFBook() }
-        _modify { yield &books[batch, default: PDFBook()] }
+    package subscript(batch: BatchID) -> PDFDeliveryTracker {
+        get { trackers[batch] ?? PDFDeliveryTracker() }
+        _modify { yield &trackers[batch, default: PDFDeliveryTracker()] }
     }
 
     /// What keeps results from their sinks now. A problem with the text comes first.
@@ -137,7 +137,7 @@ package struct DeliveryPlanner: Sendable {
     private mutating func forget(except wanted: Set<Lane>, of batches: Set<BatchID>) {
         lanes.keep(where: wanted.contains)
         problems = problems.filter { wanted.contains($0.key) }
-        books = books.filter { batches.contains($0.key) }
+        trackers = trackers.filter { batches.contains($0.key) }
         guard firstSeen.count > Self.rememberedCount else { return }
         firstSeen = firstSeen.filter { batches.contains($0.key) }
         lastText = lastText.filter { batches.contains($0.key) }
@@ -188,19 +188,19 @@ package struct DeliveryPlanner: Sendable {
             own.shards.formUnion(backlog.shards)
             own.count += backlog.count
         }
-        let book: PDFBook = self[id]
+        let tracker: PDFDeliveryTracker = self[id]
         var wishes: [(delivery: DeliveryTask, grace: Duration)] = []
         if isLeaving {
             let isRested: Bool = lastText[id].map { now - $0 >= Self.drainRest } ?? true
             let delivery = DeliveryTask(kind: .text, batch: entry.batch, shards: .all(placement.layout))
             wishes.append((delivery, isRested ? .zero : timing.patience))
         } else if own.count > 0 {
-            let isFull: Bool = own.count - book.writtenCount >= Limits.segmentRecordCount
+            let isFull: Bool = own.count - tracker.writtenCount >= Limits.segmentRecordCount
             wishes.append((DeliveryTask(kind: .text, batch: entry.batch, shards: own.shards), isFull ? .zero : grace))
         }
         if own.count > 0, entry.batch.profile.outputs.contains(.pdfLayer) {
             let delivery = DeliveryTask(kind: .pdfs, batch: entry.batch, shards: own.shards)
-            wishes.append((delivery, own.count > book.deliveredPDFCount ? .zero : Self.searchInterval))
+            wishes.append((delivery, own.count > tracker.deliveredPDFCount ? .zero : Self.searchInterval))
         }
         return wishes
     }

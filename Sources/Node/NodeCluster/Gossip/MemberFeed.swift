@@ -30,7 +30,7 @@ package final class MemberFeed: Sendable {
     private static let joinPatience = DispatchTimeInterval.seconds(5)
 
     private let state: Mutex<State>
-    private let costs: CostBook
+    private let costs: CostTracker
     private let tell: @Sendable (CoordinatorInput) -> Void
     private let departure: Departure
     /// The time of the membership core.
@@ -43,7 +43,7 @@ package final class MemberFeed: Sendable {
     ///   - tell: hands an input to the step loop; must not wait.
     ///   - now: the time of the membership core.
     init(
-        isAlone: Bool, costs: CostBook, departure: Departure, now: @escaping @Sendable () -> Instant,
+        isAlone: Bool, costs: CostTracker, departure: Departure, now: @escaping @Sendable () -> Instant,
         tell: @escaping @Sendable (CoordinatorInput) -> Void
     ) {
         self.now = now

@@ -51,7 +51,7 @@ package struct NodeAnswers: Sendable {
     package let cluster: ClusterReference
     package let watches: WatchSupervisor
     package let sinks: SinkWriter
-    package let costs: CostBook
+    package let costs: CostTracker
     package let verifyWorkers: VerifyWorkers
     let reads = BlockingQueue("ledger-reads")
     let searches = BlockingQueue("ledger-search")
@@ -60,7 +60,8 @@ package struct NodeAnswers: Sendable {
     package init(
         facts: NodeFacts, loop: StepLoop, reader: LedgerReader, indexes: LedgerIndexes,
         languages: any LanguageCatalogue, workers: WorkerMetrics, notice: @escaping @Sendable () -> String?,
-        departure: Departure, cluster: ClusterReference, watches: WatchSupervisor, sinks: SinkWriter, costs: CostBook,
+        departure: Departure, cluster: ClusterReference, watches: WatchSupervisor, sinks: SinkWriter,
+        costs: CostTracker,
         verifyWorkers: VerifyWorkers
     ) {
         self.facts = facts

@@ -119,7 +119,7 @@ extension Submission {
     init(amending record: Record, _ result: JobResult, pdfFailure: String?) throws {
         var result: JobResult = result
         result.pdfFailure = pdfFailure
-        self = PDFBook.amendment(
+        self = PDFDeliveryTracker.amendment(
             of: record, result: try ResultCodec.encode(result),
             damage: result.recordedDamage(firstPage: record.specification.pages.firstPage))
     }

@@ -42,7 +42,7 @@ package struct SinkPDFWriter: Sendable {
         var concerned: [ReadRecord] = []
         for part in parts {
             let result: JobResult? = try part.result.map { try ResultCodec.decode($0.body) }
-            guard PDFBook.concernsPDF(part.record, hasLayer: result?.isWhole ?? false) else { continue }
+            guard PDFDeliveryTracker.concernsPDF(part.record, hasLayer: result?.isWhole ?? false) else { continue }
             own[part.record.specification.pages] = result
             concerned.append(part)
         }
@@ -60,7 +60,7 @@ package struct SinkPDFWriter: Sendable {
         var pdfDigests: [String]?
         for _ in 0...Self.roundCount {
             let file: FileJobs? = try await sinks.questions.file(job.source, in: batch)
-            switch PDFBook.turn(for: file?.result ?? FileResult()) {
+            switch PDFDeliveryTracker.turn(for: file?.result ?? FileResult()) {
             case .now: break
             case .laterPart: return
             case .retry: throw Failure(.sourceUnreachable, "some of its parts are not in the cluster")

@@ -49,7 +49,7 @@ extension SinkWriter {
         }
         try? await Task.sleep(until: rested)
         if let refusal = refusals.first { return (refusal, true) }
-        return (postponed ?? (withBook(of: batch) { $0.hasRetries } ? problems[batch.id] : nil), false)
+        return (postponed ?? (withTracker(of: batch) { $0.hasRetries } ? problems[batch.id] : nil), false)
     }
 
     /// The sequence numbers of the records whose PDFs are due, by file. Blocks.
@@ -62,8 +62,8 @@ extension SinkWriter {
             guard let last = page.last else { break }
             after = last.sequence
             let now: Instant = loop.now
-            for (sequence, record) in withBook(
-                of: batch, { book in page.filter { book.isDue($0.record.stamp, at: now) } })
+            for (sequence, record) in withTracker(
+                of: batch, { tracker in page.filter { tracker.isDue($0.record.stamp, at: now) } })
             {
                 files[record.specification.source, default: []].append(sequence)
                 count += 1
@@ -85,17 +85,17 @@ extension SinkWriter {
                 try await pdfWriter.write(parts, of: batch, to: storage)
             } catch let failure as Failure where !Task.isCancelled {
                 let now: Instant = loop.now
-                let isFinal: Bool = withBook(of: batch) { book in
-                    parts.map { book.noteFailure(failure, of: $0.record.stamp, at: now) }.contains(true)
+                let isFinal: Bool = withTracker(of: batch) { tracker in
+                    parts.map { tracker.noteFailure(failure, of: $0.record.stamp, at: now) }.contains(true)
                 }
                 let name: String = parts.first?.record.specification.source.text ?? ""
                 guard isFinal else { return .postponed("the PDF of \(name) cannot be made yet: \(failure.text)") }
                 // The amended record takes its place. Its earlier state must never be written as delivered.
                 let amended: [ReadRecord] = try await pdfWriter.record(failure, of: parts)
                 settled.removeAll { part in amended.contains { $0.sequence == part.sequence } }
-                withBook(of: batch) { $0.forget(amended.map(\.record.stamp)) }
+                withTracker(of: batch) { $0.forget(amended.map(\.record.stamp)) }
             }
-            withBook(of: batch) { book in for part in settled { book.markPDFDelivered(part.record.stamp) } }
+            withTracker(of: batch) { tracker in for part in settled { tracker.markPDFDelivered(part.record.stamp) } }
             return .settled
         } catch {
             return .refused("\(error)")

@@ -30,13 +30,13 @@ extension SinkWriter {
         var problem: String?
         do {
             let storage = try Sink.storage(sink, stores).child(batch.id.name)
-            var gone: Set<RecordStamp> = withBook(of: batch) { $0.stamps }
+            var gone: Set<RecordStamp> = withTracker(of: batch) { $0.stamps }
             var afterSequence: Int64 = 0
             while !Task.isCancelled {
                 let after = afterSequence
                 let segment = try await queue.run { [self] in try makeSegment(batch, shards, afterSequence: after) }
                 guard let last = segment.lastSequence else {
-                    withBook(of: batch) { $0.forget(gone) }
+                    withTracker(of: batch) { $0.forget(gone) }
                     break
                 }
                 afterSequence = last
@@ -46,13 +46,13 @@ extension SinkWriter {
                     try await storage.write(SegmentSummary.name(ofSegment: name), segment.summary)
                     try await storage.write(name, segment.lines)
                 }
-                withBook(of: batch) { $0.noteWritten(segment.owed) }
+                withTracker(of: batch) { $0.noteWritten(segment.owed) }
                 if !segment.receipts.isEmpty {
                     let random = Bits128(high: .random(in: 0 ... .max), low: .random(in: 0 ... .max))
                     try await storage.write(SinkJournal(of: try await storage.label()).name(random), segment.receipts)
                 }
                 try await tell(segment.delivered)
-                withBook(of: batch) { $0.forget(segment.delivered) }
+                withTracker(of: batch) { $0.forget(segment.delivered) }
                 problem = segment.damage ?? problem
             }
         } catch {
@@ -78,7 +78,7 @@ extension SinkWriter {
             segment.lastSequence = sequence
             if hasLayers {
                 segment.seen.append(listed.stamp)
-                if withBook(of: batch, { $0.step(for: listed.stamp) }) == .wait { continue }
+                if withTracker(of: batch, { $0.step(for: listed.stamp) }) == .wait { continue }
             }
             // One that is gone or was retried since is not unsunk any more.
             guard let entry = try reader.records(at: [sequence]).first, entry.record.outcome != .pending else {
@@ -92,9 +92,10 @@ extension SinkWriter {
                 segment.damage = "the result of job \(record.key) is damaged: \(error)"
                 continue
             }
-            let concernsPDF: Bool = hasLayers && PDFBook.concernsPDF(record, hasLayer: result?.isWhole ?? false)
+            let concernsPDF: Bool =
+                hasLayers && PDFDeliveryTracker.concernsPDF(record, hasLayer: result?.isWhole ?? false)
             switch hasLayers
-                ? withBook(of: batch, { $0.step(for: stamp, concernsPDF: concernsPDF) }) : .write(isOwed: false)
+                ? withTracker(of: batch, { $0.step(for: stamp, concernsPDF: concernsPDF) }) : .write(isOwed: false)
             {
             case .wait: break
             case .confirm:

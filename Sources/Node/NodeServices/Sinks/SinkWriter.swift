@@ -193,7 +193,7 @@ package final class SinkWriter: Sendable {
     }
 
     /// Reads or changes how far the PDFs of a batch are.
-    func withBook<Value: Sendable>(of batch: Batch, _ body: (inout PDFBook) -> Value) -> Value {
+    func withTracker<Value: Sendable>(of batch: Batch, _ body: (inout PDFDeliveryTracker) -> Value) -> Value {
         state.withLock { body(&$0.planner[batch.id]) }
     }
 

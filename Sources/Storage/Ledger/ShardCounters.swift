@@ -6,7 +6,7 @@
 import ClusterModel
 import SQLite
 
-struct ShardBooks {
+struct ShardCounters {
     let layout: ShardLayout
     private var counts: [OutcomeCounts]
     /// Those of a shard lie together, in order of its buckets.
@@ -66,7 +66,7 @@ struct ShardBooks {
     mutating func clear() {
         rollback()
         let before = (counts: counts, digests: digests)
-        self = ShardBooks(layout: layout)
+        self = ShardCounters(layout: layout)
         beforeClearing = before
     }
 
@@ -117,7 +117,7 @@ struct ShardBooks {
 
     /// What a stored row was worth.
     enum Loading {
-        case loaded(ShardBooks)
+        case loaded(ShardCounters)
         /// There is none: the file comes from an older program, or the disk was full at the stop.
         case missing
         /// It is damaged, or contradicts the counters.
@@ -128,15 +128,15 @@ struct ShardBooks {
     static func load(_ connection: SQLConnection, layout: ShardLayout) throws(LedgerError) -> Loading {
         let row = try connection.prepare("SELECT checksum, body FROM digests")
         guard try row.step() else { return .missing }
-        var books = ShardBooks(layout: layout)
+        var shardCounters = ShardCounters(layout: layout)
         let body = row.bytes(1)
-        guard body.count == books.digests.count * digestByteCount, checksum(body) == row.integer(0) else {
+        guard body.count == shardCounters.digests.count * digestByteCount, checksum(body) == row.integer(0) else {
             return .damaged
         }
         body.withUnsafeBytes { bytes in
-            for index in books.digests.indices {
+            for index in shardCounters.digests.indices {
                 let offset = index * digestByteCount
-                books.digests[index] = RecordDigest(
+                shardCounters.digests[index] = RecordDigest(
                     count: UInt32(littleEndian: bytes.loadUnaligned(fromByteOffset: offset, as: UInt32.self)),
                     sum: UInt64(littleEndian: bytes.loadUnaligned(fromByteOffset: offset + 4, as: UInt64.self)))
             }
@@ -144,16 +144,16 @@ struct ShardBooks {
         let cells = try connection.prepare("SELECT shard, pending, failed, cancelled, done FROM counts")
         while try cells.step() {
             let shard = Int(cells.integer(0))
-            guard books.counts.indices.contains(shard) else { return .damaged }
+            guard shardCounters.counts.indices.contains(shard) else { return .damaged }
             for (outcome, column) in zip(Outcome.allCases, Int32(1)...) {
-                books.counts[shard][outcome] += Int(cells.integer(column))
+                shardCounters.counts[shard][outcome] += Int(cells.integer(column))
             }
         }
-        for shard in books.counts.indices {
-            let count = books.digests(ShardIndex(shard)).reduce(0) { $0 + Int($1.count) }
-            guard count == books.counts[shard].total else { return .damaged }
+        for shard in shardCounters.counts.indices {
+            let count = shardCounters.digests(ShardIndex(shard)).reduce(0) { $0 + Int($1.count) }
+            guard count == shardCounters.counts[shard].total else { return .damaged }
         }
-        return .loaded(books)
+        return .loaded(shardCounters)
     }
 
     private static func checksum(_ body: [UInt8]) -> Int64 {

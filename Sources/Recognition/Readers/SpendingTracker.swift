@@ -6,7 +6,7 @@ import FoundationEssentials
 import Synchronization
 internal import SystemSupport
 
-final class SpendingBook: Sendable {
+final class SpendingTracker: Sendable {
     private struct State {
         var micros: Int
         /// Whether a write is on its way that will have the amount of then.

@@ -5,7 +5,7 @@ import ClusterModel
 import SQLite
 
 /// A batch and what is known of its records.
-struct BatchBook {
+struct CachedBatch {
     var batch: Batch
     var counts = OutcomeCounts()
     var owed = 0
@@ -26,9 +26,9 @@ struct ShardCell: Hashable {
     let shard: Int
 }
 
-struct LedgerBooks: RowNames {
+struct LedgerCache: RowNames {
     /// Row `index + 1` of `batches`, in order of arrival.
-    var batches: [BatchBook] = []
+    var batches: [CachedBatch] = []
     var batchIndex: [BatchID: Int] = [:]
     /// Row `index + 1` of `languages`.
     var languages: [String] = []
@@ -91,17 +91,17 @@ struct LedgerBooks: RowNames {
     }
 }
 
-extension LedgerBooks {
+extension LedgerCache {
     /// Reads the small tables.
     init(_ connection: SQLConnection) throws(LedgerError) {
-        let batchRows = try connection.prepare("SELECT \(BatchBook.columns), id FROM batches ORDER BY id")
+        let batchRows = try connection.prepare("SELECT \(CachedBatch.columns), id FROM batches ORDER BY id")
         while try batchRows.step() {
-            let book = try BatchBook(columnsOf: batchRows)
-            guard batchRows.integer(BatchBook.columnCount) == Int64(batches.count) + 1 else {
+            let cachedBatch = try CachedBatch(columnsOf: batchRows)
+            guard batchRows.integer(CachedBatch.columnCount) == Int64(batches.count) + 1 else {
                 throw .corrupt("a row of batches is missing")
             }
-            batchIndex[book.batch.id] = batches.count
-            batches.append(book)
+            batchIndex[cachedBatch.batch.id] = batches.count
+            batches.append(cachedBatch)
         }
         let languageRows = try connection.prepare("SELECT specification, id FROM languages ORDER BY id")
         while try languageRows.step() {
@@ -142,7 +142,7 @@ extension LedgerBooks {
     }
 }
 
-extension BatchBook {
+extension CachedBatch {
     static let columnCount: Int32 = firstColumnCount + 5
     static let columns = "options, " + firstColumns + ", sink, improves_name, improves_generation, creations, checksum"
     /// Those that a file of schema version 2 has besides its options; the count includes the options.

@@ -9,7 +9,7 @@ package import ClusterModel
 internal import Coordination
 
 /// What one node has done for the unsunk records of one batch.
-package struct PDFBook: Sendable {
+package struct PDFDeliveryTracker: Sendable {
     /// What a record needs from the writer of segments.
     package enum Step: Hashable, Sendable {
         /// Its line. It is delivered then, unless the PDF is still owed.

@@ -26,7 +26,7 @@ package struct MachineCost: Hashable, Sendable {
 }
 
 /// The costs of the machines that this node has heard of, kept in the data directory.
-package final class CostBook: Sendable {
+package final class CostTracker: Sendable {
     private struct State {
         var others: [NodeID: MachineCost]
         var nextSave: ContinuousClock.Instant
