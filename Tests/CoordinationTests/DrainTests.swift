@@ -19,7 +19,7 @@ struct DrainTests {
     private func drain(_ member: MiniCluster.Member, in cluster: MiniCluster, _ mode: DrainDirective.Mode = .leave)
         throws
     {
-        if mode == .leave { cluster.standings[member.id] = .draining }
+        if mode == .leave { cluster.serviceStates[member.id] = .draining }
         try cluster.step(member, [.drain(DrainDirective(mode: mode, deadline: .seconds(60)))])
         try cluster.tellMembers()
     }
@@ -73,7 +73,7 @@ struct DrainTests {
         try cluster.finishAll()
         for (member, other) in [(first, second), (second, first)] {
             var view = cluster.view(of: member)
-            for index in view.indices where view[index].id == other.id { view[index].standing = .failing }
+            for index in view.indices where view[index].id == other.id { view[index].serviceState = .failing }
             try cluster.step(member, [.members(view)])
         }
         try cluster.advance(.seconds(60))
@@ -139,7 +139,7 @@ struct DrainTests {
     func several() throws {
         let cluster = try filled(6)
         let leaving = Array(cluster.members[0..<3])
-        for member in leaving { cluster.standings[member.id] = .draining }
+        for member in leaving { cluster.serviceStates[member.id] = .draining }
         for member in leaving {
             try cluster.step(member, [.drain(DrainDirective(mode: .leave, deadline: .seconds(60)))])
         }
@@ -168,7 +168,7 @@ struct DrainTests {
         let members = cluster.members.filter { leaving.contains($0.id) }
         let endangered = (0..<600).filter { Set(cluster.replicaSet(of: $0)) == Set(leaving) }
         #expect(leaving.count == 3 && endangered.count > 20)
-        for member in members { cluster.standings[member.id] = .draining }
+        for member in members { cluster.serviceStates[member.id] = .draining }
         cluster.sent = []
         for member in members {
             try cluster.step(member, [.drain(DrainDirective(mode: .leave, deadline: .seconds(60)))])
@@ -238,7 +238,7 @@ struct DrainTests {
         let member = cluster.members[2]
         let before = member.core.snapshot.primaryShards
         try drain(member, in: cluster)
-        cluster.standings[member.id] = .serving
+        cluster.serviceStates[member.id] = .serving
         try cluster.step(member, [.cancelDrain])
         try cluster.tellMembers()
         try cluster.advance(.seconds(30))
@@ -366,7 +366,7 @@ struct ReadOnlyTests {
         let numbers = (0..<40).filter { cluster.primary(of: $0) === failing }
         try cluster.submit(numbers, at: failing)
         cluster.cuts = []
-        cluster.standings[failing.id] = .failing
+        cluster.serviceStates[failing.id] = .failing
         try cluster.makeReadOnly(failing)
         try cluster.tellMembers()
         try cluster.advance(.seconds(40))
@@ -403,7 +403,7 @@ struct ReadOnlyTests {
         cluster.cuts = Set(cluster.members.map { [failing.id, $0.id] })
         let numbers = (0..<40).filter { cluster.primary(of: $0) === failing }
         try cluster.submit(numbers, at: failing)
-        cluster.standings[failing.id] = .failing
+        cluster.serviceStates[failing.id] = .failing
         try cluster.makeReadOnly(failing)
         try cluster.step(failing, [.drain(DrainDirective(mode: .leave, deadline: .seconds(60)))])
         try cluster.tellMembers()

@@ -228,7 +228,7 @@ import Testing
     @Test func `where no node can write, those that can read answer for their shards`() throws {
         var world = try World { $0.isAlone = false }
         let other = ClusterMember(id: NodeID(Bits128(high: 9, low: 9)), boot: Boot(1))
-        let failing = ClusterMember(id: World.node, boot: Boot(1), standing: .failing)
+        let failing = ClusterMember(id: World.node, boot: Boot(1), serviceState: .failing)
         try world.step(.members([failing]))
         #expect(world.coordinator.snapshot.placement.table.members.map(\.id) == [World.node])
         try world.step(.members([failing, other]))

@@ -309,7 +309,7 @@ import Testing
         scene.cluster.cuts = [[scene.runner.id, scene.primary.id]]
         try scene.cluster.end(scene.running, at: scene.runner, .recognised(World.result(7)))
         try scene.cluster.step(scene.runner, [.drain(DrainDirective(mode: .leave, deadline: .seconds(8)))])
-        scene.cluster.standings[scene.runner.id] = .draining
+        scene.cluster.serviceStates[scene.runner.id] = .draining
         try scene.cluster.tellMembers()
         try scene.cluster.advance(.seconds(7))
         #expect(scene.runner.core.snapshot.runningCount == 0)

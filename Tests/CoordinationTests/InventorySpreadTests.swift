@@ -108,7 +108,7 @@ import Testing
         try cluster.crash(cluster.members[1])
         try cluster.crash(cluster.members[2])
         try cluster.step(leaving, [.drain(DrainDirective(mode: .leave, deadline: .seconds(30)))])
-        cluster.standings[leaving.id] = .draining
+        cluster.serviceStates[leaving.id] = .draining
         try cluster.tellMembers()
         try cluster.advance(.seconds(15))
         #expect(own.contains { cluster.replicaSet(of: $0).allSatisfy(cluster.dead.contains) })

@@ -72,7 +72,7 @@ import Testing
         cluster.cuts = [[asker.id, deaf.id]]
         try cluster.submit([cluster.number(withPrimary: deaf)], at: asker)
         try run(cluster, seconds: 25)
-        cluster.standings[deaf.id] = .failing
+        cluster.serviceStates[deaf.id] = .failing
         try cluster.tellMembers()
         try run(cluster, seconds: 1)
         guard case .submitted(let admission) = asker.replies.last else {

@@ -50,7 +50,7 @@ final class MiniCluster {
     /// Everything that was sent, for tests of what is said.
     var sent: [(from: NodeID, to: NodeID, message: CoordinationMessage)] = []
     /// How members see each other's standing and life; the test changes it and calls `tellMembers`.
-    var standings: [NodeID: MemberStanding] = [:]
+    var serviceStates: [NodeID: ServiceState] = [:]
     var dead: Set<NodeID> = []
     var left: Set<NodeID> = []
     let replicas: Int
@@ -199,7 +199,7 @@ final class MiniCluster {
         members.filter { !left.contains($0.id) }.map { member in
             ClusterMember(
                 id: member.id, boot: Boot(member.boot), isAlive: !dead.contains(member.id),
-                standing: standings[member.id] ?? .serving)
+                serviceState: serviceStates[member.id] ?? .serving)
         }
     }
 

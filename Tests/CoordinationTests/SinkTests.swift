@@ -127,7 +127,7 @@ struct SinkTests {
         try cluster.finishAll()
         let leaving = cluster.members[2]
         #expect(try !undelivered(leaving).isEmpty)
-        cluster.standings[leaving.id] = .draining
+        cluster.serviceStates[leaving.id] = .draining
         try cluster.step(leaving, [.drain(DrainDirective(mode: .leave, deadline: .seconds(60)))])
         try cluster.tellMembers()
         try cluster.advance(.seconds(30))
@@ -149,7 +149,7 @@ struct SinkTests {
         let leaving = cluster.members[2]
         let own = Self.numbers.filter { cluster.primary(of: $0) === leaving }
         try #require(!own.isEmpty)
-        cluster.standings[leaving.id] = .draining
+        cluster.serviceStates[leaving.id] = .draining
         try cluster.step(leaving, [.drain(DrainDirective(mode: .leave, deadline: .seconds(60)))])
         try cluster.tellMembers()
         try cluster.advance(.seconds(2))

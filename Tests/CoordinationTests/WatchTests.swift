@@ -86,8 +86,8 @@ struct WatchTests {
         #expect(a.core.snapshot.servingNodes == cluster.members.map(\.id).sorted())
         try cluster.step(b, [.drain(DrainDirective(mode: .leave, deadline: .seconds(60)))])
         #expect(!b.core.snapshot.servingNodes.contains(b.id), "it gives up its watches at once")
-        cluster.standings[b.id] = .draining
-        cluster.standings[cluster.members[2].id] = .failing
+        cluster.serviceStates[b.id] = .draining
+        cluster.serviceStates[cluster.members[2].id] = .failing
         try cluster.tellMembers()
         #expect(a.core.snapshot.servingNodes == [a.id])
     }

@@ -113,15 +113,15 @@ import Testing
         }
         for count in 1...2 {
             directories.note(directory("a"), isEqual: true)
-            #expect(directories.standing(directory("a")) == .unproven(equal: count))
+            #expect(directories.status(directory("a")) == .unproven(equal: count))
         }
         for _ in 0..<2 {
             directories.note(directory("a"), isEqual: true)
-            #expect(directories.standing(directory("a")) == .shared)
+            #expect(directories.status(directory("a")) == .shared)
         }
         for isEqual in [false, true, true, true, true] {
             directories.note(directory("a"), isEqual: isEqual)
-            #expect(directories.standing(directory("a")) == .notShared)
+            #expect(directories.status(directory("a")) == .notShared)
         }
         for number in 0..<100 { directories.note(directory("\(number)"), isEqual: true) }
         #expect(directories.count <= 10)

@@ -43,7 +43,7 @@ import Testing
             let verdict = cores[index].verdict
             var facts = MemberFacts(
                 name: "n\(index)", endpoint: Endpoint(ipv4: 0x7F00_0001, port: 1), zone: "", version: "0.2.0",
-                standing: verdict.isPassedOver ? .failing : .serving)
+                serviceState: verdict.isPassedOver ? .failing : .serving)
             facts.health = verdict.health
             return MemberView(
                 identity: MemberIdentity(id: ids[index], boot: Boot(1), session: 1), incarnation: 0, status: .alive,

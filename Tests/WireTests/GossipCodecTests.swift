@@ -153,15 +153,15 @@ import Wire
 
     @Test(arguments: [3, 255, 256, .max] as [UInt32])
     func `a standing that is not known is not serving`(number: UInt32) throws {
-        for standing in MemberStanding.allCases {
+        for serviceState in ServiceState.allCases {
             var generator = SeededGenerator(seed: 8)
             var facts = generator.facts()
-            facts.standing = standing
+            facts.serviceState = serviceState
             var message = GossipCodec.encode(facts)
-            #expect(message.standing == UInt32(standing.rawValue))
+            #expect(message.standing == UInt32(serviceState.rawValue))
             #expect(try GossipCodec.decode(message) == facts)
             message.standing = number
-            facts.standing = .draining
+            facts.serviceState = .draining
             #expect(try GossipCodec.decode(message) == facts)
         }
     }

@@ -74,7 +74,7 @@ import Wire
         let label = String(repeating: "x", count: Limits.memberLabelByteCount)
         let update = MemberUpdate(
             identity: identity, incarnation: .max, status: .dead, accuser: id,
-            facts: MemberFacts(name: label, endpoint: endpoint, zone: label, version: label, standing: .failing),
+            facts: MemberFacts(name: label, endpoint: endpoint, zone: label, version: label, serviceState: .failing),
             statusAgeSeconds: .max)
         #expect(try nested(GossipCodec.encode(update)) == update.byteCount)
         for kind: GossipPacket.Kind in [
@@ -95,7 +95,7 @@ import Wire
             accuser: id,
             facts: MemberFacts(
                 name: label, endpoint: Endpoint(address: id.bits, port: .max), zone: label, version: label,
-                standing: .failing),
+                serviceState: .failing),
             statusAgeSeconds: .max)
         let load = LoadRecord(
             node: id, boot: Boot(.max), version: .max, ageMilliseconds: .max,

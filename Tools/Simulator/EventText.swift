@@ -21,7 +21,7 @@ extension World {
             "knows that \(name(of: id)) has ended and will come back"
         case .died(let id, let accuser): "holds \(name(of: id)) for dead, convicted by \(name(of: accuser))"
         case .departed(let id): "knows that \(name(of: id)) has left"
-        case .standingChanged(let id, let standing): "knows that \(name(of: id)) is \(standing)"
+        case .serviceStateChanged(let id, let serviceState): "knows that \(name(of: id)) is \(serviceState)"
         case .moved(let id, _): "knows that \(name(of: id)) has a new address"
         case .healthChanged(let id): "has a new health report of \(name(of: id))"
         case .forgotten(let id): "forgets \(name(of: id))"
@@ -57,7 +57,7 @@ extension World {
         let updates = packet.updates.map { update in
             "\(name(of: update.identity.id)) \(update.status) \(update.identity.boot.rawValue).\(update.incarnation)"
                 + (update.accuser.map { " by \(name(of: $0))" } ?? "")
-                + (update.facts.map { $0.standing == .serving ? "" : " \($0.standing)" } ?? "")
+                + (update.facts.map { $0.serviceState == .serving ? "" : " \($0.serviceState)" } ?? "")
         }
         return updates.isEmpty ? kind : kind + " [" + updates.joined(separator: ", ") + "]"
     }
@@ -80,7 +80,7 @@ extension World {
         case .probeRequested(_, let packet): "\(name(of: packet.sender.id)) over TCP: \(text(packet))"
         case .probed(_, let packet?): "\(name(of: packet.sender.id)) over TCP: \(text(packet))"
         case .probed(_, nil): "no answer over TCP"
-        case .standing(let standing): "be \(standing)"
+        case .serviceState(let serviceState): "be \(serviceState)"
         case .address(let endpoint): "advertise \(endpoint)"
         case .health(let health): "report \(health.symptom?.name ?? "no symptom"), \(health.silentCount) silent peers"
         case .leave: "leave"

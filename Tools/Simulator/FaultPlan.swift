@@ -30,7 +30,7 @@ package struct FaultPlan: Sendable {
 
     private enum Fault: Int, CaseIterable {
         case crash, crashOfMachine, restart, pause, stalls, partition, oneWay, isolation, datagrams, leave, join, loss
-        case latency, clone, restoredBoot, standing, leaveForRestart
+        case latency, clone, restoredBoot, serviceState, leaveForRestart
     }
 
     /// Who was touched by a fault is blamed for nothing until it is over and has been forgotten by all.
@@ -129,8 +129,8 @@ package struct FaultPlan: Sendable {
             // It runs until its word is out.
             excuse(node, world)
             world.leaveForRestart(node)
-        case .standing:
-            let all = MemberStanding.allCases
+        case .serviceState:
+            let all = ServiceState.allCases
             world.change(node, to: all[world.chance.number(below: all.count)])
         case .join:
             if world.nodes.count < 2 * nodes.upperBound { world.start(world.addNode(), seeds: [node]) }

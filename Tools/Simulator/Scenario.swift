@@ -86,8 +86,8 @@ package struct Scenario {
     private static func view(of node: SimulatedNode, in world: World) -> String {
         guard node.isRunning else { return "does not run" }
         return node.core.members.map { member in
-            let standing = member.facts.standing == .serving ? "" : " (\(member.facts.standing))"
-            return "\(world.name(of: member.identity.id)) \(member.status)\(standing)"
+            let serviceState = member.facts.serviceState == .serving ? "" : " (\(member.facts.serviceState))"
+            return "\(world.name(of: member.identity.id)) \(member.status)\(serviceState)"
         }.joined(separator: ", ")
     }
 

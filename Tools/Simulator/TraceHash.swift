@@ -30,7 +30,7 @@ package struct TraceHash: Hashable, Sendable {
         add(update.identity)
         add(UInt64(update.incarnation) << 8 | UInt64(update.status.rawValue))
         if let accuser = update.accuser { add(accuser) }
-        if let facts = update.facts { add(UInt64(facts.standing.rawValue)) }
+        if let facts = update.facts { add(UInt64(facts.serviceState.rawValue)) }
     }
 
     mutating func add(_ load: LoadRecord) {
@@ -101,7 +101,7 @@ package struct TraceHash: Hashable, Sendable {
             add(stream.rawValue)
             if let packet { add(packet) }
         case .leave: add(9)
-        case .standing(let standing): add(10 << 8 | UInt64(standing.rawValue))
+        case .serviceState(let serviceState): add(10 << 8 | UInt64(serviceState.rawValue))
         case .leaveForRestart: add(20)
         case .address(let endpoint): add(40 << 32 ^ endpoint.address.low)
         case .health(let health):
@@ -166,7 +166,7 @@ package struct TraceHash: Hashable, Sendable {
             case .tableFull(let id): (38, id)
             case .moved(let id, _): (41, id)
             case .healthChanged(let id): (43, id)
-            case .standingChanged(let id, let standing): (39 << 8 | UInt64(standing.rawValue), id)
+            case .serviceStateChanged(let id, let serviceState): (39 << 8 | UInt64(serviceState.rawValue), id)
             }
         add(tag)
         if let id { add(id) }

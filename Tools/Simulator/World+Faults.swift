@@ -76,8 +76,8 @@ extension World {
 
     package func leaveForRestart(_ node: SimulatedNode) { if node.isRunning { deliver(.leaveForRestart, to: node) } }
 
-    package func change(_ node: SimulatedNode, to standing: MemberStanding) {
-        if node.isRunning { deliver(.standing(standing), to: node) }
+    package func change(_ node: SimulatedNode, to serviceState: ServiceState) {
+        if node.isRunning { deliver(.serviceState(serviceState), to: node) }
     }
 
     func end(_ node: SimulatedNode, _ state: SimulatedNode.State) {
@@ -173,11 +173,11 @@ extension World {
         let running = running
         guard let first = running.first else { return true }
         return running.allSatisfy { $0.core.digest == first.core.digest && $0.core.presentCount == running.count }
-            && running.allSatisfy { node in Self.standings(node) == Self.standings(first) }
+            && running.allSatisfy { node in Self.serviceStates(node) == Self.serviceStates(first) }
     }
 
     /// Of all that the node remembers, the dead included: by id.
-    private static func standings(_ node: SimulatedNode) -> [MemberStanding] {
-        node.core.members.map(\.facts.standing)
+    private static func serviceStates(_ node: SimulatedNode) -> [ServiceState] {
+        node.core.members.map(\.facts.serviceState)
     }
 }

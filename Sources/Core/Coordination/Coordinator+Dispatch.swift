@@ -285,7 +285,7 @@ extension Coordinator {
     mutating func isHoldingBack(at now: Instant) -> Bool {
         guard timers[.claiming] != nil else { return false }
         // One that hands its records over is no replica to compare with, and may be the only one to have what is new.
-        let isToldMore = startedWithJobs && members.byID.values.contains { $0.isAlive && $0.standing != .serving }
+        let isToldMore = startedWithJobs && members.byID.values.contains { $0.isAlive && $0.serviceState != .serving }
         let isReady = comparisons.unsynced.isEmpty && catalogue.isCompared && !isToldMore
         if timers.isDue(.claiming, at: now) || isReady || isBroken(by: .claimWithoutGrace) {
             timers[.claiming] = nil

@@ -35,14 +35,14 @@ extension Coordinator {
     mutating func continueDrain(in step: inout Step<some Ledger>) throws(LedgerError) {
         if isReturning {
             isReturning = false
-            members.setOwnStanding(.serving)
+            members.setOwnServiceState(.serving)
             try replacePlacement(in: &step)
         }
         guard var drain else { return }
         if !drain.isAnnounced {
             drain.isAnnounced = true
             if drain.directive.mode == .leave, hasOtherHolders {
-                members.setOwnStanding(.draining)
+                members.setOwnServiceState(.draining)
                 self.drain = drain
                 try replacePlacement(in: &step)
             }

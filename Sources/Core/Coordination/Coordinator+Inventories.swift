@@ -154,7 +154,7 @@ extension Coordinator {
     }
 
     private var writablePeers: [NodeID] {
-        members.alivePeers.filter { members.keepsInventories($0) && members[$0]?.standing != .failing }
+        members.alivePeers.filter { members.keepsInventories($0) && members[$0]?.serviceState != .failing }
     }
 
     private func unspreadMarks(of id: BatchID, ledger: some Ledger) throws(LedgerError) -> Inventory {

@@ -12,7 +12,7 @@ extension Coordinator {
     /// Releases before 0.2 do not answer probes, and a node that does not serve holds up nobody.
     private func isWatched(_ peer: NodeID) -> Bool {
         guard !configuration.isReadOnly, let member = members[peer] else { return false }
-        return member.isAlive && member.standing == .serving && member.keepsInventories
+        return member.isAlive && member.serviceState == .serving && member.keepsInventories
     }
 
     mutating func watchLink(sending message: CoordinationMessage, to peer: NodeID, at now: Instant) {
@@ -41,7 +41,7 @@ extension Coordinator {
     // MARK: Nodes that are passed over
 
     /// Whether a member has stepped aside. When all have, they hold the shards nevertheless.
-    func isPassedOver(_ id: NodeID) -> Bool { members[id]?.standing == .failing && !servingNodes.contains(id) }
+    func isPassedOver(_ id: NodeID) -> Bool { members[id]?.serviceState == .failing && !servingNodes.contains(id) }
 
     /// Whether jobs may be leased to a member.
     func mayHoldJobs(_ id: NodeID) -> Bool { members.isAlive(id) && !isPassedOver(id) }
@@ -55,7 +55,7 @@ extension Coordinator {
         let added = passedOver.subtracting(passedOverMembers)
         passedOverMembers = passedOver
         let accusers = list.filter { $0.reportsSilence && $0.id != node && isWatched($0.id) }.map(\.id)
-        links.noteStanding(
+        links.noteAccusations(
             accusers: accusers, isPassedOver: passedOver.contains(node) && !configuration.isReadOnly, at: step.now)
         guard !added.isEmpty, !configuration.isReadOnly else { return }
         leases.end { added.contains($0.thief) }

@@ -8,7 +8,7 @@ extension Coordinator {
         for member in list {
             let before = members[member.id]
             var known = KnownMember(
-                boot: member.boot, isAlive: member.isAlive, standing: member.standing, zone: member.zone,
+                boot: member.boot, isAlive: member.isAlive, serviceState: member.serviceState, zone: member.zone,
                 keepsInventories: member.keepsInventories)
             if !member.isAlive {
                 // Away since before this node has started, perhaps.
@@ -21,7 +21,7 @@ extension Coordinator {
         // Another process was found to have had this boot: what is said from now on is said by the new one.
         if let own = list.first(where: { $0.id == node }) { boot = max(boot, own.boot) }
         after[node] = KnownMember(
-            boot: boot, isAlive: true, standing: ownStanding(list), zone: configuration.zone)
+            boot: boot, isAlive: true, serviceState: ownServiceState(list), zone: configuration.zone)
         let isFirst = !isSettled
         isSettled = true
         guard after != members.byID || isFirst else { return }
@@ -39,10 +39,10 @@ extension Coordinator {
     }
 
     /// A drain decides for itself; otherwise the node is what it was told to say of itself.
-    private func ownStanding(_ list: [ClusterMember]) -> MemberStanding {
-        let hasHeirs = list.contains { $0.id != node && $0.isAlive && $0.standing == .serving }
+    private func ownServiceState(_ list: [ClusterMember]) -> ServiceState {
+        let hasHeirs = list.contains { $0.id != node && $0.isAlive && $0.serviceState == .serving }
         if let drain, drain.directive.mode == .leave, hasHeirs { return .draining }
-        let told = list.first { $0.id == node }?.standing ?? .serving
+        let told = list.first { $0.id == node }?.serviceState ?? .serving
         return told == .failing ? .failing : .serving
     }
 
@@ -64,9 +64,9 @@ extension Coordinator {
     mutating func replacePlacement(
         isFirst: Bool = false, before: [NodeID: KnownMember]? = nil, in step: inout Step<some Ledger>
     ) throws(LedgerError) {
-        var holding = members.byID.filter { $0.value.standing == .serving && !$0.value.isReplaced }
+        var holding = members.byID.filter { $0.value.serviceState == .serving && !$0.value.isReplaced }
         // Where nobody can write, those that can still read answer for what they hold.
-        if holding.isEmpty { holding = members.byID.filter { $0.value.isAlive && $0.value.standing == .failing } }
+        if holding.isEmpty { holding = members.byID.filter { $0.value.isAlive && $0.value.serviceState == .failing } }
         let holders = holding.map { PlacementMember(id: $0.key, zone: $0.value.zone) }.sorted()
         let alive = Set(members.byID.filter(\.value.isAlive).keys)
         servingNodes = holders.map(\.id).filter { alive.contains($0) }

@@ -124,7 +124,7 @@ package struct Coordinator: Sendable {
         inventories = Inventories(layout: configuration.layout)
         members = KnownMembers(
             only: configuration.node,
-            KnownMember(boot: configuration.boot, isAlive: true, standing: .serving, zone: configuration.zone))
+            KnownMember(boot: configuration.boot, isAlive: true, serviceState: .serving, zone: configuration.zone))
         isSettled = configuration.isAlone
         servingNodes = configuration.isAlone ? [configuration.node] : []
         timers[.comparison] = .origin

@@ -43,7 +43,7 @@ package struct ClusterMember: Hashable, Sendable {
     package var boot: Boot
     /// Whether it is there: alive or suspect, not dead.
     package var isAlive: Bool
-    package var standing: MemberStanding
+    package var serviceState: ServiceState
     package var zone: String
     /// Of one that is not there: for how long it had been away when that was first told.
     package var absence: Duration
@@ -53,7 +53,7 @@ package struct ClusterMember: Hashable, Sendable {
     package var reportsSilence: Bool
 
     package init(
-        id: NodeID, boot: Boot, isAlive: Bool = true, standing: MemberStanding = .serving, zone: String = "",
+        id: NodeID, boot: Boot, isAlive: Bool = true, serviceState: ServiceState = .serving, zone: String = "",
         absence: Duration = .zero, keepsInventories: Bool = true, reportsSilence: Bool = false
     ) {
         self.reportsSilence = reportsSilence
@@ -62,7 +62,7 @@ package struct ClusterMember: Hashable, Sendable {
         self.id = id
         self.boot = boot
         self.isAlive = isAlive
-        self.standing = standing
+        self.serviceState = serviceState
         self.zone = zone
     }
 }

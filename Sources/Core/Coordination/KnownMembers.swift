@@ -6,7 +6,7 @@ import ClusterModel
 struct KnownMember: Hashable, Sendable {
     var boot: Boot
     var isAlive: Bool
-    var standing: MemberStanding
+    var serviceState: ServiceState
     var zone: String
     var keepsInventories = true
     /// When it was first seen dead; nil while it is alive.
@@ -36,7 +36,7 @@ struct KnownMembers: Sendable {
 
     func isAlive(_ id: NodeID) -> Bool { byID[id]?.isAlive == true }
 
-    func isServing(_ id: NodeID) -> Bool { byID[id]?.standing == .serving }
+    func isServing(_ id: NodeID) -> Bool { byID[id]?.serviceState == .serving }
 
     func keepsInventories(_ id: NodeID) -> Bool { byID[id]?.keepsInventories ?? true }
 
@@ -49,7 +49,7 @@ struct KnownMembers: Sendable {
         hasLegacyPeers = alivePeers.contains { members[$0]?.keepsInventories == false }
     }
 
-    mutating func setOwnStanding(_ standing: MemberStanding) { byID[node]?.standing = standing }
+    mutating func setOwnServiceState(_ serviceState: ServiceState) { byID[node]?.serviceState = serviceState }
 
     /// When the next absence has lasted for so long.
     func nextReplacement(after time: Duration) -> Instant? {

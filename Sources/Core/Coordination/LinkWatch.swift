@@ -82,7 +82,7 @@ struct LinkWatch: Sendable {
     /// While this node is overloaded, the peers whose answers are overdue; otherwise 0.
     var congestion: Int { isOverloaded ? links.values.count { $0.missedRounds != nil } : 0 }
 
-    mutating func noteStanding(accusers: [NodeID], isPassedOver: Bool, at now: Instant) {
+    mutating func noteAccusations(accusers: [NodeID], isPassedOver: Bool, at now: Instant) {
         let isNews = accusers.contains { !self.accusers.contains($0) } || (isPassedOver && !self.isPassedOver)
         self.accusers = accusers
         self.isPassedOver = isPassedOver

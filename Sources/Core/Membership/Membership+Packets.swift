@@ -137,7 +137,7 @@ extension Membership {
         let told = packet.updates.count == first.count ? nil : member?.id
         // A silent peer may hear nothing but the answers to its own pings, and miss the gossip about it. The datagram
         // that announced a failure may have been lost.
-        if let member, own.facts.standing == .failing || own.facts.health.silentPeers.contains(member.id),
+        if let member, own.facts.serviceState == .failing || own.facts.health.silentPeers.contains(member.id),
             ownUpdate.byteCount <= room
         {
             packet.updates.append(ownUpdate)

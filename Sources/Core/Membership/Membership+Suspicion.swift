@@ -130,7 +130,7 @@ extension Membership {
     func toTell(_ update: MemberUpdate) -> MemberUpdate {
         var told = update
         if let facts = table[update.identity.id]?.facts {
-            let isOrdinary = facts.standing == .serving && facts.health.isEmpty
+            let isOrdinary = facts.serviceState == .serving && facts.health.isEmpty
             told.facts = update.status == .alive || !isOrdinary ? facts : nil
         }
         return told
@@ -156,7 +156,7 @@ extension Membership {
             if let facts = update.facts {
                 member.facts = facts
             } else if isNewer {
-                member.facts.standing = .serving
+                member.facts.serviceState = .serving
                 member.facts.health = MemberHealth()
             }
             change(&member)

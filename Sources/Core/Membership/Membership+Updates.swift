@@ -21,8 +21,8 @@ extension Membership {
         }
         restoreHealth(of: member, from: update)
         mergeAboutOther(update, member, isFullState: isFullState, at: now, into: &effects)
-        if let standing = table[member.id]?.facts.standing, standing != member.facts.standing {
-            effects.append(.event(.standingChanged(member.id, standing)))
+        if let serviceState = table[member.id]?.facts.serviceState, serviceState != member.facts.serviceState {
+            effects.append(.event(.serviceStateChanged(member.id, serviceState)))
         }
         noticeHealth(of: member, into: &effects)
         noticeMove(of: member, into: &effects)
@@ -194,14 +194,14 @@ extension Membership {
     }
 
     /// This node's own standing has changed. It spreads like a refutation: a raised incarnation beats what is known.
-    mutating func changeStanding(
-        to standing: MemberStanding, at now: Instant, into effects: inout [MembershipEffect]
+    mutating func changeServiceState(
+        to serviceState: ServiceState, at now: Instant, into effects: inout [MembershipEffect]
     ) {
-        guard !isLeaving, own.facts.standing != standing else { return }
-        let isUrgent = own.facts.standing == .failing || standing == .failing
-        _ = table.update(identity.id) { $0.facts.standing = standing }
+        guard !isLeaving, own.facts.serviceState != serviceState else { return }
+        let isUrgent = own.facts.serviceState == .failing || serviceState == .failing
+        _ = table.update(identity.id) { $0.facts.serviceState = serviceState }
         announce(above: own.incarnation, at: now, into: &effects)
-        effects.append(.event(.standingChanged(identity.id, standing)))
+        effects.append(.event(.serviceStateChanged(identity.id, serviceState)))
         gossip(at: now, into: &effects)
         guard isUrgent else { return }
         // Gossip misses a member now and then, which would keep a failing primary until its next full exchange.

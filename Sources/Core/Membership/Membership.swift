@@ -135,7 +135,7 @@ package struct Membership: Sendable {
             effects.append(.replyToProbe(stream, take(packet, from: nil, at: now, into: &effects)))
         case .probed(let stream, let packet): finishStreamProbe(stream, packet, at: now, into: &effects)
         case .health(let health): changeHealth(to: health, at: now, into: &effects)
-        case .standing(let standing): changeStanding(to: standing, at: now, into: &effects)
+        case .serviceState(let serviceState): changeServiceState(to: serviceState, at: now, into: &effects)
         case .address(let endpoint): changeAddress(to: endpoint, at: now, into: &effects)
         case .leave: leave(saying: .left, at: now, into: &effects)
         case .leaveForRestart: leave(saying: .dead, at: now, into: &effects)
@@ -185,7 +185,7 @@ package struct Membership: Sendable {
         switch input {
         case .exchangeRequested(let stream, _): effects.append(.replyToExchange(stream, .refused(.unavailable)))
         case .probeRequested(let stream, _): effects.append(.replyToProbe(stream, nil))
-        case .timer, .datagram, .join, .rejoin, .discovered, .load, .exchanged, .probed, .standing, .address,
+        case .timer, .datagram, .join, .rejoin, .discovered, .load, .exchanged, .probed, .serviceState, .address,
             .health, .leave, .leaveForRestart:
             break
         }

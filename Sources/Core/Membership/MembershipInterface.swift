@@ -44,7 +44,7 @@ package enum MembershipInput: Hashable, Sendable {
     /// The end of a probe over TCP that this node began; nil when nothing came.
     case probed(StreamID, GossipPacket?)
     /// This node's own standing, whenever it changes; told at once to others. Ignored once it is leaving.
-    case standing(MemberStanding)
+    case serviceState(ServiceState)
     /// This node's health report, whenever it changes. Hand it in before the standing that it explains.
     case health(MemberHealth)
     /// The address at which the others reach this node, whenever it changes; announced at once. Ignored once it is leaving.
@@ -126,7 +126,7 @@ package enum MembershipEvent: Hashable, Sendable {
     case died(NodeID, accuser: NodeID)
     case departed(NodeID)
     /// A known member, this node included, has another standing. Not told for one that is new: `appeared` has its facts.
-    case standingChanged(NodeID, MemberStanding)
+    case serviceStateChanged(NodeID, ServiceState)
     /// A known member, this node included, has another symptom, or has started or stopped to report this node as silent.
     case healthChanged(NodeID)
     /// A running member, this node included, advertises another address than before.

@@ -38,7 +38,7 @@ package struct MemberNews: Sendable {
         return views.filter { $0.status != .left }.map { view in
             ClusterMember(
                 id: view.identity.id, boot: view.identity.boot, isAlive: view.status.isPresent,
-                standing: view.facts.isPassedOver && !view.isSelf ? .failing : view.facts.standing,
+                serviceState: view.facts.isPassedOver && !view.isSelf ? .failing : view.facts.serviceState,
                 zone: view.facts.zone,
                 absence: view.status.isPresent ? .zero : max(.zero, now - view.since),
                 keepsInventories: !view.facts.version.hasPrefix("0.1."),

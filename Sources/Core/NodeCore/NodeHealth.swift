@@ -212,11 +212,11 @@ private struct PeerHealth {
         for member in members where member.status.isPresent {
             let (id, symptom) = (member.identity.id, member.facts.health.symptom)
             guard id != node else {
-                isServing = member.facts.standing == .serving
+                isServing = member.facts.serviceState == .serving
                 continue
             }
             if let received = member.loadReceived { lastGossip = max(lastGossip ?? received, received) }
-            switch member.facts.standing {
+            switch member.facts.serviceState {
             case .serving: if symptom == nil { sound[id] = member } else { symptomatic.append(id) }
             case .draining: break
             case .failing:

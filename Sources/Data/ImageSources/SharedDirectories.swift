@@ -26,34 +26,34 @@ package final class SharedDirectories: Sendable {
         }
     }
 
-    package enum Standing: Hashable, Sendable {
+    package enum ShareStatus: Hashable, Sendable {
         case unproven(equal: Int)
         case shared
         case notShared
     }
 
-    private let standings: Mutex<RecentValues<Directory, Standing>>
+    private let statuses: Mutex<RecentValues<Directory, ShareStatus>>
 
-    package init(limit: Int = Limits.sharedDirectoryCount) { standings = Mutex(RecentValues(limit: limit)) }
+    package init(limit: Int = Limits.sharedDirectoryCount) { statuses = Mutex(RecentValues(limit: limit)) }
 
-    package var count: Int { standings.withLock { $0.count } }
+    package var count: Int { statuses.withLock { $0.count } }
 
-    package func standing(_ directory: Directory) -> Standing {
-        standings.withLock { $0.value(directory) } ?? .unproven(equal: 0)
+    package func status(_ directory: Directory) -> ShareStatus {
+        statuses.withLock { $0.value(directory) } ?? .unproven(equal: 0)
     }
 
     /// Takes in that a file of the directory was compared.
     package func note(_ directory: Directory, isEqual: Bool) {
-        standings.withLock { standings in
-            let new: Standing =
-                switch standings.value(directory) ?? .unproven(equal: 0) {
+        statuses.withLock { statuses in
+            let new: ShareStatus =
+                switch statuses.value(directory) ?? .unproven(equal: 0) {
                 case .notShared: .notShared
                 case .shared: isEqual ? .shared : .notShared
                 case .unproven where !isEqual: .notShared
                 case .unproven(let equal):
                     equal + 1 >= Limits.sharedFileSystemProofCount ? .shared : .unproven(equal: equal + 1)
                 }
-            standings.set(directory, new)
+            statuses.set(directory, new)
         }
     }
 }

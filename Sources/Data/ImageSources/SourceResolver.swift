@@ -236,7 +236,7 @@ package struct SourceResolver: Sendable {
             file.facts.fingerprint == fingerprint
         else { return nil }
         let directory = SharedDirectories.Directory(of: source, facts: file.facts, other: origin)
-        switch directories.standing(directory) {
+        switch directories.status(directory) {
         case .shared: return file
         case .notShared: return nil
         case .unproven: break
@@ -260,7 +260,7 @@ package struct SourceResolver: Sendable {
             file.facts.fingerprint == specification.fingerprint
         else { return nil }
         let directory = SharedDirectories.Directory(of: specification.source, facts: file.facts, other: origin)
-        return directories.standing(directory) == .shared ? file : nil
+        return directories.status(directory) == .shared ? file : nil
     }
 
     // MARK: From another node

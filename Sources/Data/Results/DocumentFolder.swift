@@ -13,7 +13,7 @@ import SystemSupport
 /// Writes documents of any number of passes over a batch; each adds what has ended since the one before.
 package final class DocumentFolder {
     /// How a source stood in the current pass.
-    private enum Standing {
+    private enum SourceStatus {
         /// It has a document, of this content.
         case delivered(UInt64)
         /// It has no document: the file is not a readable image.
@@ -35,7 +35,7 @@ package final class DocumentFolder {
     private var cached: (components: [[UInt8]], descriptor: CInt)?
     private var origins: DocumentOrigins
     /// Of the current pass, by the hash of the source.
-    private var standings: [UInt64: Standing] = [:]
+    private var statuses: [UInt64: SourceStatus] = [:]
     /// The documents that the current pass has written or found up to date.
     private var current: Set<UInt64> = []
     package private(set) var report = FolderReport()
@@ -107,15 +107,15 @@ package final class DocumentFolder {
     /// Begins a pass; what one has left that broke off is forgotten.
     package func beginPass() {
         documents.drop()
-        (standings, current, report.conflicts) = ([:], [], FolderReport.Sample())
+        (statuses, current, report.conflicts) = ([:], [], FolderReport.Sample())
     }
 
     /// Takes the next row of a pass, in the order of an export.
     package func write(_ record: ExportRecord) throws(ExportError) {
         try documents.add(record, install)
         let source: UInt64 = InventoryHash.of(record.document.bytes)
-        guard standings[source] == nil else { return }
-        standings[source] =
+        guard statuses[source] == nil else { return }
+        statuses[source] =
             record.outcome == .failed && record.failure?.code.isOfTheFile == true ? .corrupt : .unavailable
     }
 
@@ -159,7 +159,7 @@ package final class DocumentFolder {
                 continue
             }
             let mayRemove: Bool
-            switch standings[InventoryHash.of(origin.source.bytes)] {
+            switch statuses[InventoryHash.of(origin.source.bytes)] {
             case .delivered(let content):
                 // A format that this run does not ask for is valid for as long as the scan is the same.
                 let isAsked: Bool = kinds.contains {
@@ -218,7 +218,7 @@ package final class DocumentFolder {
 
     private func install(_ finished: SourceDocuments.Finished) throws(ExportError) {
         // A source without tables is delivered too: those that an earlier run wrote for it are stale.
-        if finished.pieces.isEmpty { standings[InventoryHash.of(finished.source.bytes)] = .delivered(finished.content) }
+        if finished.pieces.isEmpty { statuses[InventoryHash.of(finished.source.bytes)] = .delivered(finished.content) }
         for piece in finished.pieces { try install(piece, of: finished) }
     }
 
@@ -240,7 +240,7 @@ package final class DocumentFolder {
             }
             origins.note(origin, of: document)
             current.insert(key)
-            standings[source] = .delivered(origin.content)
+            statuses[source] = .delivered(origin.content)
         }
         if isKept { return accept() }
         if CPath.with(name, { faccessat(folder, $0, F_OK, AT_SYMLINK_NOFOLLOW) }) == 0 || errno != ENOENT {

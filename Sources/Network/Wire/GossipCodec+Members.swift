@@ -27,7 +27,7 @@ extension GossipCodec {
         message.endpoint = encode(facts.endpoint)
         message.zone = facts.zone
         message.version = facts.version
-        message.standing = UInt32(facts.standing.rawValue)
+        message.standing = UInt32(facts.serviceState.rawValue)
         if !facts.health.isEmpty { message.health = encode(facts.health) }
         return message
     }
@@ -90,7 +90,7 @@ extension GossipCodec {
         var facts = MemberFacts(
             name: try label(message.name, "name"), endpoint: try decode(message.endpoint),
             zone: try label(message.zone, "zone"), version: try label(message.version, "version"),
-            standing: standing(message.standing))
+            serviceState: serviceState(message.standing))
         if message.hasHealth { facts.health = try decode(message.health) }
         return facts
     }
@@ -107,8 +107,8 @@ extension GossipCodec {
     }
 
     /// A standing of a later version is not serving: such a member is not given data to hold.
-    private static func standing(_ number: UInt32) -> MemberStanding {
-        UInt8(exactly: number).flatMap { MemberStanding(rawValue: $0) } ?? .draining
+    private static func serviceState(_ number: UInt32) -> ServiceState {
+        UInt8(exactly: number).flatMap { ServiceState(rawValue: $0) } ?? .draining
     }
 
     package static func decode(_ message: Ocr_V1_UpdateMessage) throws(PacketError) -> MemberUpdate {

@@ -26,19 +26,19 @@ package struct NodeEngineParts: Sendable {
     /// Takes messages for other nodes.
     package let post: PeerPost
     package let cluster: ClusterReference
-    package let standing: OwnStanding
+    package let serviceState: LocalServiceState
     package let ending: NodeEnding
 
     package init(
         options: NodeOptions, logger: Logger, makeExecutor: SlotExecutorFactory?, post: PeerPost,
-        cluster: ClusterReference, standing: OwnStanding, ending: NodeEnding
+        cluster: ClusterReference, serviceState: LocalServiceState, ending: NodeEnding
     ) {
         self.options = options
         self.logger = logger
         self.makeExecutor = makeExecutor
         self.post = post
         self.cluster = cluster
-        self.standing = standing
+        self.serviceState = serviceState
         self.ending = ending
     }
 }
@@ -63,13 +63,13 @@ package struct NodeEngine: Sendable {
             send: { [post = parts.post] in post.post($1, to: $0) },
             onEvent: { logger.note($0) },
             onStep: { [departure = parts.ending.departure] in departure.note($0.drain) },
-            onFailing: { [standing = parts.standing] error in
+            onFailing: { [serviceState = parts.serviceState] error in
                 if let error {
                     logger.critical("the ledger cannot be written, the node is not accepting work: \(error)")
                 } else {
                     logger.notice("the ledger is writable again")
                 }
-                standing.note(isFailing: error != nil)
+                serviceState.note(isFailing: error != nil)
             },
             onFailure: { [ending = parts.ending] in ending.ledgerFailed($0) })
         let opened = Mutex<NodeEngine?>(nil)
@@ -106,8 +106,9 @@ package struct NodeEngine: Sendable {
         self.loop = loop
         directory = ledger.dataDirectory
         reader = try LedgerReader(directory: options.dataDirectory) { [ending = parts.ending] in ending.sawDamage($0) }
-        let faults = MachineFaults(options.workers, logger: parts.logger) { [standing = parts.standing] hasNoWorker in
-            standing.note(symptom: hasNoWorker ? .failingWorkers : nil)
+        let faults = MachineFaults(options.workers, logger: parts.logger) {
+            [serviceState = parts.serviceState] hasNoWorker in
+            serviceState.note(symptom: hasNoWorker ? .failingWorkers : nil)
             // Any input makes the core look at its slots.
             loop.post(.loads([]))
         }

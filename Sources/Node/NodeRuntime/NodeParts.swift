@@ -39,14 +39,14 @@ struct NodeParts: Sendable {
     ) async throws -> NodeParts {
         let ending = NodeEnding(options, logger)
         let reference = ClusterReference()
-        let standing = OwnStanding(reference)
+        let serviceState = LocalServiceState(reference)
 
         // The ledger, and what works on it.
         let engine = try await NodeEngine.start(
             NodeEngineParts(
                 options: options, logger: logger, makeExecutor: makeExecutor,
                 post: PeerPost { await reference.value?.deliver($0, to: $1) ?? .failed }, cluster: reference,
-                standing: standing, ending: ending))
+                serviceState: serviceState, ending: ending))
         let (loop, facts, reader, executor) = (engine.loop, engine.facts, engine.reader, engine.executor)
 
         // What goes on beside them.
@@ -54,7 +54,7 @@ struct NodeParts: Sendable {
             options.exitWhenIdle.map { IdlePolicy(idleTime: $0, firstWorkTime: options.waitForWork) }, node: facts.id,
             loop: loop, logger: logger)
         let drainControl = DrainControl(
-            ending.departure, idle: idle, loop: loop, cluster: reference, standing: standing,
+            ending.departure, idle: idle, loop: loop, cluster: reference, serviceState: serviceState,
             files: engine.sources.spooling, logger: logger)
         let notices = CloudNotices(
             options.cloud, seed: facts.id.bits.low ^ facts.boot.rawValue, loop: loop, drainControl: drainControl,
@@ -109,7 +109,7 @@ struct NodeParts: Sendable {
                 ClusterSettings(facts, options), logger: logger,
                 parts: ClusterParts(
                     costs: costs, departure: ending.departure, tell: { loop.post($0) },
-                    onTurn: { standing.review(loop, $0, at: $1) }, answers: reception.answers,
+                    onTurn: { serviceState.review(loop, $0, at: $1) }, answers: reception.answers,
                     open: { reception.open($0, commands: service, sources: engine.sources) }),
                 onFatal: { ending.clusterFailed($0) })
         } catch {

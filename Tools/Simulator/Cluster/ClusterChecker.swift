@@ -24,7 +24,7 @@ package struct ClusterViolation: Hashable, Sendable {
         /// A node waits for a member whose time is over.
         case absence
         /// A node serves and fails in turns.
-        case standing
+        case serviceState
         /// A text was dropped that the sink does not have, or something is missing there in the end.
         case sink
         /// An answer was complete although jobs were missing, or stayed incomplete although none were.

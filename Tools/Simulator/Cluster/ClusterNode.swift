@@ -122,7 +122,7 @@ package final class ClusterNode {
     var isOpen: Bool { isRunning && core != nil && isJoined }
 
     /// What it announces while its ledger can be written.
-    var standing: MemberStanding { drain == .leave ? .draining : health.verdict.isPassedOver ? .failing : .serving }
+    var serviceState: ServiceState { drain == .leave ? .draining : health.verdict.isPassedOver ? .failing : .serving }
 
     /// The process has ended.
     func stopCore() {

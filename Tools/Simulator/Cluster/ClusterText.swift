@@ -27,7 +27,7 @@ enum ClusterText {
                 + members.map { member in
                     "\(world.name(of: member.id))/\(member.boot.rawValue)"
                         + (member.isAlive ? "" : " dead")
-                        + (member.standing == .serving ? "" : " \(member.standing)")
+                        + (member.serviceState == .serving ? "" : " \(member.serviceState)")
                 }.joined(separator: ", ")
         case .loads(let loads, _):
             "loads " + loads.map { "\(world.name(of: $0.id)) \($0.metrics.backlog)" }.joined(separator: ", ")

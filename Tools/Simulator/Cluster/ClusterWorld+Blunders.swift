@@ -165,7 +165,7 @@ extension ClusterWorld {
         }
         node.relapses += 1
         if node.relapses > Self.relapseCount {
-            violate(.standing, "\(node.name) has come back \(node.relapses) times to a disk that has no room")
+            violate(.serviceState, "\(node.name) has come back \(node.relapses) times to a disk that has no room")
         }
     }
 

@@ -22,7 +22,7 @@ extension ClusterWorld {
         }
         trace(node, "health: \(verdict)")
         world.deliver(.health(verdict.health), to: member)
-        world.change(member, to: node.standing)
+        world.change(member, to: node.serviceState)
     }
 
     /// The commit that hung returns.

@@ -51,7 +51,7 @@ extension ClusterWorld {
         startCore(node)
         node.isJoined = true
         node.isViewStale = true
-        world.change(node.member, to: node.standing)
+        world.change(node.member, to: node.serviceState)
         tellMembers(node)
     }
 
@@ -200,7 +200,7 @@ extension ClusterWorld {
         guard let mode = node.drain else { return }
         node.drain = nil
         take(.cancelDrain, by: node)
-        if mode == .leave { world.change(node.member, to: node.standing) }
+        if mode == .leave { world.change(node.member, to: node.serviceState) }
         allowDuplicates(ofMove: node)
     }
 

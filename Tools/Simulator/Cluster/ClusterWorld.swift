@@ -91,7 +91,7 @@ package final class ClusterWorld {
     private func hear(_ event: MembershipEvent, _ node: ClusterNode) {
         switch event {
         case .joined: node.isJoined = true
-        case .appeared, .restarted, .died, .departed, .forgotten, .standingChanged, .healthChanged: break
+        case .appeared, .restarted, .died, .departed, .forgotten, .serviceStateChanged, .healthChanged: break
         default: return
         }
         node.isViewStale = true

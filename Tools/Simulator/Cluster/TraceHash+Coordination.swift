@@ -60,7 +60,7 @@ extension TraceHash {
         case .members(let members):
             for member in members {
                 add(member.id)
-                add(member.boot.rawValue << 8 | UInt64(member.standing.rawValue) << 1 | (member.isAlive ? 1 : 0))
+                add(member.boot.rawValue << 8 | UInt64(member.serviceState.rawValue) << 1 | (member.isAlive ? 1 : 0))
             }
         case .loads(let loads, _):
             for load in loads { add(load.metrics.backlog) }

@@ -35,7 +35,7 @@ final class ScaleNode {
     /// Its figures as of the last time that somebody heard them.
     var load = LoadMetrics()
     var loadTime = Instant(nanoseconds: -1)
-    var standing = MemberStanding.serving
+    var serviceState = ServiceState.serving
     var isGone = false
     /// When it was told that its machine ends.
     var noticeTime: Instant?
@@ -72,7 +72,7 @@ final class ScaleNode {
                 secondsToDrain: core.secondsToDrain.map { UInt32(clamping: Int64($0)) },
                 isAccepting: true)
         }
-        load.isDraining = standing == .draining
+        load.isDraining = serviceState == .draining
         return load
     }
 }

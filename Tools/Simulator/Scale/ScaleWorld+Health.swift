@@ -14,7 +14,7 @@ extension ScaleWorld {
         let wasPassedOver = node.health.verdict.isPassedOver
         let views = node.views
         guard let verdict = node.health.review(signs, members: views, at: now) else { return }
-        if node.standing != .draining { node.standing = verdict.isPassedOver ? .failing : .serving }
+        if node.serviceState != .draining { node.serviceState = verdict.isPassedOver ? .failing : .serving }
         if verdict.isPassedOver, !wasPassedOver {
             if node.machine.sickness == nil { metrics.evictions += 1 } else { metrics.passedOver += 1 }
             metrics.lastPassedOver = now - ScalePlan.start
@@ -35,7 +35,7 @@ extension ScaleWorld {
     /// A node as membership would show it to the others.
     func view(of node: ScaleNode) -> MemberView {
         var facts = MemberFacts(name: "", endpoint: World.endpoint(node.index), zone: "", version: "")
-        facts.standing = node.standing
+        facts.serviceState = node.serviceState
         facts.health = node.health.verdict.health
         return MemberView(
             identity: MemberIdentity(id: node.id, boot: Boot(1), session: 0), incarnation: 0, status: .alive,

@@ -10,7 +10,7 @@ extension ScaleWorld {
     /// The truth of now, in order of the ids.
     func noteMembers() {
         let present = nodes.filter { !$0.isGone }.sorted { $0.id < $1.id }
-        memberList = present.map { ClusterMember(id: $0.id, boot: Boot(1), standing: $0.standing) }
+        memberList = present.map { ClusterMember(id: $0.id, boot: Boot(1), serviceState: $0.serviceState) }
         memberViews = present.map { view(of: $0) }
     }
 
@@ -41,10 +41,10 @@ extension ScaleWorld {
 
     /// One of the machines that serve gets notice.
     func giveNotice() throws(LedgerError) {
-        let serving = nodes.filter { !$0.isGone && $0.standing == .serving }
+        let serving = nodes.filter { !$0.isGone && $0.serviceState == .serving }
         guard serving.count > 1 else { return }
         let node = serving[chance.number(below: serving.count)]
-        node.standing = .draining
+        node.serviceState = .draining
         node.noticeTime = now
         spread(ScalePlan.news)
         queue.insert(.cutOff(node.index), at: now + ScalePlan.notice)

@@ -65,5 +65,5 @@ package struct MemberHealth: Hashable, Sendable {
 
 extension MemberFacts {
     /// Whether the other nodes do this member's work because it cannot. A drain hides the standing, but not the symptom.
-    package var isPassedOver: Bool { standing == .failing || (standing == .draining && health.symptom != nil) }
+    package var isPassedOver: Bool { serviceState == .failing || (serviceState == .draining && health.symptom != nil) }
 }

@@ -22,7 +22,7 @@ package struct MemberIdentity: Hashable, Comparable, Sendable {
 }
 
 /// Whether a member takes part in holding data (docs/internals/coordination.md#placement).
-package enum MemberStanding: UInt8, Hashable, Sendable, CaseIterable {
+package enum ServiceState: UInt8, Hashable, Sendable, CaseIterable {
     case serving = 0
     /// On its way out: others take its shards over at once.
     case draining = 1
@@ -41,18 +41,18 @@ package struct MemberFacts: Hashable, Sendable {
     /// Version of its program.
     package var version: String
     /// Changed by the member alone, together with its incarnation.
-    package var standing: MemberStanding
+    package var serviceState: ServiceState
     /// Changed in the same way.
     package var health = MemberHealth()
 
     package init(
-        name: String, endpoint: Endpoint, zone: String, version: String, standing: MemberStanding = .serving
+        name: String, endpoint: Endpoint, zone: String, version: String, serviceState: ServiceState = .serving
     ) {
         self.name = name
         self.endpoint = endpoint
         self.zone = zone
         self.version = version
-        self.standing = standing
+        self.serviceState = serviceState
     }
 }
 

@@ -101,14 +101,14 @@ package struct DeliveryPlanner: Sendable {
         -> [DeliveryTask]
     {
         var wanted: [(delivery: DeliveryTask, grace: Duration)] = []
-        var standing: [Standby: Backlog] = [:]
+        var standbyBacklogs: [Standby: Backlog] = [:]
         for entry in waiting {
-            wanted += wishes(entry, snapshot, isLeaving: isLeaving, &standing, at: now)
+            wanted += wishes(entry, snapshot, isLeaving: isLeaving, &standbyBacklogs, at: now)
         }
-        seen = standing
-        standbys.keep { standing[$0] != nil }
-        quietStandbys.keep { standing[$0] != nil }
-        takenOver = takenOver.filter { standing[$0.key] != nil && now < $0.value }
+        seen = standbyBacklogs
+        standbys.keep { standbyBacklogs[$0] != nil }
+        quietStandbys.keep { standbyBacklogs[$0] != nil }
+        takenOver = takenOver.filter { standbyBacklogs[$0.key] != nil && now < $0.value }
         forget(except: Set(wanted.map { Self.lane(of: $0.delivery) }), of: Set(waiting.map(\.batch.id)))
         // Those that have waited longest get the free writers.
         let ages: [Duration] = wanted.map { lanes.age(of: Self.lane(of: $0.delivery), at: now) }
@@ -146,7 +146,7 @@ package struct DeliveryPlanner: Sendable {
     /// The orders that one batch needs, each with the time that it should wait.
     private mutating func wishes(
         _ entry: UndeliveredBatch, _ snapshot: CoordinatorSnapshot, isLeaving: Bool,
-        _ standing: inout [Standby: Backlog],
+        _ standbyBacklogs: inout [Standby: Backlog],
         at now: Instant
     ) -> [(delivery: DeliveryTask, grace: Duration)] {
         let (id, placement) = (entry.batch.id, snapshot.placement)
@@ -170,7 +170,7 @@ package struct DeliveryPlanner: Sendable {
         var grace: Duration =
             snapshot.primaryShards.shards.contains(where: entry.pendingShards.contains) ? timing.patience : rest
         for (standby, backlog) in others where !isLeaving {
-            standing[standby] = backlog
+            standbyBacklogs[standby] = backlog
             if takenOver[standby] == nil {
                 let hasMoved: Bool =
                     seen[standby].map { backlog.count < $0.count || backlog.oldest > $0.oldest } ?? false

@@ -317,7 +317,7 @@ extension MembershipEvent {
     /// Whether the view of members is another one than before: identity, presence or standing of any.
     var changesMembers: Bool {
         switch self {
-        case .appeared, .restarted, .died, .departed, .forgotten, .standingChanged, .healthChanged, .moved, .joined:
+        case .appeared, .restarted, .died, .departed, .forgotten, .serviceStateChanged, .healthChanged, .moved, .joined:
             true
         case .suspected, .cleared, .refuted, .paused, .refreshed, .datagramsBlocked, .datagramsFlow, .joinFailed,
             .joinRefused, .rejected, .identityChallenged, .tableFull:

@@ -135,6 +135,6 @@ package final class MemberFeed: Sendable {
 extension [MemberView] {
     /// Others that stay and could take over.
     package var remainingCount: Int {
-        count { !$0.isSelf && $0.status.isPresent && $0.facts.standing == .serving }
+        count { !$0.isSelf && $0.status.isPresent && $0.facts.serviceState == .serving }
     }
 }

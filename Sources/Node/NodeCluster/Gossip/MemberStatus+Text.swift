@@ -58,7 +58,7 @@ extension Ocr_V1_NodeStatus {
     private static func state(_ member: MemberView) -> String {
         switch member.status {
         case .alive:
-            member.facts.standing == .draining || member.load?.metrics.isDraining ?? false ? "draining" : "alive"
+            member.facts.serviceState == .draining || member.load?.metrics.isDraining ?? false ? "draining" : "alive"
         case .suspect: "suspect"
         case .dead: "dead"
         case .left: "left"

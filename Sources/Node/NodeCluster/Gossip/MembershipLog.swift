@@ -29,11 +29,11 @@ enum MembershipLog {
         case .died(let id, let accuser):
             logger.warning("member \(names.text(id)) is dead: detected by \(names.text(accuser))", metadata: .peer(id))
         case .departed(let id): logger.info("member \(names.text(id)) has left", metadata: .peer(id))
-        case .standingChanged(let id, .serving):
+        case .serviceStateChanged(let id, .serving):
             logger.info("member \(names.text(id)) is back in service", metadata: .peer(id))
-        case .standingChanged(let id, .draining):
+        case .serviceStateChanged(let id, .draining):
             logger.info("member \(names.text(id)) is draining", metadata: .peer(id))
-        case .standingChanged(let id, .failing):
+        case .serviceStateChanged(let id, .failing):
             if let problem = problem(of: id, names) { logger.warning("member \(problem.sentence)") }
         case .healthChanged(let id):
             // A change of the standing follows most symptoms, and is logged with them.

@@ -102,7 +102,7 @@ extension AdminService {
         let leaving = Set(targets.others.map(\.member.identity.id) + (targets.includesSelf ? [facts.id] : []))
         let members = await cluster.value?.loop.inspect { core, _ in core.members } ?? []
         return members.count {
-            $0.status.isPresent && $0.facts.standing == .serving && !leaving.contains($0.identity.id)
+            $0.status.isPresent && $0.facts.serviceState == .serving && !leaving.contains($0.identity.id)
         }
     }
 

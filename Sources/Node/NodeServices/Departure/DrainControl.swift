@@ -35,19 +35,20 @@ package final class DrainControl: Sendable {
         (DeparturePurpose(), nil))
     private let loop: StepLoop
     private let cluster: ClusterReference
-    private let standing: OwnStanding
+    private let serviceState: LocalServiceState
     private let files: any DrainSpooling
     private let logger: Logger
 
     package init(
-        _ departure: Departure, idle: IdleExit, loop: StepLoop, cluster: ClusterReference, standing: OwnStanding,
+        _ departure: Departure, idle: IdleExit, loop: StepLoop, cluster: ClusterReference,
+        serviceState: LocalServiceState,
         files: any DrainSpooling, logger: Logger
     ) {
         self.departure = departure
         self.idle = idle
         self.loop = loop
         self.cluster = cluster
-        self.standing = standing
+        self.serviceState = serviceState
         self.files = files
         self.logger = logger
     }
@@ -90,7 +91,7 @@ package final class DrainControl: Sendable {
         loop.post(.drain(DrainDirective(mode: begun.wish.mode, deadline: deadline)))
         if begun.isNew {
             logger.info("draining within \(deadline), \(remaining) nodes remain\(reason)")
-            if begun.wish.mode == .leave { standing.note(isDraining: true) }
+            if begun.wish.mode == .leave { serviceState.note(isDraining: true) }
             if let spooling { Task { await spool(spooling, begun.number, within: deadline) } }
         }
         departure.checkAtDeadline()
@@ -101,7 +102,7 @@ package final class DrainControl: Sendable {
         guard departure.cancel() else { return false }
         requested.withLock { $0.purpose = DeparturePurpose() }
         loop.post(.cancelDrain)
-        standing.note(isDraining: false)
+        serviceState.note(isDraining: false)
         logger.info("the drain was cancelled")
         return true
     }

@@ -52,7 +52,7 @@ extension ClusterQuestions {
         let own = survey.nodes[facts.id].map { Verifier(id: facts.id, other: nil, report: $0.node) }
         let others = await otherNodes().compactMap { other -> Verifier? in
             let id = other.member.identity.id
-            guard isWorking(id), other.member.facts.standing == .serving, let report = survey.nodes[id] else {
+            guard isWorking(id), other.member.facts.serviceState == .serving, let report = survey.nodes[id] else {
                 return nil
             }
             return Verifier(id: id, other: other, report: report.node)

@@ -46,12 +46,12 @@ extension ClusterSurvey {
             submission.count = record.count
             return submission
         }
-        let standings = batches.compactMap { repairs[$0] }
-        status.commands = Array(standings.flatMap(\.commands).prefix(Self.listedCount))
+        let statuses = batches.compactMap { repairs[$0] }
+        status.commands = Array(statuses.flatMap(\.commands).prefix(Self.listedCount))
         let stages: [BatchRepair] = [.running, .due, .exhausted]
-        status.repair = stages.first { stage in standings.contains { $0.stage == stage } }?.rawValue ?? ""
-        status.repairProblem = standings.map(\.cursor.problem).first { !$0.isEmpty } ?? ""
-        status.unproven = standings.reduce(0) { $0 + $1.cursor.unproven }
+        status.repair = stages.first { stage in statuses.contains { $0.stage == stage } }?.rawValue ?? ""
+        status.repairProblem = statuses.map(\.cursor.problem).first { !$0.isEmpty } ?? ""
+        status.unproven = statuses.reduce(0) { $0 + $1.cursor.unproven }
         return status
     }
 
@@ -147,7 +147,7 @@ extension ClusterQuestions {
         }
         for (batch, waivers) in survey.waivers {
             let isOpen = survey.submissions[batch, default: []].contains { $0.kind == .repair && $0.state == .open }
-            survey.repairs[batch] = try await repairStanding(of: batch, waivers: waivers, isOpen: isOpen)
+            survey.repairs[batch] = try await repairStatus(of: batch, waivers: waivers, isOpen: isOpen)
         }
         let names = Dictionary(grouping: survey.evidence.keys, by: \.name)
         survey.twinNames = Set(names.filter { $0.value.count > 1 }.keys)

@@ -49,7 +49,7 @@ package struct ClusterSurvey: Sendable {
     /// The keys of each batch's jobs, without those that a node of a release before 0.2 answered for.
     var held: [BatchID: KeyTally] = [:]
     /// Of the same batches: how their repairs stand.
-    var repairs: [BatchID: RepairStanding] = [:]
+    var repairs: [BatchID: RepairStatus] = [:]
     /// The boot of each live member.
     var boots: [NodeID: Boot] = [:]
     /// Names that several live batches have.
@@ -95,7 +95,7 @@ package struct ClusterSurvey: Sendable {
 
     /// Names of members that are there, or should be, and did not answer.
     var silent: [String] {
-        members.filter { nodes[$0.identity.id] == nil && $0.status != .left && $0.facts.standing == .serving }
+        members.filter { nodes[$0.identity.id] == nil && $0.status != .left && $0.facts.serviceState == .serving }
             .map(\.facts.name).sorted()
     }
 

@@ -54,7 +54,7 @@ extension Ocr_V1_SubmitRecipe {
 }
 
 /// The repair of a batch that is short, as a survey has found it.
-struct RepairStanding: Sendable {
+struct RepairStatus: Sendable {
     let stage: BatchRepair
     /// Empty unless a repair has seen this loss.
     var cursor: Ocr_V1_RepairCursor = Ocr_V1_RepairCursor()
@@ -65,18 +65,18 @@ struct RepairStanding: Sendable {
 extension ClusterQuestions {
     /// How the repair of a short batch stands.
     /// - Parameter isOpen: the survey has seen the repair running. If it has ended since, `waivers` is out of date.
-    func repairStanding(
+    func repairStatus(
         of batch: BatchID, waivers: ClusterModel.Inventory, isOpen: Bool
-    ) async throws -> RepairStanding {
+    ) async throws -> RepairStatus {
         let reader = own.reader
         let inventory = try await own.reads.run { try reader.inventory(of: batch) }
         let record = inventory.submissions[BatchRepair.id]
-        var standing = RepairStanding(stage: isOpen ? .running : BatchRepair(record: record, waivers: waivers))
-        if let record, standing.stage != .due { standing.cursor = record.position.repair }
+        var status = RepairStatus(stage: isOpen ? .running : BatchRepair(record: record, waivers: waivers))
+        if let record, status.stage != .due { status.cursor = record.position.repair }
         let sources = RecordedSource.all(of: batch, inventory, watches: loop.snapshot?.watches ?? [])
-        let unlisted = sources.filter { !standing.cursor.listed.contains($0.id) }
-        standing.commands = (unlisted.isEmpty ? sources : unlisted).map(\.command)
-        return standing
+        let unlisted = sources.filter { !status.cursor.listed.contains($0.id) }
+        status.commands = (unlisted.isEmpty ? sources : unlisted).map(\.command)
+        return status
     }
 
     /// Has a repair that is due start now, rather than at the auditor's next survey.

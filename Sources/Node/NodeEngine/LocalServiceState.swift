@@ -9,7 +9,7 @@ import NodeCore
 import Synchronization
 
 /// This node's standing and health report, announced again with every change.
-package final class OwnStanding: Sendable {
+package final class LocalServiceState: Sendable {
     private struct State {
         var isDraining = false
         var isFailing = false
@@ -61,6 +61,6 @@ package final class OwnStanding: Sendable {
         gossip.post(.health(state.isFailing ? MemberHealth(symptom: .unwritableLedger) : verdict.health))
         // A draining node takes nothing in whether it is healthy or not, and its departure is what the others act on.
         let isAside = state.isFailing || verdict.isPassedOver
-        gossip.post(.standing(state.isDraining ? .draining : isAside ? .failing : .serving))
+        gossip.post(.serviceState(state.isDraining ? .draining : isAside ? .failing : .serving))
     }
 }
