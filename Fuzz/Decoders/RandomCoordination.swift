@@ -252,7 +252,7 @@ extension SeededGenerator {
             return .grant(
                 StealGrant(
                     number: next(),
-                    jobs: list(0...4) { GrantedJob(record: $0.record(.pending).record, isBackup: $0.isLucky()) },
+                    jobs: list(0...4) { GrantedJob(record: $0.record(.pending).record, isSpeculative: $0.isLucky()) },
                     batches: list(0...2) { $0.batch() },
                     leaseMilliseconds: min(number(), CoordinationCodec.millisecondLimit),
                     typicalMilliseconds: min(number(), CoordinationCodec.millisecondLimit),

@@ -12,7 +12,8 @@ struct JobHoldersTests {
 
     @Test(
         "A job leaves the places that are named, and stays in the others",
-        arguments: [.queue, .lease, .backup, .mark, .held, [.queue, .lease, .backup, .mark, .held]] as [JobHolders])
+        arguments: [.queue, .lease, .speculativeRun, .mark, .held, [.queue, .lease, .speculativeRun, .mark, .held]]
+            as [JobHolders])
     func leavesWhatIsNamed(holders: JobHolders) throws {
         var core = try crowded()
         #expect(self.holders(of: core) == all)
@@ -44,7 +45,7 @@ struct JobHoldersTests {
         #expect(core.held[key]?.isLost == true)
     }
 
-    private let all: JobHolders = [.queue, .lease, .backup, .mark, .held]
+    private let all: JobHolders = [.queue, .lease, .speculativeRun, .mark, .held]
 
     private var entry: QueueEntry {
         QueueEntry(
@@ -60,10 +61,10 @@ struct JobHoldersTests {
         let lease = Lease(
             thief: other, epoch: 0, attempt: 1, batch: World.batch, grantedAt: .origin, expiresAt: .origin)
         core.leases[key] = lease
-        core.leases.backups[key] = lease
+        core.leases.speculativeRuns[key] = lease
         core.unusedMarks[key] = UnusedMark(epoch: 0, attempt: 1)
         let record = Record(key: key, specification: World.submission(1).specification)
-        core.held.add(HeldJobs.Job(record: record, profile: .standard, isBackup: false))
+        core.held.add(HeldJobs.Job(record: record, profile: .standard, isSpeculative: false))
         return core
     }
 
@@ -73,7 +74,7 @@ struct JobHoldersTests {
         let isQueued = core.queue.entries.contains { $0.key == key }
         if isQueued || core.deferred.contains(key) || core.setAside.contains(key) { holders.insert(.queue) }
         if core.leases[key] != nil { holders.insert(.lease) }
-        if core.leases.backups[key] != nil { holders.insert(.backup) }
+        if core.leases.speculativeRuns[key] != nil { holders.insert(.speculativeRun) }
         if core.unusedMarks[key] != nil { holders.insert(.mark) }
         if core.held[key] != nil { holders.insert(.held) }
         return holders

@@ -289,7 +289,7 @@ struct StealingTests {
     }
 
     @Test("A job that takes far too long is run a second time by an idle node; the first result counts")
-    func backup() throws {
+    func speculativeRun() throws {
         let (cluster, victim, thief, _) = try uneven(60)
         let slow = try #require(victim.running.first)
         for _ in 0..<200 {
@@ -304,7 +304,7 @@ struct StealingTests {
         try cluster.tellLoads()
         try cluster.advance(.seconds(10))
         let second = thief.running.first { $0.assignment.key == slow.assignment.key }
-        #expect(second != nil && victim.core.counters.backups == 1)
+        #expect(second != nil && victim.core.counters.speculativeRuns == 1)
         if let second { try cluster.end(second, at: thief) }
         #expect(try victim.ledger.record(slow.assignment.key)?.outcome == .done)
         try cluster.end(slow, at: victim)

@@ -14,7 +14,7 @@ import Testing
         var page = PageResult(
             text: first, confidence: confidence, wordCount: 9, width: 9, height: 9, dpi: 70, rotationDegrees: 0,
             isBlank: false)
-        SecondReaders.choose(
+        FallbackEngines.choose(
             PageReading(text: answer, confidence: score), of: "m", for: &page, FallbackRequest(certainWords: []))
         return page
     }

@@ -29,7 +29,7 @@ final class ChatFixture: Sendable {
     func reader(
         at url: String, dialect: ChatDialect = .standard, keepsAnswers: Bool = false,
         _ change: (inout ReaderDefinition) -> Void = { _ in }
-    ) -> SecondReader {
+    ) -> FallbackEngine {
         var endpoint = ReaderEndpoint(url: url + "/v1", model: "reader-7b")
         endpoint.dialect = dialect
         var definition = ReaderDefinition(name: "chat", access: .endpoint(endpoint))
@@ -38,11 +38,11 @@ final class ChatFixture: Sendable {
         conditions.retry.sleep = { [self] time in waits.withLock { $0.append(time) } }
         conditions.retry.chance = { 0 }
         conditions.retry.now = { [self] in ContinuousClock.now + ahead.withLock { $0 } }
-        return SecondReader(definition, directory: keepsAnswers ? directory.path : nil, conditions: conditions)
+        return FallbackEngine(definition, directory: keepsAnswers ? directory.path : nil, conditions: conditions)
     }
 
     /// A reader that has a key.
-    func reader(at url: String, key: String) throws -> SecondReader {
+    func reader(at url: String, key: String) throws -> FallbackEngine {
         let file = directory.appending(path: "key")
         try Data("\(key)\n".utf8).write(to: file)
         return reader(at: url) { definition in

@@ -238,7 +238,7 @@ import Testing
         let server = try await FakeService { request in
             ChatServer.completion("Text \(request.body.count)", tokens: (2_000, 500))
         }
-        func reader() -> SecondReader {
+        func reader() -> FallbackEngine {
             fixture.reader(at: server.endpoint, keepsAnswers: true) { definition in
                 definition.price = ReaderPrice(inputMillion: 1, outputMillion: 4)
                 definition.spendingLimit = 0.004

@@ -27,17 +27,17 @@ import Testing
 
     private static func reader(
         parallel: Int = 1, timeout: Duration = .seconds(60), script: String = script
-    ) -> SecondReader {
+    ) -> FallbackEngine {
         var definition = ReaderDefinition(name: "script", access: .command(ReaderCommand(arguments: ["/bin/sh"])))
         definition.parallelCount = parallel
         definition.pageTimeout = timeout
         var start = ReaderStart(executable: "/bin/sh", arguments: ["sh", "-c", script], memoryByteCount: 1 << 30)
         // Pages may come slowly on a busy machine.
         start.idleTime = .seconds(3_600)
-        return SecondReader(definition, start: start, directory: nil)
+        return FallbackEngine(definition, start: start, directory: nil)
     }
 
-    private static func failure(_ reader: SecondReader, _ path: String) async -> ReaderFailure? {
+    private static func failure(_ reader: FallbackEngine, _ path: String) async -> ReaderFailure? {
         do throws(ReaderFailure) {
             _ = try await reader.read(ReaderPage(path: path))
             return nil

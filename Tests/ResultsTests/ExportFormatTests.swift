@@ -117,12 +117,12 @@ import Wire
 
     @Test func `who has read a page besides Tesseract is told, and what all of them cost`() throws {
         var record = Self.records[0]
-        record.result?.pages[0].notes.secondReading = SecondReading(reader: "paddle", isKept: true, milliseconds: 900)
+        record.result?.pages[0].notes.secondReading = FallbackReading(reader: "paddle", isKept: true, milliseconds: 900)
         record.result?.pages[0].notes.otherReadings = [
-            SecondReading(reader: "qwen", costMicros: 2_000, milliseconds: 3_100)
+            FallbackReading(reader: "qwen", costMicros: 2_000, milliseconds: 3_100)
         ]
         record.result?.pages[1].notes.otherReadings = [
-            SecondReading(reader: "qwen", problem: "refused: no", costMicros: 500)
+            FallbackReading(reader: "qwen", problem: "refused: no", costMicros: 500)
         ]
         func reading(_ name: String, _ kept: Bool, _ cost: String, _ time: Int, _ problem: String = "null") -> String {
             #""reader":"\#(name)","reader_kept":\#(kept),"reader_cost":\#(cost),"reader_milliseconds":\#(time),"#

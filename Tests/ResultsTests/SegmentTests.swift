@@ -52,19 +52,19 @@ import Wire
         for index in 3...4 where records[index].result?.pages.count == 1 {
             records[index].result?.pages[0].notes = PageNotes(
                 damage: "a \"row\"", hasUnreadInk: true, care: PageCare(scale: 2, readings: 3, droppedLines: 1),
-                secondReading: SecondReading(reader: "qwen", isKept: true, costMicros: 2_500, milliseconds: 4_200))
+                secondReading: FallbackReading(reader: "qwen", isKept: true, costMicros: 2_500, milliseconds: 4_200))
         }
         // Unread ink on a page without words, and above on one with some.
         records[4].result?.pages[0].isBlank = true
         records[4].result?.pages[0].wordCount = 0
         records[4].result?.pages[0].confidence = nil
-        records[2].result?.pages[1].notes.secondReading = SecondReading(reader: "qwen", problem: "refused: I'm sorry")
+        records[2].result?.pages[1].notes.secondReading = FallbackReading(reader: "qwen", problem: "refused: I'm sorry")
         for index in [2, 5] {
-            records[index].result?.pages[0].notes.secondReading = SecondReading(
+            records[index].result?.pages[0].notes.secondReading = FallbackReading(
                 reader: "paddle", isKept: true, milliseconds: 900)
             records[index].result?.pages[0].notes.otherReadings = [
-                SecondReading(reader: "qwen", costMicros: 2_000, milliseconds: 3_100),
-                SecondReading(reader: "qwen", problem: "refused: no", costMicros: 500),
+                FallbackReading(reader: "qwen", costMicros: 2_000, milliseconds: 3_100),
+                FallbackReading(reader: "qwen", problem: "refused: no", costMicros: 500),
             ]
         }
         for record in records {
@@ -110,9 +110,9 @@ import Wire
     }
 
     @Test func `what second readers cost after the text had gone to the sink is added to it`() throws {
-        let reading = SecondReading(reader: "qwen", costMicros: 2_000, milliseconds: 3_100)
+        let reading = FallbackReading(reader: "qwen", costMicros: 2_000, milliseconds: 3_100)
         let records = ExportSamples.records(3)
-        func lines(epoch: UInt32, _ readings: [SecondReading], isWhole: Bool) -> [SegmentRecord] {
+        func lines(epoch: UInt32, _ readings: [FallbackReading], isWhole: Bool) -> [SegmentRecord] {
             records.map { record in
                 var record = record
                 record.result?.pages[0].notes.otherReadings = readings

@@ -20,7 +20,7 @@ import Testing
     /// Where a forbidden word is right, and why. An entry without its word is an error: the list only shrinks by itself.
     private static let allowed: [(path: String, word: String, reason: String)] = [
         (
-            "Sources/Recognition/Readers/AnswerShelf.swift", "Date(timeIntervalSinceNow",
+            "Sources/Recognition/Readers/ResponseCache.swift", "Date(timeIntervalSinceNow",
             "compared with the times of files"
         ),
         ("Sources/Platform/SystemSupport/SpawnedProcess.swift", "Task.sleep", "polls for the end of a child"),
@@ -62,7 +62,7 @@ import Testing
             "pause between looks at a store, which tells nothing by itself"
         ),
         (
-            "Sources/Node/NodeEngine/Readers/SecondReaders.swift", "Task.sleep",
+            "Sources/Node/NodeEngine/Readers/FallbackEngines.swift", "Task.sleep",
             "gives pages that are being read a bounded time to end"
         ),
         ("Sources/Node/NodeEngine/SnapshotWaiters.swift", "Task.sleep", "bounds the wait for a snapshot"),

@@ -278,7 +278,7 @@ import WireDecoders
         var generator = random(7)
         let keys = { (count: Int) in Data(repeating: 7, count: 16 * count) }
         let grant = StealGrant(
-            number: 1, jobs: [GrantedJob(record: generator.record(.pending).record, isBackup: false)], batches: [],
+            number: 1, jobs: [GrantedJob(record: generator.record(.pending).record, isSpeculative: false)], batches: [],
             leaseMilliseconds: 1, typicalMilliseconds: 1, backlog: 1)
         let steal = StealRequest(number: 1, boot: Boot(1), workMilliseconds: 1, workers: 1, idle: 1, languages: [])
         let held = [HeldJob(key: JobKey(Bits128(high: 1, low: 2)), epoch: 1, attempt: 1, isRunning: true)]
@@ -479,7 +479,8 @@ import WireDecoders
         #expect(refusal(of: steal) { $0.steal.workMilliseconds = long } == .malformed("time of work"))
         let grant = CoordinationMessage.grant(
             StealGrant(
-                number: 1, jobs: [GrantedJob(record: generator.record(.pending).record, isBackup: true)], batches: [],
+                number: 1, jobs: [GrantedJob(record: generator.record(.pending).record, isSpeculative: true)],
+                batches: [],
                 leaseMilliseconds: 1, typicalMilliseconds: 1, backlog: 1))
         #expect(refusal(of: grant) { $0.grant.leaseMilliseconds = long } == .malformed("time of a lease"))
         #expect(refusal(of: grant) { $0.grant.typicalMilliseconds = long } == .malformed("time of a job"))

@@ -6,14 +6,14 @@ import Testing
 import Wire
 
 @Suite("Second readings", .computes) struct ResultReadingsTests {
-    private static let qwen = SecondReading(
+    private static let qwen = FallbackReading(
         reader: "qwen", otherText: "Dear Madam", costMicros: 2_000, milliseconds: 3_100)
-    private static let paddle = SecondReading(
+    private static let paddle = FallbackReading(
         reader: "paddle", isKept: true, otherText: "D€ar S1r", milliseconds: 900)
-    private static let refusal = SecondReading(reader: "qwen", problem: "refused: no", costMicros: 500)
+    private static let refusal = FallbackReading(reader: "qwen", problem: "refused: no", costMicros: 500)
 
     /// Of two pages, of which the first one has the readings.
-    private static func stored(_ text: String = "D€ar S1r", _ readings: SecondReading?...) throws -> StoredResult {
+    private static func stored(_ text: String = "D€ar S1r", _ readings: FallbackReading?...) throws -> StoredResult {
         var result = ResultCodecTests.result
         result.pages[0].text = text
         result.pages[0].notes.secondReading = readings.first ?? nil
@@ -85,7 +85,7 @@ import Wire
     @Test func `are no more than a limit, the latest`() throws {
         var noted = try Self.stored()
         for number in 1...Limits.pageReadingCount + 1 {
-            let reading = SecondReading(reader: "qwen", costMicros: number)
+            let reading = FallbackReading(reader: "qwen", costMicros: number)
             noted = try #require(ResultCodec.adding(readingsOf: Self.stored("", reading), to: noted))
         }
         let kept = try Self.notes(noted).otherReadings

@@ -168,7 +168,7 @@ package struct JobResult: Hashable, Sendable {
     package var unreadPageCount: Int { pages.count { $0.notes.isUnread } }
 
     /// Pages whose text is a second reader's.
-    package var secondReadPageCount: Int { pages.count { $0.notes.secondReading?.isKept ?? false } }
+    package var fallbackPageCount: Int { pages.count { $0.notes.secondReading?.isKept ?? false } }
 
     /// What of the pages is damaged, each with its number in the file where there are several; nil where nothing is.
     ///
@@ -216,7 +216,7 @@ extension JobResult {
         guard sourceSHA256 == first.sourceSHA256, pages.count == first.pages.count else { return false }
         guard unreadPageCount == first.unreadPageCount else { return unreadPageCount < first.unreadPageCount }
         // Its text was weighed against Tesseract's when it was read. Confidences of two engines cannot be compared.
-        if secondReadPageCount != first.secondReadPageCount { return secondReadPageCount > first.secondReadPageCount }
+        if fallbackPageCount != first.fallbackPageCount { return fallbackPageCount > first.fallbackPageCount }
         // A running head alone is often read with more confidence than the whole page.
         if unreadInkPageCount < first.unreadInkPageCount, wordCount > first.wordCount { return true }
         if unreadInkPageCount > first.unreadInkPageCount, wordCount < first.wordCount { return false }

@@ -18,9 +18,9 @@ package struct PageNotes: Hashable, Sendable {
     /// What was done to read the page better; nil where it was read as it is.
     package var care: PageCare?
     /// What a second reader made of the page in this recognition; nil where none had it.
-    package var secondReading: SecondReading?
+    package var secondReading: FallbackReading?
     /// What second readers made of it in other passes over the job, the latest first: their texts are not the page's.
-    package var otherReadings: [SecondReading]
+    package var otherReadings: [FallbackReading]
     /// Set by a worker where the page is to be read again, and gone when that was done.
     package var fallbackRequest: FallbackRequest?
     /// Where its text comes from; nil where all of it was recognised.
@@ -42,7 +42,7 @@ package struct PageNotes: Hashable, Sendable {
 
     package init(
         damage: String? = nil, isUnread: Bool = false, hasUnreadInk: Bool = false, care: PageCare? = nil,
-        secondReading: SecondReading? = nil, otherReadings: [SecondReading] = [],
+        secondReading: FallbackReading? = nil, otherReadings: [FallbackReading] = [],
         fallbackRequest: FallbackRequest? = nil
     ) {
         self.damage = damage
@@ -55,11 +55,11 @@ package struct PageNotes: Hashable, Sendable {
     }
 
     /// All that second readers made of the page. One whose text is kept is the first.
-    package var readings: [SecondReading] { (secondReading.map { [$0] } ?? []) + otherReadings }
+    package var readings: [FallbackReading] { (secondReading.map { [$0] } ?? []) + otherReadings }
 }
 
 /// What another engine than Tesseract made of a page. Both texts stay: that of the page is the one which was kept.
-package struct SecondReading: Hashable, Sendable {
+package struct FallbackReading: Hashable, Sendable {
     package var reader: String
     /// Whether its text is that of the page.
     package var isKept: Bool
@@ -84,7 +84,7 @@ package struct SecondReading: Hashable, Sendable {
     }
 }
 
-extension Sequence<SecondReading> {
+extension Sequence<FallbackReading> {
     /// What they cost together, in millionths of a dollar.
     package var costMicros: Int { reduce(0) { $0 + Swift.min($1.costMicros, .max - $0) } }
 }

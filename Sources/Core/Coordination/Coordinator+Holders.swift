@@ -11,7 +11,7 @@ struct JobHolders: OptionSet, Hashable, Sendable {
     /// The lease of a thief.
     static let lease = JobHolders(rawValue: 2)
     /// The lease of a second run.
-    static let backup = JobHolders(rawValue: 4)
+    static let speculativeRun = JobHolders(rawValue: 4)
     /// The mark of an attempt that never began.
     static let mark = JobHolders(rawValue: 8)
     /// The jobs of other primaries. One that a slot runs goes on, and counts as lost.
@@ -29,7 +29,7 @@ extension Coordinator {
             giveUpFetch(key)
         }
         if holders.contains(.lease) { leases[key] = nil }
-        if holders.contains(.backup) { leases.backups[key] = nil }
+        if holders.contains(.speculativeRun) { leases.speculativeRuns[key] = nil }
         if holders.contains(.mark) { unusedMarks[key] = nil }
         if holders.contains(.held) { held.lose(key) }
     }

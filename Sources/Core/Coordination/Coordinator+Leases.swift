@@ -40,8 +40,8 @@ extension Coordinator {
                     continue
                 }
             }
-            if jobs.isEmpty, let backup = try backup(for: steal.thief, in: &step) {
-                jobs = [backup]
+            if jobs.isEmpty, let speculativeRun = try speculativeRun(for: steal.thief, in: &step) {
+                jobs = [speculativeRun]
             }
             try sendGrant(jobs, number: steal.request.number, to: steal.thief, in: &step)
         }
@@ -87,7 +87,7 @@ extension Coordinator {
                     allowsStuckSuspect: !hasSuspect && jobs.isEmpty, where: { $0.suits(lacking: lacked) }, in: &step)
             else { break }
             let marked = try lease(next, to: steal.thief, in: &step)
-            jobs.append(GrantedJob(record: marked.record, isBackup: false))
+            jobs.append(GrantedJob(record: marked.record, isSpeculative: false))
             if marked.isSuspect { break }
             if let reader = next.entry.reader {
                 // How many its reader takes at once is known there alone; never more than there are slots.
@@ -144,8 +144,8 @@ extension Coordinator {
                 if record.epoch >= job.epoch { lost.append(job) }
                 continue
             }
-            if leases.backups[job.key]?.thief == thief {
-                leases.backups[job.key]?.expiresAt = expiresAt
+            if leases.speculativeRuns[job.key]?.thief == thief {
+                leases.speculativeRuns[job.key]?.expiresAt = expiresAt
             } else if let lease = leases[job.key] {
                 guard lease.thief == thief else {
                     lost.append(job)
@@ -174,10 +174,10 @@ extension Coordinator {
         _ jobs: [HeldJob], from thief: NodeID, in step: inout Step<some Ledger>
     ) throws(LedgerError) {
         for job in jobs.prefix(Limits.heldJobCount) {
-            if var backup = leases.backups[job.key], backup.thief == thief {
+            if var speculativeRun = leases.speculativeRuns[job.key], speculativeRun.thief == thief {
                 // Who does not want it now would not want it at once again.
-                backup.expiresAt = min(backup.expiresAt, step.now + timing.renewal)
-                leases.backups[job.key] = backup
+                speculativeRun.expiresAt = min(speculativeRun.expiresAt, step.now + timing.renewal)
+                leases.speculativeRuns[job.key] = speculativeRun
             }
             if let lease = leases[job.key], lease.thief != thief || lease.epoch != job.epoch { continue }
             guard ownShards.isPrimary(of: job.key), claims[job.key] == nil,
@@ -200,7 +200,7 @@ extension Coordinator {
     mutating func noteProgress(_ effect: MergeEffect, in step: inout Step<some Ledger>) throws(LedgerError) {
         let record = effect.new
         if record.outcome != .pending || effect.old.map({ $0.epoch < record.epoch }) ?? false {
-            takeOut(record.key, of: [.queue, .lease, .backup, .mark])
+            takeOut(record.key, of: [.queue, .lease, .speculativeRun, .mark])
             if record.outcome == .pending { try enqueue(effect, ledger: step.ledger) }
             return
         }
@@ -255,8 +255,8 @@ extension Coordinator {
             giveUpFetch(key)
         }
         for key in leases.byKey.keys where !ownShards.isPrimary(of: key) { leases[key] = nil }
-        for key in leases.backups.keys where !ownShards.isPrimary(of: key) {
-            leases.backups[key] = nil
+        for key in leases.speculativeRuns.keys where !ownShards.isPrimary(of: key) {
+            leases.speculativeRuns[key] = nil
         }
         unusedMarks = unusedMarks.filter { ownShards.isPrimary(of: $0.key) }
     }

@@ -81,7 +81,7 @@ extension Coordinator {
                     for: peer, preferring: nil, allowsSuspect: !hasSuspect, where: { $0.key == key }, in: &step)
             else { continue }
             unsuited.noteTried(key, at: peer)
-            let job = GrantedJob(record: try lease(next, to: peer, in: &step).record, isBackup: false)
+            let job = GrantedJob(record: try lease(next, to: peer, in: &step).record, isSpeculative: false)
             // The top bit keeps the number apart from those of the peer's own requests.
             try sendGrant([job], number: generator.next() | 1 << 63, to: peer, in: &step)
             room -= 1

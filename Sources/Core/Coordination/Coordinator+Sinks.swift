@@ -59,7 +59,7 @@ extension Coordinator {
             {
                 return false
             }
-            takeOut(record.key, of: [.queue, .lease, .backup, .mark])
+            takeOut(record.key, of: [.queue, .lease, .speculativeRun, .mark])
             record.cohorts = own.cohorts
         } else {
             let cell = InventoryCell(key: record.key, pages: record.specification.pages, layout: layout)

@@ -13,7 +13,7 @@ package struct CoordinatorCounters: Hashable, Sendable {
     /// Jobs that came from other nodes, and those that went to them.
     package var stolenIn = 0
     package var stolenOut = 0
-    package var backups = 0
+    package var speculativeRuns = 0
     package var leasesExpired = 0
     /// Copies of records that were sent, received and merged.
     package var copiesSent = 0

@@ -38,7 +38,7 @@ package struct CoordinatorTiming: Hashable, Sendable {
     package var lowWater = Duration.seconds(4)
     package var grantCeiling = Duration.seconds(60)
     /// The least age of a job that is run a second time.
-    package var backupFloor = Duration.seconds(10)
+    package var speculationFloor = Duration.seconds(10)
     /// How long records of a shard that is not this node's may wait for their receipts before they are handed over.
     package var strayPatience = Duration.seconds(10)
     /// How often the primaries are asked whether they have written what a replica takes for unsunk.

@@ -14,7 +14,7 @@ struct HeldJobs: Sendable {
     struct Job: Hashable, Sendable {
         let record: Record
         let profile: Profile
-        let isBackup: Bool
+        let isSpeculative: Bool
         /// Its primary has given it to somebody else.
         var isLost = false
 

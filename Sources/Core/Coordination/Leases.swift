@@ -19,13 +19,13 @@ struct Lease: Hashable, Sendable {
 /// Leases of a primary, and those of second runs.
 struct Leases: Sendable {
     private(set) var byKey: [JobKey: Lease] = [:]
-    var backups: [JobKey: Lease] = [:]
+    var speculativeRuns: [JobKey: Lease] = [:]
     /// Those that have ended and whose jobs have to be looked up in the ledger.
     private var ended: [JobKey: Lease] = [:]
 
     /// Without backups.
     var count: Int { byKey.count }
-    var isEmpty: Bool { byKey.isEmpty && backups.isEmpty }
+    var isEmpty: Bool { byKey.isEmpty && speculativeRuns.isEmpty }
 
     subscript(key: JobKey) -> Lease? {
         get { byKey[key] }
@@ -35,7 +35,7 @@ struct Leases: Sendable {
     /// Ends leases: the jobs can be given to others. Returns those that are not backups, in order.
     @discardableResult
     mutating func end(where isOver: (Lease) -> Bool) -> [(key: JobKey, value: Lease)] {
-        backups = backups.filter { !isOver($0.value) }
+        speculativeRuns = speculativeRuns.filter { !isOver($0.value) }
         let over = byKey.filter { isOver($0.value) }.inOrder
         for (key, lease) in over {
             byKey[key] = nil

@@ -147,11 +147,11 @@ package struct ExportRecord: Hashable, Sendable {
         return members(first) + (others.isEmpty ? [] : [("other_readers", .array(others))]) + spent(notes.readings)
     }
 
-    private static func spent(_ readings: [SecondReading]) -> [(String, JSONValue)] {
+    private static func spent(_ readings: [FallbackReading]) -> [(String, JSONValue)] {
         readings.isEmpty ? [] : [("spent", .double(Double(readings.costMicros) / 1e6))]
     }
 
-    private static func members(_ reading: SecondReading) -> [(String, JSONValue)] {
+    private static func members(_ reading: FallbackReading) -> [(String, JSONValue)] {
         [
             ("reader", .text(reading.reader)), ("reader_kept", .bool(reading.isKept)),
             ("reader_cost", .double(Double(reading.costMicros) / 1e6)),

@@ -72,7 +72,7 @@ extension CoordinationCodec {
         message.jobs = grant.jobs.map { job in
             var message = Ocr_V1_GrantedJobMessage()
             message.record = encode(job.record)
-            message.isBackup = job.isBackup
+            message.isBackup = job.isSpeculative
             return message
         }
         message.batches = grant.batches.map { encode($0) }
@@ -182,7 +182,7 @@ extension CoordinationCodec {
         for job in message.jobs {
             let record = try decode(job.record)
             guard record.outcome == .pending else { throw .malformed("granted job that is not pending") }
-            jobs.append(GrantedJob(record: record, isBackup: job.isBackup))
+            jobs.append(GrantedJob(record: record, isSpeculative: job.isBackup))
         }
         return StealGrant(
             number: message.number, jobs: jobs, batches: try decode(message.batches),

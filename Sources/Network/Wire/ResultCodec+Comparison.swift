@@ -8,7 +8,7 @@ extension ResultCodec {
     package static func quality(of second: StoredResult, betterThan first: StoredResult) -> Int? {
         guard let second = try? decode(second.body, withOutputs: false),
             // A second reader may tell none.
-            let confidence = second.confidence ?? (second.secondReadPageCount > 0 ? 0 : nil)
+            let confidence = second.confidence ?? (second.fallbackPageCount > 0 ? 0 : nil)
         else { return nil }
         // A damaged one is no loss.
         if let first = try? decode(first.body, withOutputs: false), !second.isBetter(than: first) { return nil }

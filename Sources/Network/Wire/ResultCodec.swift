@@ -276,7 +276,7 @@ package enum ResultCodec {
         return page
     }
 
-    private static func encode(_ reading: SecondReading) -> Ocr_V1_SecondReadingMessage {
+    private static func encode(_ reading: FallbackReading) -> Ocr_V1_SecondReadingMessage {
         var message = Ocr_V1_SecondReadingMessage()
         message.reader = reading.reader
         message.kept = reading.isKept
@@ -287,8 +287,8 @@ package enum ResultCodec {
         return message
     }
 
-    private static func decode(_ message: Ocr_V1_SecondReadingMessage) -> SecondReading {
-        SecondReading(
+    private static func decode(_ message: Ocr_V1_SecondReadingMessage) -> FallbackReading {
+        FallbackReading(
             reader: message.reader, isKept: message.kept, otherText: message.otherText,
             problem: message.trouble.isEmpty ? nil : message.trouble, costMicros: Int(clamping: message.cost),
             milliseconds: Int(clamping: message.milliseconds))

@@ -53,7 +53,7 @@ package struct NodeEngine: Sendable {
     package let executor: any SlotExecutor
     package let sources: NodeSources
     package let workerNote: WorkerNote
-    package let secondReaders: SecondReaders
+    package let fallbackEngines: FallbackEngines
     package let gauges: MachineGauges
 
     /// Opens the ledger on the loop's thread and starts the workers; returns after the first commit.
@@ -87,7 +87,7 @@ package struct NodeEngine: Sendable {
                     ledger: ledger,
                     coordinator: Coordinator(
                         configuration: configuration(
-                            parts, ledger, boot, engine.secondReaders, isAlone: isAlone)),
+                            parts, ledger, boot, engine.fallbackEngines, isAlone: isAlone)),
                     executor: engine.executor, close: { () throws(LedgerError) in try ledger.close(unlocks: false) },
                     hasRoom: { DiskRoom.isThere(in: options.dataDirectory) },
                     abilities: { parts.makeExecutor == nil ? engine.abilities : NodeAbilities() })
@@ -117,14 +117,15 @@ package struct NodeEngine: Sendable {
         sources = try NodeSources(
             options, node: ledger.nodeID, loop: loop, reader: reader, cluster: parts.cluster,
             models: faults.usedModels.names, logger: parts.logger)
-        secondReaders = SecondReaders(
+        fallbackEngines = FallbackEngines(
             options.readers, conditions: options.readerConditions, dataDirectory: options.dataDirectory)
         executor =
             parts.makeExecutor?(options.workers.slots) { loop.post(.finished($0, $1, $2)) }
             ?? PrefetchingExecutor(
                 pool: Self.pool(
-                    options, node: ledger.nodeID, loop, sources, workerNote, gauges, secondReaders, parts.logger),
-                prefetcher: sources.prefetcher, reuse: sources.reuse, secondReaders: secondReaders, faults: faults,
+                    options, node: ledger.nodeID, loop, sources, workerNote, gauges, fallbackEngines, parts.logger),
+                prefetcher: sources.prefetcher, deduplicator: sources.deduplicator, fallbackEngines: fallbackEngines,
+                faults: faults,
                 fetchCount: PrefetchingExecutor.fetchCount(slots: options.workers.slots),
                 onFetched: { loop.post(.fetched($0, $1)) })
         var facts = NodeFacts(
@@ -155,7 +156,7 @@ package struct NodeEngine: Sendable {
 
     private var abilities: NodeAbilities {
         var abilities = workerNote.faults.abilities
-        abilities.readerTurns = secondReaders.turns
+        abilities.readerTurns = fallbackEngines.turns
         return abilities
     }
 
@@ -168,7 +169,7 @@ package struct NodeEngine: Sendable {
     }
 
     private static func configuration(
-        _ parts: NodeEngineParts, _ ledger: SQLiteLedger, _ boot: Boot, _ secondReaders: SecondReaders,
+        _ parts: NodeEngineParts, _ ledger: SQLiteLedger, _ boot: Boot, _ fallbackEngines: FallbackEngines,
         isAlone: Bool
     ) -> CoordinatorConfiguration {
         let options = parts.options
@@ -183,7 +184,7 @@ package struct NodeEngine: Sendable {
             configuration.fetchCount = PrefetchingExecutor.fetchCount(slots: options.workers.slots)
             configuration.unavailableFolder = { VanishedFolders.folder(blamedBy: $0, above: $1) }
             configuration.needsFallback = { result, language, reader in
-                secondReaders.mayRead(language, by: reader)
+                fallbackEngines.mayRead(language, by: reader)
                     && (try? ResultCodec.decode(result.body, withOutputs: false))?.needsFallback ?? false
             }
         }
@@ -208,7 +209,7 @@ package struct NodeEngine: Sendable {
 
     private static func pool(
         _ options: NodeOptions, node: NodeID, _ loop: StepLoop, _ sources: NodeSources,
-        _ workerNote: WorkerNote, _ gauges: MachineGauges, _ secondReaders: SecondReaders, _ logger: Logger
+        _ workerNote: WorkerNote, _ gauges: MachineGauges, _ fallbackEngines: FallbackEngines, _ logger: Logger
     ) -> WorkerPool {
         var configuration = options.workers
         configuration.arguments = ["worker", node.description]
@@ -243,6 +244,6 @@ package struct NodeEngine: Sendable {
                     logger.error("the page that the engine read differently cannot be saved: \(error)")
                 }
             },
-            onPicture: { secondReaders.take($0, page: $1, $2) }, complete: { secondReaders.complete($0, $1) })
+            onPicture: { fallbackEngines.take($0, page: $1, $2) }, complete: { fallbackEngines.complete($0, $1) })
     }
 }

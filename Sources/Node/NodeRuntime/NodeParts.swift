@@ -76,7 +76,7 @@ struct NodeParts: Sendable {
         let verifyWorkers = VerifyWorkers(beside: options.workers, node: facts.id, resolver: engine.sources.resolver)
 
         // Answers about this node, questions to all of them, and commands.
-        let (prefetcher, reuse) = (engine.sources.prefetcher, engine.sources.reuse)
+        let (prefetcher, deduplicator) = (engine.sources.prefetcher, engine.sources.deduplicator)
         let answers = NodeAnswers(
             facts: facts, loop: loop, reader: reader, indexes: indexes,
             languages: InstalledLanguages(options.workers),
@@ -84,16 +84,17 @@ struct NodeParts: Sendable {
                 reports: { executor.reports() },
                 slots: {
                     SlotMetrics(
-                        times: loop.slotTimes(of: executor), waitingShare: waiting.share, reused: reuse?.metrics.reused)
+                        times: loop.slotTimes(of: executor), waitingShare: waiting.share,
+                        reused: deduplicator?.metrics.reused)
                 },
                 prefetch: { prefetcher.metrics() }, note: engine.workerNote,
-                readers: { engine.secondReaders.status }, pagesPerSecond: { engine.gauges.pagesPerSecond }),
+                readers: { engine.fallbackEngines.status }, pagesPerSecond: { engine.gauges.pagesPerSecond }),
             notice: { notices.text }, departure: ending.departure, cluster: reference, watches: watches, sinks: sinks,
             costs: costs, verifyWorkers: verifyWorkers)
         let batchSinks = BatchSinks(
             questions: ClusterQuestions(own: answers), stores: options.stores,
             indexes: SinkIndexes(dataDirectory: options.dataDirectory, logger: logger),
-            mayRead: { engine.secondReaders.mayRead($0, by: $1) })
+            mayRead: { engine.fallbackEngines.mayRead($0, by: $1) })
         let service = AdminService(
             admissions: Admissions(sinks: batchSinks), drainControl: drainControl, resolver: engine.sources.resolver)
 

@@ -24,7 +24,7 @@ struct PeerService: Sendable {
     let feed: MemberFeed
     let address: AddressWatch
     let sources: SourcePeerAnswers
-    let reuse: ResultReuse?
+    let deduplicator: Deduplicator?
     /// Requests and messages that could not be decoded.
     let malformed: Tally
 }
@@ -41,7 +41,7 @@ package final class PeerReception: Sendable {
         let service = PeerService(
             cluster: access.cluster, loop: access.loop, keys: access.keys, own: commands.own, commands: commands,
             work: commands.loop, feed: access.feed, address: access.address, sources: sources.answers,
-            reuse: sources.reuse, malformed: access.malformed)
+            deduplicator: sources.deduplicator, malformed: access.malformed)
         held.withLock { $0 = service }
     }
 
@@ -145,7 +145,7 @@ package final class PeerReception: Sendable {
                 throw error
             }
             // A node that reuses nothing remembers nothing.
-            return ContentCodec.encode(found: service.reuse?.answer(letter) ?? [])
+            return ContentCodec.encode(found: service.deduplicator?.answer(letter) ?? [])
         }
     }
 

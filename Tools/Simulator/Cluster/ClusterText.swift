@@ -84,7 +84,7 @@ enum ClusterText {
         case .steal(let request): "steal \(request.number & 0xFFFF), idle \(request.idle)"
         case .grant(let grant):
             "grant \(grant.number & 0xFFFF): "
-                + grant.jobs.map { "\(text($0.record))\($0.isBackup ? " backup" : "")" }.joined(separator: ", ")
+                + grant.jobs.map { "\(text($0.record))\($0.isSpeculative ? " backup" : "")" }.joined(separator: ", ")
         case .renew(let jobs): "renew \(text(jobs))"
         case .lost(let jobs): "lost \(text(jobs))"
         case .giveBack(let jobs): "give back \(text(jobs))"

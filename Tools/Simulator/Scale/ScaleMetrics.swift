@@ -21,7 +21,7 @@ package struct ScaleMetrics: Sendable {
     /// Answers to steal requests, and those of them without a job.
     package internal(set) var stealAnswers: Int = 0
     package internal(set) var refusals: Int = 0
-    package internal(set) var backups = 0
+    package internal(set) var speculativeRuns = 0
     package internal(set) var leasesExpired = 0
     package internal(set) var messages = 0
     package internal(set) var bytes = 0

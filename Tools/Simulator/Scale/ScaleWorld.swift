@@ -318,7 +318,7 @@ package final class ScaleWorld {
         for node in nodes {
             let counters = node.coordinator.counters
             metrics.stolen += counters.stolenIn
-            metrics.backups += counters.backups
+            metrics.speculativeRuns += counters.speculativeRuns
             metrics.leasesExpired += counters.leasesExpired
             metrics.writes += node.ledger.changeCount
         }

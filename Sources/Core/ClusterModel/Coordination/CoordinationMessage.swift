@@ -357,11 +357,11 @@ package struct StealRequest: Hashable, Sendable {
 package struct GrantedJob: Hashable, Sendable {
     package let record: Record
     /// A second run of a job that takes very long elsewhere.
-    package let isBackup: Bool
+    package let isSpeculative: Bool
 
-    package init(record: Record, isBackup: Bool) {
+    package init(record: Record, isSpeculative: Bool) {
         self.record = record
-        self.isBackup = isBackup
+        self.isSpeculative = isSpeculative
     }
 }
 

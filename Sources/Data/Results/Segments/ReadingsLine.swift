@@ -23,9 +23,9 @@ struct ReadingFields: Decodable {
     }
 
     /// Their texts, and Tesseract's where it was not kept, are gone.
-    var readings: [SecondReading] {
+    var readings: [FallbackReading] {
         guard let reader else { return [] }
-        let first = SecondReading(
+        let first = FallbackReading(
             reader: reader, isKept: kept ?? false, problem: problem,
             costMicros: Int((min(max(cost ?? 0, 0), 1e9) * 1e6).rounded()), milliseconds: milliseconds ?? 0)
         return [first] + (others ?? []).prefix(Limits.pageReadingCount).flatMap(\.readings)
@@ -33,7 +33,7 @@ struct ReadingFields: Decodable {
 }
 
 extension PageNotes {
-    mutating func take(_ readings: [SecondReading]) {
+    mutating func take(_ readings: [FallbackReading]) {
         secondReading = readings.first
         otherReadings = Array(readings.dropFirst())
     }

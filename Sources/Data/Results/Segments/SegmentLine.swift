@@ -161,7 +161,7 @@ struct SegmentFields: Decodable {
     /// A page, and what second readers made of it.
     struct ReadPage: Decodable {
         let page: Page
-        let readings: [SecondReading]
+        let readings: [FallbackReading]
 
         init(from decoder: any Decoder) throws {
             page = try Page(from: decoder)

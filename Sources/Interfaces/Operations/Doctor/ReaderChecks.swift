@@ -8,7 +8,7 @@ enum ReaderChecks {
         for definition in definitions {
             let check = "reader \(definition.name)"
             do throws(ReaderFailure) {
-                try await SecondReader(definition, directory: nil, conditions: ReaderSettings.conditions(environment))
+                try await FallbackEngine(definition, directory: nil, conditions: ReaderSettings.conditions(environment))
                     .check()
                 let pages = definition.parallelCount == 1 ? "one page" : "\(definition.parallelCount) pages"
                 findings.append(Finding(check, .ok, "\(definition.location), \(pages) at a time"))

@@ -31,7 +31,7 @@ extension OperationContext {
             command.readable.append(file.path)
             definition.access = .command(command)
         }
-        let running = SecondReader(definition, directory: nil, conditions: ReaderSettings.conditions(environment))
+        let running = FallbackEngine(definition, directory: nil, conditions: ReaderSettings.conditions(environment))
         defer { running.stop() }
         do throws(ReaderFailure) {
             return try await running.read(ReaderPage(path: file.path, language: language))

@@ -24,7 +24,7 @@ extension SampleWorkers {
             neighbourhood: SourceResolver.Neighbourhood(replicas: { _ in [] }, name: { $0.description }))
         self.init(
             configuration, node: node, resolver: resolver, prefetchBytes: prefetchBytes, product: product,
-            secondReaders: reader.map { SecondReaders([$0], conditions: conditions, dataDirectory: directory) })
+            fallbackEngines: reader.map { FallbackEngines([$0], conditions: conditions, dataDirectory: directory) })
     }
 }
 

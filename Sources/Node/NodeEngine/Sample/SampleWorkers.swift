@@ -48,18 +48,18 @@ package final class SampleWorkers: Sendable {
     private let configuration: WorkerPoolConfiguration
     private let product: Product
     private let prefetcher: SourcePrefetcher
-    private let secondReaders: SecondReaders?
+    private let fallbackEngines: FallbackEngines?
     private let state: Mutex<State>
 
     /// - Parameters:
     ///   - node: named in the results.
     ///   - prefetchBytes: memory for images on their way.
-    ///   - secondReaders: for requests whose profile names one.
+    ///   - fallbackEngines: for requests whose profile names one.
     package init(
         _ configuration: WorkerPoolConfiguration, node: NodeID, resolver: SourceResolver, prefetchBytes: Int,
-        product: Product = .texts, secondReaders: SecondReaders? = nil
+        product: Product = .texts, fallbackEngines: FallbackEngines? = nil
     ) {
-        self.secondReaders = secondReaders
+        self.fallbackEngines = fallbackEngines
         var configuration = configuration
         configuration.arguments =
             ["worker", node.description] + (product == .pictures ? [PictureWorker.argument] : [])
@@ -90,8 +90,8 @@ package final class SampleWorkers: Sendable {
             },
             onOutcome: { [self] slot, assignment, outcome, _ in end(assignment, outcome, on: slot) },
             onEvent: { [self] in note($0) },
-            onPicture: { [secondReaders] in secondReaders?.take($0, page: $1, $2) },
-            complete: { [secondReaders] in secondReaders?.complete($0, $1) ?? $1 })
+            onPicture: { [fallbackEngines] in fallbackEngines?.take($0, page: $1, $2) },
+            complete: { [fallbackEngines] in fallbackEngines?.complete($0, $1) ?? $1 })
         state.withLock { $0.pool = pool }
         prefetcher.start()
         pool.start()
@@ -106,7 +106,7 @@ package final class SampleWorkers: Sendable {
         }
         for request in waiting { request.end(nil, .returned) }
         prefetcher.stop()
-        secondReaders?.stop(after: .zero)
+        fallbackEngines?.stop(after: .zero)
         pool?.stop(deadline: .zero)
     }
 

@@ -19,7 +19,7 @@ package struct NodeSources: Sendable {
     package let resolver: SourceResolver
     package let prefetcher: SourcePrefetcher
     /// Finds results of images that were recognised before; nil where each is recognised.
-    package let reuse: ResultReuse?
+    package let deduplicator: Deduplicator?
     private let reader: LedgerReader
     private let node: NodeID
     private let layout: ShardLayout
@@ -50,13 +50,13 @@ package struct NodeSources: Sendable {
         resolver.confinedRemotes = StoreSources(stores: options.stores, isConfined: true)
         resolver.overflowFolder = options.dataDirectory
         self.resolver = resolver
-        let parts = ReuseParts(
+        let parts = DeduplicationParts(
             node: node, layout: layout, loop: loop, cluster: cluster, reader: reader, peers: peers, logger: logger)
-        let reuse =
+        let deduplicator =
             options.reusesResults
-            ? ResultReuse(parts.surroundings(names: models), journal: ContentJournal(in: options.dataDirectory)) : nil
-        self.reuse = reuse
-        prefetcher = SourcePrefetcher(resolver, budgetBytes: options.prefetchBytes, prepare: reuse?.preparation)
+            ? Deduplicator(parts.dependencies(names: models), journal: ContentJournal(in: options.dataDirectory)) : nil
+        self.deduplicator = deduplicator
+        prefetcher = SourcePrefetcher(resolver, budgetBytes: options.prefetchBytes, prepare: deduplicator?.preparation)
         self.reader = reader
         self.node = node
         self.layout = layout
@@ -69,7 +69,7 @@ package struct NodeSources: Sendable {
             if assignment.profile.outputs.contains(.pdfLayer) {
                 resolver.kept.keep(source, for: assignment.specification, key: assignment.key)
             }
-            return switch reuse?.answer(assignment) ?? .recognise {
+            return switch deduplicator?.answer(assignment) ?? .recognise {
             case .recognise: .success(OpenedSource(descriptor: source.descriptor, of: source))
             case .reused(let result): .success(OpenedSource(answer: result))
             case .givenBack:
@@ -82,7 +82,7 @@ package struct NodeSources: Sendable {
     func ended(_ assignment: Assignment, _ outcome: WorkOutcome) {
         prefetcher.discard(assignment)
         resolver.kept.renew(assignment.key)
-        reuse?.ended(assignment, outcome)
+        deduplicator?.ended(assignment, outcome)
     }
 
     /// What stores the files of API callers.

@@ -10,8 +10,8 @@ import WorkerPool
 struct PrefetchingExecutor: SlotExecutor {
     let pool: WorkerPool
     let prefetcher: SourcePrefetcher
-    let reuse: ResultReuse?
-    let secondReaders: SecondReaders
+    let deduplicator: Deduplicator?
+    let fallbackEngines: FallbackEngines
     let faults: MachineFaults
     /// Files that are fetched at the same time.
     let fetchCount: Int
@@ -34,15 +34,15 @@ struct PrefetchingExecutor: SlotExecutor {
     func stop(deadline: Duration) {
         // Nobody waits for an image any more, and none is fetched for what will not begin.
         prefetcher.stop()
-        reuse?.stop()
+        deduplicator?.stop()
         faults.stop()
-        secondReaders.stop(after: deadline)
+        fallbackEngines.stop(after: deadline)
         pool.stop(deadline: deadline)
     }
 
     func hasten() {
         faults.stop()
-        secondReaders.stop(after: .zero)
+        fallbackEngines.stop(after: .zero)
         pool.hasten()
     }
 
@@ -54,7 +54,7 @@ struct PrefetchingExecutor: SlotExecutor {
     }
 
     func assign(_ assignment: Assignment, to slot: SlotIndex) {
-        reuse?.expect(assignment)
+        deduplicator?.expect(assignment)
         prefetcher.expect(assignment)
         pool.assign(assignment, to: slot)
     }
@@ -62,14 +62,14 @@ struct PrefetchingExecutor: SlotExecutor {
     private static let localThreadCount = 2
 
     func fetch(_ assignment: Assignment) {
-        reuse?.expect(assignment)
+        deduplicator?.expect(assignment)
         prefetcher.expect(assignment) { [onFetched] in onFetched(assignment, $0) }
     }
 
     func abandon(_ assignment: Assignment) {
         prefetcher.discard(assignment)
-        reuse?.cancel(assignment)
-        reuse?.ended(assignment, .returned)
+        deduplicator?.cancel(assignment)
+        deduplicator?.ended(assignment, .returned)
     }
 
     func recall(from slot: SlotIndex) { pool.recall(from: slot) }
@@ -78,8 +78,8 @@ struct PrefetchingExecutor: SlotExecutor {
         // A slot that waits for an image hears of nothing else.
         guard let running = pool.interrupt(slot) else { return }
         prefetcher.discard(running)
-        reuse?.cancel(running)
-        secondReaders.cancel(running)
+        deduplicator?.cancel(running)
+        fallbackEngines.cancel(running)
     }
 }
 

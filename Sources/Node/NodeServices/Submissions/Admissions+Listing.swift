@@ -135,7 +135,7 @@ extension Admissions {
         }
         let listing = PrefixListing(
             recipe, from: start.position,
-            PrefixListing.Surroundings(
+            PrefixListing.Dependencies(
                 lister: { StorePrefix(s3: stores.s3, prefix: $0) },
                 submit: { [batch, header] in try await admit($0, to: batch, header, submission: start.id) },
                 skipped: { tasks.report($0, to: SubmissionTasks.Key(batch: id, id: start.id)) },

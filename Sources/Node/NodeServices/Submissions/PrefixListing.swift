@@ -12,7 +12,7 @@ import Wire
 /// Lists prefixes and submits their images.
 actor PrefixListing {
     /// What a listing acts on.
-    struct Surroundings: Sendable {
+    struct Dependencies: Sendable {
         let lister: @Sendable (S3Location) -> any PrefixLister
         /// Admits at most `Limits.submissionChunkCount` entries.
         let submit: @Sendable ([Ocr_V1_SubmitEntry]) async throws -> Ocr_V1_SubmitProgress
@@ -31,18 +31,18 @@ actor PrefixListing {
     private let prefixes: [SourceReference]
     private let ruleTexts: [[UInt8]]
     private let filter: SourceFilter
-    private let surroundings: Surroundings
+    private let dependencies: Dependencies
     private var cursor: Ocr_V1_SubmissionCursor
     private var errors: [Int: String] = [:]
     private var lastCheckpoint: ContinuousClock.Instant = .now
     /// The inputs that were recorded as failures in this pass.
     private(set) var rejected: [SourceReference] = []
 
-    init(_ recipe: Ocr_V1_SubmitRecipe, from cursor: Ocr_V1_SubmissionCursor, _ surroundings: Surroundings) {
+    init(_ recipe: Ocr_V1_SubmitRecipe, from cursor: Ocr_V1_SubmissionCursor, _ dependencies: Dependencies) {
         prefixes = recipe.named
         ruleTexts = recipe.languageRules.map { Array($0) }
         filter = recipe.filter
-        self.surroundings = surroundings
+        self.dependencies = dependencies
         var cursor = cursor
         if cursor.lanes.count != Self.laneCount {
             cursor.lanes = (0..<Self.laneCount).map { lane in
@@ -86,7 +86,7 @@ actor PrefixListing {
                 }
                 errors[lane] = Self.text(error)
                 checkpoint(isUrgent: true)
-                try await surroundings.sleep(Self.retryPause)
+                try await dependencies.sleep(Self.retryPause)
             }
         }
     }
@@ -98,7 +98,7 @@ actor PrefixListing {
         guard let location = S3Location(prefix) else {
             throw StoreError(.unusable, "\(prefix.text) is not an s3://bucket/prefix")
         }
-        let lister = surroundings.lister(location)
+        let lister = dependencies.lister(location)
         var current: ListedPage? = try await lister.page(
             token: nil, startAfter: start.hasLastKey ? Array(start.lastKey) : nil)
         while let page = current {
@@ -154,14 +154,14 @@ actor PrefixListing {
         cursor.totals.skippedCount += UInt64(skipped.count)
         cursor.totals.failedCount += UInt64(failed.count)
         rejected += failed.prefix(max(0, Limits.operationJobCount - rejected.count))
-        surroundings.skipped(skipped)
+        dependencies.skipped(skipped)
     }
 
     /// Repeats a chunk until every primary has answered. Returns the entries that the node rejected.
     private func submit(_ entries: [Ocr_V1_SubmitEntry]) async throws -> [Ocr_V1_SubmitRejection] {
         var added: UInt64 = 0
         while true {
-            let progress = try await surroundings.submit(entries)
+            let progress = try await dependencies.submit(entries)
             cursor.totals.newCount += progress.newCount
             cursor.totals.changedCount += progress.changedCount
             guard progress.unanswered == 0 else {
@@ -186,9 +186,9 @@ actor PrefixListing {
         let error = errors.min { $0.key < $1.key }?.value ?? ""
         let isNews = isUrgent && error != cursor.totals.error
         cursor.totals.error = error
-        guard isNews || ContinuousClock.now - lastCheckpoint >= surroundings.checkpointInterval else { return }
+        guard isNews || ContinuousClock.now - lastCheckpoint >= dependencies.checkpointInterval else { return }
         lastCheckpoint = .now
-        surroundings.checkpoint(cursor)
+        dependencies.checkpoint(cursor)
     }
 }
 

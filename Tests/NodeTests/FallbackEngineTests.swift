@@ -7,7 +7,7 @@ import TestHarness
 import Testing
 
 @Suite(.waits)
-struct SecondReaderTests {
+struct FallbackEngineTests {
     private static let image = HarbourPages.image
     private static let phrase = "four hundred and twelve"
     /// What is on the image, and what no reader of it could have made up.

@@ -23,9 +23,9 @@ package struct ReaderMetrics: Hashable, Sendable {
     package var problem: String?
 }
 
-package final class SecondReader: Sendable {
+package final class FallbackEngine: Sendable {
     private enum Source: Sendable {
-        case crew(ReaderCrew)
+        case readerPool(ReaderPool)
         case endpoint(EndpointReader)
         /// Its description cannot be used.
         case unusable(ReaderFailure)
@@ -59,7 +59,7 @@ package final class SecondReader: Sendable {
     package let definition: ReaderDefinition
     private let source: Source
     private let spending: SpendingTracker
-    private let shelf: AnswerShelf?
+    private let responseCache: ResponseCache?
     private let now: @Sendable () -> ContinuousClock.Instant
     /// Of as many pages as it reads at the same time.
     private let turns: EndpointGates
@@ -77,7 +77,7 @@ package final class SecondReader: Sendable {
         case .command where definition.parallelCount < 1:
             source = .unusable(
                 ReaderFailure(.unusable, "there is not enough memory for it alongside the workers", isOfReader: true))
-        case .command(let command): source = .crew(Self.crew(ReaderStart(command), definition, emptyPage))
+        case .command(let command): source = .readerPool(Self.readerPool(ReaderStart(command), definition, emptyPage))
         case .endpoint(let endpoint):
             source =
                 EndpointReader(definition, endpoint, conditions).map { .endpoint($0) }
@@ -89,7 +89,9 @@ package final class SecondReader: Sendable {
 
     /// With a program that is started in another way than by the node's binary.
     package convenience init(_ definition: ReaderDefinition, start: ReaderStart, directory: String?) {
-        self.init(definition, .crew(Self.crew(start, definition, "/dev/null")), directory: directory, now: { .now })
+        self.init(
+            definition, .readerPool(Self.readerPool(start, definition, "/dev/null")), directory: directory,
+            now: { .now })
     }
 
     private init(
@@ -100,13 +102,15 @@ package final class SecondReader: Sendable {
         self.source = source
         self.now = now
         turns = EndpointGates(limit: max(definition.parallelCount, 1))
-        shelf = directory.map { AnswerShelf(directory: "\($0)/\(definition.name).answers") }
+        responseCache = directory.map { ResponseCache(directory: "\($0)/\(definition.name).answers") }
         spending = SpendingTracker(
             file: directory.map { "\($0)/\(definition.name).spent" }, limit: definition.spendingLimit)
     }
 
-    private static func crew(_ start: ReaderStart, _ definition: ReaderDefinition, _ emptyPage: String) -> ReaderCrew {
-        ReaderCrew(
+    private static func readerPool(_ start: ReaderStart, _ definition: ReaderDefinition, _ emptyPage: String)
+        -> ReaderPool
+    {
+        ReaderPool(
             start, limit: definition.parallelCount, pageTimeout: definition.pageTimeout, emptyPage: emptyPage)
     }
 
@@ -135,8 +139,8 @@ package final class SecondReader: Sendable {
 
     /// The text of a page. Ends early when its task is cancelled.
     package func read(_ page: ReaderPage) async throws(ReaderFailure) -> PageReading {
-        let name = await shelf?.name(of: page, askedBy: fingerprint)
-        if let name, let known = await shelf?.answer(name, for: page.job) {
+        let name = await responseCache?.name(of: page, askedBy: fingerprint)
+        if let name, let known = await responseCache?.answer(name, for: page.job) {
             var reading = try known.get()
             if let payer = reading.payer, payer != page.owner { reading.costMicros = 0 }
             return reading
@@ -161,9 +165,9 @@ package final class SecondReader: Sendable {
             outcome = .failure(failure)
         }
         note(outcome)
-        if let shelf, let name, outcome.isFinal {
-            await shelf.keep(outcome, as: name, for: page.job)
-            if case .success = outcome, metrics.pageCount % Self.tidyInterval == 1 { await shelf.tidy() }
+        if let responseCache, let name, outcome.isFinal {
+            await responseCache.keep(outcome, as: name, for: page.job)
+            if case .success = outcome, metrics.pageCount % Self.tidyInterval == 1 { await responseCache.tidy() }
         }
         return try outcome.get()
     }
@@ -188,7 +192,7 @@ package final class SecondReader: Sendable {
         switch source {
         case .endpoint(let reader): try await reader.check()
         case .unusable(let failure): throw failure
-        case .crew:
+        case .readerPool:
             // Whether it starts is found out with the first page.
             guard case .command(let command) = definition.access, let program = command.arguments.first,
                 access(program, X_OK) == 0
@@ -199,7 +203,7 @@ package final class SecondReader: Sendable {
     }
 
     /// Gives back what it reads, and ends its processes.
-    package func stop() { if case .crew(let crew) = source { crew.stop() } }
+    package func stop() { if case .readerPool(let readerPool) = source { readerPool.stop() } }
 
     /// All that decides an answer besides the page.
     private var fingerprint: String {
@@ -215,8 +219,8 @@ package final class SecondReader: Sendable {
             switch source {
             case .unusable(let failure): throw failure
             case .endpoint(let reader): return .success(try await reader.read(page) { spending.add($0) })
-            case .crew(let crew):
-                var reading = try await crew.read(page)
+            case .readerPool(let readerPool):
+                var reading = try await readerPool.read(page)
                 reading.costMicros = definition.price.micros()
                 spending.add(reading.costMicros)
                 return .success(reading)

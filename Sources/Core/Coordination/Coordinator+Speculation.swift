@@ -9,11 +9,11 @@ extension Coordinator {
     private static let ageFactor = 3
 
     /// The age beyond which a job of the batch may be run a second time; nil while that is not known.
-    private func backupAge(_ batch: BatchID) -> Duration? {
+    private func speculationAge(_ batch: BatchID) -> Duration? {
         guard let histogram = slots.durations[batch], histogram.total >= Self.sampleCount,
             let slow = histogram.quantile(0.99)
         else { return nil }
-        return max(slow * Self.ageFactor, timing.backupFloor)
+        return max(slow * Self.ageFactor, timing.speculationFloor)
     }
 
     /// The oldest running job of this node's shards that is old enough and is not run by `runner` itself. One whose epoch
@@ -21,7 +21,9 @@ extension Coordinator {
     private func overdue(for runner: NodeID, in step: inout Step<some Ledger>) throws(LedgerError) -> Record? {
         var found: (record: Record, since: Instant)?
         func consider(_ key: JobKey, _ epoch: UInt32, _ batch: BatchID, since: Instant) throws(LedgerError) {
-            guard leases.backups[key] == nil, let age = backupAge(batch), step.now - since >= age else { return }
+            guard leases.speculativeRuns[key] == nil, let age = speculationAge(batch), step.now - since >= age else {
+                return
+            }
             if let best = found, (best.since, best.record.key) <= (since, key) { return }
             guard let record = try step.ledger.record(key), record.outcome == .pending, record.epoch == epoch
             else { return }
@@ -42,7 +44,8 @@ extension Coordinator {
     }
 
     /// Marks a second run by a thief that has nothing else to do.
-    mutating func backup(for thief: NodeID, in step: inout Step<some Ledger>) throws(LedgerError) -> GrantedJob? {
+    mutating func speculativeRun(for thief: NodeID, in step: inout Step<some Ledger>) throws(LedgerError) -> GrantedJob?
+    {
         guard backlog == 0, !catalogue.isPaused, !hasWaitingWork(at: step.now),
             var record = try overdue(for: thief, in: &step)
         else { return nil }
@@ -52,12 +55,12 @@ extension Coordinator {
         guard job.suits(lacking: lacked) else { return nil }
         record.attempts += 1
         try store(record, result: nil, in: &step)
-        leases.backups[key] = Lease(
+        leases.speculativeRuns[key] = Lease(
             thief: thief, epoch: record.epoch, attempt: record.attempts, batch: record.specification.batch,
             grantedAt: step.now, expiresAt: step.now + timing.lease)
-        counters.backups += 1
+        counters.speculativeRuns += 1
         step.report(.backedUp(key, to: thief))
-        return GrantedJob(record: record, isBackup: true)
+        return GrantedJob(record: record, isSpeculative: true)
     }
 
     /// Whether anybody is known to have jobs that nobody has started.

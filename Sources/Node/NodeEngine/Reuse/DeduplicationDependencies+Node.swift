@@ -11,7 +11,7 @@ import Transport
 import Wire
 
 /// What the parts of a node have in common that find results.
-struct ReuseParts: Sendable {
+struct DeduplicationParts: Sendable {
     let node: NodeID
     let layout: ShardLayout
     let loop: StepLoop
@@ -26,9 +26,9 @@ struct ReuseParts: Sendable {
     private static let resultTimeout = Duration.milliseconds(500)
     private static let holderCount = 2
 
-    func surroundings(names: ModelNames) -> ReuseSurroundings {
+    func dependencies(names: ModelNames) -> DeduplicationDependencies {
         let post = ContentPost { await call($0, $1) }
-        return ReuseSurroundings(
+        return DeduplicationDependencies(
             node: node, engine: Recogniser.engineVersion, models: { names.models(of: $0, profile: $1) },
             learn: { names.learn($0, of: $1, profile: $2) }, home: { home(of: $0) },
             ask: { post.ask($0, at: $1, cancellation: $2) }, tell: { post.note($0, to: $1) }, own: { own($0) },

@@ -19,7 +19,7 @@ import SystemSupport
 import Wire
 
 /// What reuse asks of the ledger and of other nodes.
-struct ReuseSurroundings: Sendable {
+struct DeduplicationDependencies: Sendable {
     var node: NodeID
     /// The libraries of this node's workers, as results name them.
     var engine: String
@@ -54,7 +54,7 @@ package struct DeduplicationMetrics: Hashable, Sendable {
 }
 
 /// `@unchecked Sendable`: everything mutable is touched only between `lock` and `unlock` of `condition`.
-package final class ResultReuse: @unchecked Sendable {
+package final class Deduplicator: @unchecked Sendable {
     private let digests = DigestCache()
 
     /// What a slot does with a job that it has taken up.
@@ -74,7 +74,7 @@ package final class ResultReuse: @unchecked Sendable {
         var isFirst = false
     }
 
-    private let surroundings: ReuseSurroundings
+    private let dependencies: DeduplicationDependencies
     private let journal: ContentJournal?
     private let patience: Duration
     private let condition = MonotonicCondition()
@@ -92,8 +92,8 @@ package final class ResultReuse: @unchecked Sendable {
     /// - Parameters:
     ///   - journal: keeps the index of this node's results across restarts.
     ///   - patience: how long a job waits for another one of its content that is at a worker.
-    init(_ surroundings: ReuseSurroundings, journal: ContentJournal? = nil, patience: Duration = .seconds(30)) {
-        self.surroundings = surroundings
+    init(_ dependencies: DeduplicationDependencies, journal: ContentJournal? = nil, patience: Duration = .seconds(30)) {
+        self.dependencies = dependencies
         self.journal = journal
         self.patience = patience
         journal?.replay { index.note($0.content, $0.job) }
@@ -116,13 +116,13 @@ package final class ResultReuse: @unchecked Sendable {
     /// The bytes of its image are here. Blocks: hashes them, and looks for a result here and elsewhere.
     func prepare(_ assignment: Assignment, _ source: ResolvedSource, cancellation: SourceCancellation) {
         let specification = assignment.specification
-        guard isExpected(assignment), let models = surroundings.models(specification.language, assignment.profile),
+        guard isExpected(assignment), let models = dependencies.models(specification.language, assignment.profile),
             let digest = source.digest(of: specification.source, cache: digests)
         else { return }
         let content = ContentKeys.key(
             sourceSHA256: digest.bytes, pages: specification.pages, language: specification.language,
             profileDigest: ProfileDigest.digest(of: assignment.profile, language: specification.language),
-            engine: EngineName(libraries: surroundings.engine, quality: assignment.profile.quality).recogniser,
+            engine: EngineName(libraries: dependencies.engine, quality: assignment.profile.quality).recogniser,
             models: models)
         lookUp(for: content, assignment, cancellation: cancellation)
     }
@@ -188,7 +188,7 @@ package final class ResultReuse: @unchecked Sendable {
             let known = KnownResult(
                 job: assignment.key, pages: pages, language: language, recordDigest: stored.digest, body: stored.body)
             news = (ContentKeys.key(of: result, pages: pages, language: language), known, result.reused == nil)
-            if result.reused == nil { surroundings.learn(result.models, language, assignment.profile) }
+            if result.reused == nil { dependencies.learn(result.models, language, assignment.profile) }
         }
         locked {
             if let entry = entries.removeValue(forKey: JobEpoch(assignment)) {
@@ -202,8 +202,8 @@ package final class ResultReuse: @unchecked Sendable {
             condition.broadcast()
         }
         if let news { journal?.append(ContentNote(content: news.content, job: news.result.job)) }
-        if let news, news.isOwn, let home = surroundings.home(news.content), home != surroundings.node {
-            surroundings.tell(ContentNote(content: news.content, job: news.result.job), home)
+        if let news, news.isOwn, let home = dependencies.home(news.content), home != dependencies.node {
+            dependencies.tell(ContentNote(content: news.content, job: news.result.job), home)
         }
     }
 
@@ -240,10 +240,10 @@ package final class ResultReuse: @unchecked Sendable {
     private func find(_ content: ContentKey, for key: JobKey, _ cancellation: SourceCancellation) -> StoredResult? {
         let known = locked { index.job(content) }
         if let known, known != key, let result = result(of: known, content, cancellation) { return result }
-        guard let home = surroundings.home(content), home != surroundings.node, !cancellation.isCancelled else {
+        guard let home = dependencies.home(content), home != dependencies.node, !cancellation.isCancelled else {
             return nil
         }
-        let job = surroundings.ask(content, home, cancellation)
+        let job = dependencies.ask(content, home, cancellation)
         locked {
             statistics.asked += 1
             if job != nil { statistics.found += 1 }
@@ -255,12 +255,12 @@ package final class ResultReuse: @unchecked Sendable {
     private func result(
         of job: JobKey, _ content: ContentKey, _ cancellation: SourceCancellation
     ) -> StoredResult? {
-        guard let known = surroundings.own(job) ?? surroundings.others(job, cancellation), known.isWhole else {
+        guard let known = dependencies.own(job) ?? dependencies.others(job, cancellation), known.isWhole else {
             return nil
         }
         if let copy = known.copy(for: content) { return copy }
         locked { statistics.refused += 1 }
-        surroundings.onRefusal(job)
+        dependencies.onRefusal(job)
         return nil
     }
 

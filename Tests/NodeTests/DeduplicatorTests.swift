@@ -9,7 +9,7 @@ import TestHarness
 import Testing
 import Wire
 
-@Suite(.waits) struct ResultReuseTests {
+@Suite(.waits) struct DeduplicatorTests {
     private static let node = NodeID(Bits128(high: 0xA, low: 1))
     private static let other = NodeID(Bits128(high: 0xA, low: 2))
     private static let language = "eng"
@@ -52,7 +52,7 @@ import Wire
         struct State {
             var own: [JobKey: KnownResult] = [:]
             var others: [JobKey: KnownResult] = [:]
-            var home: NodeID = ResultReuseTests.node
+            var home: NodeID = DeduplicatorTests.node
             var answer: JobKey?
             var questions: [ContentKey] = []
             var told: [ContentNote] = []
@@ -60,10 +60,10 @@ import Wire
         }
         let state = Mutex(State())
 
-        func reuse(patience: Duration = .seconds(60)) -> ResultReuse {
-            ResultReuse(
-                ReuseSurroundings(
-                    node: ResultReuseTests.node, engine: "engine", models: { _, _ in "eng:1" }, learn: { _, _, _ in },
+        func deduplicator(patience: Duration = .seconds(60)) -> Deduplicator {
+            Deduplicator(
+                DeduplicationDependencies(
+                    node: DeduplicatorTests.node, engine: "engine", models: { _, _ in "eng:1" }, learn: { _, _, _ in },
                     home: { _ in self.state.withLock { $0.home } },
                     ask: { content, _, _ in
                         self.state.withLock { state in
@@ -79,18 +79,18 @@ import Wire
         }
     }
 
-    private static func take(_ number: UInt64, _ image: UInt8, _ reuse: ResultReuse) -> ResultReuse.Answer {
+    private static func take(_ number: UInt64, _ image: UInt8, _ deduplicator: Deduplicator) -> Deduplicator.Answer {
         let job = assignment(number)
-        reuse.expect(job)
-        reuse.lookUp(for: content(image), job, cancellation: SourceCancellation())
-        return reuse.answer(job)
+        deduplicator.expect(job)
+        deduplicator.lookUp(for: content(image), job, cancellation: SourceCancellation())
+        return deduplicator.answer(job)
     }
 
-    private static func finish(_ number: UInt64, _ image: UInt8, _ reuse: ResultReuse) throws {
-        reuse.ended(assignment(number), .recognised(try ResultCodec.encode(result(image))))
+    private static func finish(_ number: UInt64, _ image: UInt8, _ deduplicator: Deduplicator) throws {
+        deduplicator.ended(assignment(number), .recognised(try ResultCodec.encode(result(image))))
     }
 
-    private static func decoded(_ answer: ResultReuse.Answer) throws -> JobResult? {
+    private static func decoded(_ answer: Deduplicator.Answer) throws -> JobResult? {
         guard case .reused(let stored) = answer else { return nil }
         return try ResultCodec.decode(stored.body)
     }
@@ -98,42 +98,43 @@ import Wire
     // MARK: On one node
 
     @Test func `the second of two equal images gets the result of the first, marked, with an equal digest`() throws {
-        let reuse = World().reuse()
-        #expect(Self.take(1, 7, reuse) == .recognise)
-        try Self.finish(1, 7, reuse)
-        #expect(Self.take(2, 8, reuse) == .recognise)
-        let answer = Self.take(3, 7, reuse)
+        let deduplicator = World().deduplicator()
+        #expect(Self.take(1, 7, deduplicator) == .recognise)
+        try Self.finish(1, 7, deduplicator)
+        #expect(Self.take(2, 8, deduplicator) == .recognise)
+        let answer = Self.take(3, 7, deduplicator)
         var expected = Self.result(7)
         expected.milliseconds = 0
         expected.reused = Self.key(1)
         #expect(try Self.decoded(answer) == expected)
         guard case .reused(let stored) = answer else { return }
         #expect(stored.digest == ResultCodec.digest(of: Self.result(7)))
-        #expect(reuse.metrics.reused == 1)
+        #expect(deduplicator.metrics.reused == 1)
         // A copy of a copy names the job that was recognised.
-        reuse.ended(Self.assignment(3), .recognised(stored))
-        #expect(try Self.decoded(Self.take(4, 7, reuse))?.reused == Self.key(1))
+        deduplicator.ended(Self.assignment(3), .recognised(stored))
+        #expect(try Self.decoded(Self.take(4, 7, deduplicator))?.reused == Self.key(1))
     }
 
     @Test func `what an operator wants again is recognised again`() throws {
-        let reuse = World().reuse()
-        #expect(Self.take(1, 7, reuse) == .recognise)
-        try Self.finish(1, 7, reuse)
+        let deduplicator = World().deduplicator()
+        #expect(Self.take(1, 7, deduplicator) == .recognise)
+        try Self.finish(1, 7, deduplicator)
         let again = Self.assignment(2, epoch: 1)
-        reuse.expect(again)
-        reuse.lookUp(for: Self.content(7), again, cancellation: SourceCancellation())
-        #expect(reuse.answer(again) == .recognise)
+        deduplicator.expect(again)
+        deduplicator.lookUp(for: Self.content(7), again, cancellation: SourceCancellation())
+        #expect(deduplicator.answer(again) == .recognise)
         // Nor is a job given its own result.
-        #expect(Self.take(1, 7, reuse) == .recognise)
-        #expect(reuse.metrics.reused == 0)
+        #expect(Self.take(1, 7, deduplicator) == .recognise)
+        #expect(deduplicator.metrics.reused == 0)
     }
 
     @Test func `a result that is only in the ledger is found, one that is damaged or of something else is not`() throws
     {
         let world = World()
-        let reuse = world.reuse()
+        let deduplicator = world.deduplicator()
         for number: UInt64 in 1...4 {
-            _ = reuse.answer(ContentLetter(notes: [ContentNote(content: Self.content(7), job: Self.key(number))]))
+            _ = deduplicator.answer(
+                ContentLetter(notes: [ContentNote(content: Self.content(7), job: Self.key(number))]))
             let good = try Self.known(number, 7)
             world.state.withLock { state in
                 state.own[Self.key(number)] =
@@ -155,44 +156,44 @@ import Wire
                     default: good
                     }
             }
-            let answer = Self.take(100 + number, 7, reuse)
+            let answer = Self.take(100 + number, 7, deduplicator)
             #expect(try Self.decoded(answer)?.reused == (number == 4 ? Self.key(4) : nil), "\(number)")
-            reuse.ended(Self.assignment(100 + number), .returned)
+            deduplicator.ended(Self.assignment(100 + number), .returned)
         }
         #expect(world.state.withLock { $0.refused } == [1, 2, 3].map(Self.key))
     }
 
     @Test func `an image that a slot is at is waited for, and recognised when that one fails or takes long`() throws {
-        let reuse = World().reuse()
-        #expect(Self.take(1, 7, reuse) == .recognise)
+        let deduplicator = World().deduplicator()
+        #expect(Self.take(1, 7, deduplicator) == .recognise)
         // A second question for the same job, whose worker had ended, does not wait for itself.
-        #expect(reuse.answer(Self.assignment(1)) == .recognise)
-        #expect(reuse.metrics.followed == 0)
-        let followers = (2...3).map { number in Later { Self.take(number, 7, reuse) } }
-        settle { reuse.followerCount == 2 }
-        reuse.ended(Self.assignment(1), .failed(Failure(.workerCrashed, "x")))
+        #expect(deduplicator.answer(Self.assignment(1)) == .recognise)
+        #expect(deduplicator.metrics.followed == 0)
+        let followers = (2...3).map { number in Later { Self.take(number, 7, deduplicator) } }
+        settle { deduplicator.followerCount == 2 }
+        deduplicator.ended(Self.assignment(1), .failed(Failure(.workerCrashed, "x")))
         // One of the two is the first now, the other waits for it.
-        settle { reuse.followerCount == 1 && followers.contains { $0.isThere } }
+        settle { deduplicator.followerCount == 1 && followers.contains { $0.isThere } }
         let first = try #require(followers.firstIndex { $0.isThere })
         #expect(followers[first].get() == .recognise)
-        try Self.finish(UInt64(2 + first), 7, reuse)
+        try Self.finish(UInt64(2 + first), 7, deduplicator)
         let second = try #require(followers[1 - first].get())
         #expect(try Self.decoded(second)?.reused == Self.key(UInt64(2 + first)))
 
-        let hasty = World().reuse(patience: .milliseconds(1))
+        let hasty = World().deduplicator(patience: .milliseconds(1))
         #expect(Self.take(1, 7, hasty) == .recognise)
         #expect(Self.take(2, 7, hasty) == .recognise)
     }
 
     @Test func `one that waits for another is given back when it is interrupted, and when the node stops`() throws {
-        let reuse = World().reuse()
-        #expect(Self.take(1, 7, reuse) == .recognise)
-        let followers = (2...3).map { number in Later { Self.take(number, 7, reuse) } }
-        settle { reuse.followerCount == 2 }
-        reuse.cancel(Self.assignment(2))
+        let deduplicator = World().deduplicator()
+        #expect(Self.take(1, 7, deduplicator) == .recognise)
+        let followers = (2...3).map { number in Later { Self.take(number, 7, deduplicator) } }
+        settle { deduplicator.followerCount == 2 }
+        deduplicator.cancel(Self.assignment(2))
         #expect(followers[0].get() == .givenBack)
         #expect(!followers[1].isThere)
-        reuse.stop()
+        deduplicator.stop()
         #expect(followers[1].get() == .givenBack)
     }
 
@@ -202,10 +203,10 @@ import Wire
     {
         let world = World()
         world.state.withLock { $0.home = Self.other }
-        let reuse = world.reuse()
+        let deduplicator = world.deduplicator()
         // Nobody knows it; the result is told to its home.
-        #expect(Self.take(1, 7, reuse) == .recognise)
-        try Self.finish(1, 7, reuse)
+        #expect(Self.take(1, 7, deduplicator) == .recognise)
+        try Self.finish(1, 7, deduplicator)
         #expect(world.state.withLock { $0.questions } == [Self.content(7)])
         #expect(world.state.withLock { $0.told } == [ContentNote(content: Self.content(7), job: Self.key(1))])
         // A job with the result of another image.
@@ -214,22 +215,22 @@ import Wire
             state.answer = Self.key(50)
             state.others[Self.key(50)] = lie
         }
-        #expect(Self.take(2, 8, reuse) == .recognise)
+        #expect(Self.take(2, 8, deduplicator) == .recognise)
         #expect(world.state.withLock { $0.refused } == [Self.key(50)])
         // The truth. What was reused is not told again.
-        #expect(try Self.decoded(Self.take(3, 9, reuse))?.reused == Self.key(50))
+        #expect(try Self.decoded(Self.take(3, 9, deduplicator))?.reused == Self.key(50))
         // A job that is nowhere.
         world.state.withLock { $0.answer = Self.key(51) }
-        #expect(Self.take(4, 10, reuse) == .recognise)
-        #expect(reuse.metrics.asked == 4 && reuse.metrics.found == 3 && reuse.metrics.refused == 1)
+        #expect(Self.take(4, 10, deduplicator) == .recognise)
+        #expect(deduplicator.metrics.asked == 4 && deduplicator.metrics.found == 3 && deduplicator.metrics.refused == 1)
     }
 
     @Test func `a node answers what it was told`() {
-        let reuse = World().reuse()
+        let deduplicator = World().deduplicator()
         let note = ContentNote(content: Self.content(1), job: Self.key(1))
-        #expect(reuse.answer(ContentLetter(wanted: [note.content], notes: [])).isEmpty)
+        #expect(deduplicator.answer(ContentLetter(wanted: [note.content], notes: [])).isEmpty)
         #expect(
-            reuse.answer(ContentLetter(wanted: [note.content, Self.content(2)], notes: [note])) == [note])
+            deduplicator.answer(ContentLetter(wanted: [note.content, Self.content(2)], notes: [note])) == [note])
     }
 
     @Test func `what another node says of a job is taken only of that job, and of a done one`() throws {
@@ -253,14 +254,14 @@ import Wire
 
     @Test func `a copy has no readings that another job has paid for`() throws {
         var result = Self.result(7)
-        let reading = SecondReading(reader: "qwen", otherText: "other", costMicros: 2_000, milliseconds: 3_100)
+        let reading = FallbackReading(reader: "qwen", otherText: "other", costMicros: 2_000, milliseconds: 3_100)
         result.pages[0].notes.secondReading = reading
         result.pages[0].notes.otherReadings = [reading]
         let known = KnownResult(
             job: Self.key(1), pages: .all, language: Self.language, recordDigest: nil,
             body: try ResultCodec.encode(result).body)
         let copy = try ResultCodec.decode(#require(known.copy(for: Self.content(7))).body)
-        #expect(copy.pages[0].notes.readings == [SecondReading(reader: "qwen", otherText: "other")])
+        #expect(copy.pages[0].notes.readings == [FallbackReading(reader: "qwen", otherText: "other")])
     }
 
     // MARK: Memory

@@ -10,7 +10,7 @@ import Crypto
 import FoundationEssentials
 internal import SystemSupport
 
-struct AnswerShelf: Sendable {
+struct ResponseCache: Sendable {
     /// After that time the job has ended, or its page is read once more.
     private static let lifetime = 7 * 86_400.0
 

@@ -14,7 +14,7 @@ import Synchronization
 import SystemSupport
 import Wire
 
-package final class SecondReaders: Sendable {
+package final class FallbackEngines: Sendable {
     private struct JobAttempt: Hashable {
         let key: JobKey
         let attempt: UInt32
@@ -28,7 +28,7 @@ package final class SecondReaders: Sendable {
         var isStopped = false
     }
 
-    private let readers: [String: SecondReader]
+    private let readers: [String: FallbackEngine]
     private let pictures: String
     private let state = Mutex(State())
 
@@ -46,13 +46,13 @@ package final class SecondReaders: Sendable {
             atPath: pictures, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
         let emptyPage = "\(pictures)/empty.png"
         try? EmptyPage.bytes.write(to: URL(filePath: emptyPage))
-        var readers: [String: SecondReader] = [:]
+        var readers: [String: FallbackEngine] = [:]
         for var definition in definitions {
             if case .command(var command) = definition.access {
                 command.readable.append(pictures)
                 definition.access = .command(command)
             }
-            readers[definition.name] = SecondReader(
+            readers[definition.name] = FallbackEngine(
                 definition, directory: directory, emptyPage: emptyPage, conditions: conditions)
         }
         self.readers = readers
@@ -127,7 +127,7 @@ package final class SecondReaders: Sendable {
                 if error.isOfReader {
                     return .failed(Failure(.languageUnavailable, "fallback engine \(name): \(error.text)"))
                 }
-                result.pages[index].notes.secondReading = SecondReading(
+                result.pages[index].notes.secondReading = FallbackReading(
                     reader: name, problem: error.text, costMicros: error.costMicros,
                     milliseconds: error.milliseconds ?? 0)
             }
@@ -173,7 +173,7 @@ package final class SecondReaders: Sendable {
         if isKept, isUnchecked, firstConfidence >= TextChoice.legibleConfidence {
             isKept = TextChoice.resembles(reading.text, first: page.text)
         }
-        page.notes.secondReading = SecondReading(
+        page.notes.secondReading = FallbackReading(
             reader: reader, isKept: isKept, otherText: isKept ? page.text : reading.text,
             costMicros: reading.costMicros, milliseconds: reading.milliseconds)
         guard isKept else { return }

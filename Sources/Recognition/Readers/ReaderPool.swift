@@ -18,7 +18,7 @@ internal import SystemSupport
 import WorkerPool
 
 /// `@unchecked Sendable`: everything mutable is touched only between `lock` and `unlock` of `condition`.
-final class ReaderCrew: @unchecked Sendable {
+final class ReaderPool: @unchecked Sendable {
     typealias Outcome = Result<PageReading, ReaderFailure>
 
     /// A page that somebody waits for.
